@@ -24,6 +24,7 @@
     <module>node/ctl</module>
     <module>crds</module>
     <module>operator</module>
+    <module>operator/plugin</module>
     <module>e2e/localkube</module>
     <module>e2e/bench</module>
     <module>packaging/deb</module>

@@ -35,7 +35,7 @@ spec:
           args:
             - --health-address=0.0.0.0:8080
             - --store-repository=ghcr.io/kvorum/store
-            - --renewals=1
+            - --max-concurrent-rollouts=1
           env:
             - name: POD_NAMESPACE
               valueFrom:

@@ -27,15 +27,19 @@ rules:
   # StoreMembers: the operator's records of the members.
   - apiGroups: [kvorum.io]
     resources: [storemembers]
-    verbs: [get, list, watch, create, patch, delete]
-  # StoreOperations: the operator runs them and deletes them when their TTL expires.
+    verbs: [get, list, watch, create, update, patch, delete]
+  # StoreStates: its records of clusters and schedules. They are garbage-collected with their owners.
+  - apiGroups: [kvorum.io]
+    resources: [storestates]
+    verbs: [get, list, watch, create, update, patch]
+  # StoreOperations: the operator runs them, copies their status into an annotation, and deletes them when their TTL expires.
   - apiGroups: [kvorum.io]
     resources: [storeoperations]
-    verbs: [get, list, watch, delete]
+    verbs: [get, list, watch, patch, delete]
   - apiGroups: [kvorum.io]
-    resources: [storeclusters/status, storemembers/status, storeoperations/status]
+    resources: [storeclusters/status, storeoperations/status]
     verbs: [update]
-  # StoreBackups and their schedules. Patch is needed for the finalizer of onDelete: Delete.
+  # StoreBackups and their schedules. Patch is needed for the finalizer of whenDeleted: Delete, and for the copy of a backup's status.
   - apiGroups: [kvorum.io]
     resources: [storebackups]
     verbs: [get, list, watch, create, patch, delete]
@@ -48,14 +52,18 @@ rules:
   # Jobs make and restore backups.
   - apiGroups: [batch]
     resources: [jobs]
-    verbs: [get, create, delete]
+    verbs: [get, list, watch, create, delete]
   # Members and their volumes. Patch is needed to set a Pod's role label and to expand a volume.
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [get, list, watch, create, patch, delete]
-  # Two Services, a ConfigMap and a disruption budget for each cluster. They are garbage-collected with the StoreCluster.
+  # Two Services for each cluster. Delete is needed when spec.service.name changes.
   - apiGroups: [""]
-    resources: [services, configmaps]
+    resources: [services]
+    verbs: [get, list, watch, create, patch, delete]
+  # A ConfigMap and a disruption budget for each cluster. They are garbage-collected with the StoreCluster.
+  - apiGroups: [""]
+    resources: [configmaps]
     verbs: [get, list, watch, create, patch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
@@ -88,7 +96,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [kvorum.io]
-    resources: [storeclusters, storemembers, storeoperations, storebackups, storebackupschedules]
+    resources: [storeclusters, storemembers, storestates, storeoperations, storebackups, storebackupschedules]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -2,7 +2,7 @@
 # build and the kubectl plugin all source this file, so a program has the same flags wherever it runs.
 
 declare -A main_class=([node]=io.kvorum.node.server.Main [ctl]=io.kvorum.node.ctl.Main [sim]=io.kvorum.node.sim.Main
-  [operator]=io.kvorum.operator.Main [kubectl]=io.kvorum.operator.kubectl.Main [localkube]=io.kvorum.localkube.Main
+  [operator]=io.kvorum.operator.Main [kubectl]=io.kvorum.plugin.Main [localkube]=io.kvorum.localkube.Main
   [bench]=io.kvorum.bench.Main [images]=io.kvorum.images.Main [launcher]=io.kvorum.launcher.Main)
 
 node_flags=(

@@ -1,6 +1,6 @@
 # Backups of the cluster demo: a full one each afternoon, a delta every 5 minutes, and a nightly verification.
 # Create the bucket and the Secret first: see docs/run/destinations.md.
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreBackupSchedule
 metadata:
   name: demo
@@ -9,7 +9,7 @@ spec:
   clusterRef: {name: demo}
   schedule: "0 15 * * *"
   timeZone: Europe/Berlin
-  immediate: true
+  firstBackup: Immediate
   destination:
     s3:
       bucket: backups

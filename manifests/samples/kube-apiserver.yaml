@@ -17,19 +17,20 @@
 #
 # Connect to the Service, not to members: a member that is replaced gets a new name.
 # kube-apiserver reads ca.crt only when it starts. Restart it when the certificate authority changes.
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata:
   name: control-plane
 spec:
   replicas: 3
-  version: "0.1.0"
-  tls: {}
+  tls:
+    client: {source: Operator}
   storage:
     size: 20Gi
   resources:
     requests: {cpu: "1", memory: 2Gi}
     limits: {memory: 2Gi}
-  # No autoCompaction: kube-apiserver compacts the history itself, every five minutes.
   config:
     quotaBackendBytes: 8Gi
+    # kube-apiserver compacts the history itself, every five minutes.
+    autoCompaction: {mode: None}

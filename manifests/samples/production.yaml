@@ -1,14 +1,14 @@
 # Three members in three zones, with TLS for clients. It survives the loss of any one zone.
 # Applications mount the Secret production-client-app and connect to https://production-client:2379.
 # docs/run/sizing.md explains the numbers.
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata:
   name: production
 spec:
   replicas: 3
-  version: "0.1.0"
-  tls: {}
+  tls:
+    client: {source: Operator}
   storage:
     size: 20Gi
     # Use an SSD StorageClass with volumeBindingMode: WaitForFirstConsumer. It can't be changed later.
@@ -18,15 +18,15 @@ spec:
     limits: {memory: 2Gi}
   config:
     quotaBackendBytes: 8Gi
-    autoCompaction: {mode: Periodic, retention: 1h}
   podTemplate:
-    # By default, spreading over zones is preferred. Here it is required, so nodes need the zone label.
-    topologySpreadConstraints:
-      - topologyKey: topology.kubernetes.io/zone
-        maxSkew: 1
-        whenUnsatisfiable: DoNotSchedule
-        labelSelector:
-          matchLabels: {kvorum.io/cluster: production}
+    spec:
+      # By default, spreading over zones is preferred. Here it is required, so nodes need the zone label.
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {kvorum.io/cluster: production}
   # Edits restart members only at these times. Repairs don't wait.
   maintenanceWindows:
     - {days: [Sat, Sun], start: "02:00", duration: 4h, timeZone: Europe/Berlin}

@@ -53,7 +53,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>operator</artifactId>
+      <artifactId>plugin</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <exclusions>

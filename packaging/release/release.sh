@@ -78,7 +78,7 @@ check_versions() {
     {
       grep -HE '^(version|appVersion):' manifests/charts/*/Chart.yaml
       grep -HE 'image: "?ghcr.io/kvorum/|app.kubernetes.io/version:' manifests/*.yaml
-      grep -HE '^  version:' --exclude=upstream-etcd.yaml manifests/samples/*.yaml
+      grep -HE '^ +default: [0-9]+\.[0-9]+\.' manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml
       grep -Hm1 '^## ' CHANGELOG.md || echo 'CHANGELOG.md: no section'
     } | grep -vE "[ :\"]${version//./\\.}\"?\$" || :
   )
@@ -134,7 +134,7 @@ release_images() {
   done
 }
 
-# The plugin is in the operator's jars. So its archive takes them, and the Java runtime, from the operator's image.
+# The plugin needs the operator's jars. So its archive takes them, and the Java runtime, from the operator's image.
 release_plugin() {
   local platform image plugin blob
   step 'the kubectl plugin'
@@ -146,7 +146,8 @@ release_plugin() {
       ! gzip -t "$blob" 2>/dev/null || tar --warning=no-unknown-keyword --no-same-owner -xzf "$blob" -C "$image/files"
     done
     mv "$image"/files/opt/kvorum/{java,lib} "$plugin"
-    sed -n '/^-cp$/{n;s,/opt/kvorum/,,g;p}' "$image/files/opt/kvorum/operator.args" >"$plugin/kubectl.classpath"
+    cp "$root/operator/plugin/target/plugin-$version.jar" "$plugin/lib"
+    sed -n "/^-cp\$/{n;s,/opt/kvorum/,,g;s,^,lib/plugin-$version.jar:,;p}" "$image/files/opt/kvorum/operator.args" >"$plugin/kubectl.classpath"
     cp "$root"/{LICENSE,packaging/programs.sh,packaging/release/kubectl-kvorum,packaging/kubectl/kubectl_complete-kvorum} "$plugin"
     if [ $platform = amd64 ]; then
       train_kubernetes "$plugin"

@@ -18,7 +18,7 @@ spec:
     existingVolumes: Adopt
     retention:
       # -- `Retain`: an uninstall keeps the volumes. **With `Delete` it deletes the data.**
-      onClusterDelete: Retain
+      whenDeleted: Retain
 
 networkPolicy:
   # -- Create a NetworkPolicy that admits only other members, the operator, `clients` and `scrapers`.

@@ -23,12 +23,14 @@ crds:
 # -- Namespaces to watch. The chart creates a Role in each. If empty, the operator watches all namespaces with a ClusterRole.
 watchNamespaces: []
 # -- Maximum number of clusters in a rolling restart at the same time.
-renewals: 1
+maxConcurrentRollouts: 1
+# -- DNS domain of Services, for the members' certificates. If empty, the operator finds it in its `/etc/resolv.conf`.
+clusterDomain: ""
 
 limits:
   # -- Images that members, sidecars and init containers may use. Each entry is an image, a repository, or `PREFIX/*`. An empty list allows any.
   allowedImages: []
-  # -- Allow StoreClusters to set `image.command`, `podTemplate.spec` and `podTemplate.securityContext`.
+  # -- Allow StoreClusters to set `image.command` and any field of `podTemplate.spec`. If false, only the scheduling fields are allowed.
   allowPodOverrides: true
 
 rbac:

@@ -11,7 +11,7 @@ end
 if conditions["Stalled"].status == "True" then
   return { status = "Degraded", message = ready.message }
 end
-if ready.reason == "Suspended" or ready.reason == "ClusterHibernated" then
+if ready.reason == "Paused" or ready.reason == "Hibernated" then
   return { status = "Suspended", message = ready.message }
 end
 if ready.status == "True" then

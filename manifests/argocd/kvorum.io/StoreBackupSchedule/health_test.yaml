@@ -7,5 +7,5 @@ tests:
     healthStatus: {status: Degraded, message: check Secret s3}
   - inputPath: testdata/saved.yaml
     healthStatus: {status: Healthy, message: revision 7 is saved}
-  - inputPath: testdata/suspended.yaml
-    healthStatus: {status: Suspended, message: spec.suspend is true}
+  - inputPath: testdata/paused.yaml
+    healthStatus: {status: Suspended, message: spec.paused is true}

@@ -1,4 +1,4 @@
--- The health of a StoreCluster for Argo CD, by its verdict and the conditions Stalled and Ready.
+-- The health of a StoreCluster for Argo CD, by status.health and the conditions Stalled and Ready.
 local status = obj.status or {}
 local conditions = {}
 for _, condition in ipairs(status.conditions or {}) do
@@ -16,10 +16,10 @@ end
 if holds("Stalled") then
   return { status = "Degraded", message = conditions["Stalled"].message }
 end
-if status.verdict == "Down" or status.verdict == "Degraded" then
+if status.health == "Unavailable" or status.health == "Degraded" then
   return { status = "Degraded", message = ready.message }
 end
-if status.verdict == "Hibernated" then
+if status.health == "Hibernated" then
   return { status = "Suspended", message = ready.message }
 end
 if obj.spec.paused then

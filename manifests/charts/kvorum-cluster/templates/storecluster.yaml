@@ -1,6 +1,6 @@
 {{- $spec := deepCopy .Values.spec }}
 {{- $_ := set $spec "version" (default .Chart.AppVersion $spec.version) -}}
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata:
   {{- include "kvorum-cluster.metadata" . | nindent 2 }}

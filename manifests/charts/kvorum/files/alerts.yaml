@@ -12,7 +12,7 @@ groups:
           max by (namespace, name) (kvorum_cluster_voters{state="ready"})
           < max by (namespace, name) (kvorum_cluster_quorum)
           unless on (namespace, name) kvorum_cluster_in_service == 0
-          unless on (namespace, name) kvorum_cluster_condition{type="QuorumHealthy", status="Unknown"}
+          unless on (namespace, name) kvorum_cluster_condition{type="Available", status="Unknown"}
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -36,7 +36,7 @@ groups:
           max by (namespace, name) (kvorum_cluster_voters{state=~"wanted|listed"})
           - max by (namespace, name) (kvorum_cluster_voters{state="ready"}) > 0
           unless on (namespace, name) kvorum_cluster_in_service == 0
-          unless on (namespace, name) kvorum_cluster_condition{type="QuorumHealthy", status="Unknown"}
+          unless on (namespace, name) kvorum_cluster_condition{type="Available", status="Unknown"}
         for: 20m
         labels: {severity: warning}
         annotations:
@@ -56,13 +56,13 @@ groups:
 
       - alert: KvorumOperationStuck
         expr: |
-          max by (namespace, name, kind) (kvorum_cluster_operation_seconds) > 1800
+          max by (namespace, name, type) (kvorum_cluster_change_seconds) > 1800
           unless on (namespace, name) kvorum_cluster_paused == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: An operation is taking too long.
-          description: '{{ $labels.kind }} has been in progress in {{ $labels.namespace }}/{{ $labels.name }} for {{ $value | humanizeDuration }}.'
+          summary: A change is taking too long.
+          description: '{{ $labels.type }} has been in progress in {{ $labels.namespace }}/{{ $labels.name }} for {{ $value | humanizeDuration }}.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoperationstuck
 
       - alert: KvorumClusterPaused
@@ -77,7 +77,7 @@ groups:
 
       - alert: KvorumOneZoneHoldsQuorum
         expr: |
-          max by (namespace, name) (kvorum_cluster_condition{type="SurvivesZoneLoss", status="False"})
+          max by (namespace, name) (kvorum_cluster_warning{reason="QuorumInOneZone"})
           and on (namespace, name) kvorum_cluster_voters{state="wanted"} >= 3
         for: 1h
         labels: {severity: info}
@@ -155,12 +155,12 @@ groups:
           description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has no leader, but other members have one.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembercutoff
 
-      # Operations move the leader on purpose. One that starts and ends between two scrapes shows only in the counter.
+      # Changes move the leader on purpose. One that starts and ends between two scrapes shows only in the counter.
       - alert: KvorumFrequentLeaderChanges
         expr: |
           max by (namespace, name) (increase(etcd_server_leader_changes_seen_total{name!=""}[15m])) >= 4
-          unless on (namespace, name) max_over_time(kvorum_cluster_operation_seconds[20m])
-          unless on (namespace, name) increase(kvorum_operator_operations_total[20m]) > 0
+          unless on (namespace, name) max_over_time(kvorum_cluster_change_seconds[20m])
+          unless on (namespace, name) increase(kvorum_operator_changes_total[20m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -407,7 +407,7 @@ groups:
 
       - alert: KvorumBackupOverdue
         expr: |
-          time() - min by (namespace, name, schedule) (kvorum_backup_due_timestamp_seconds{type!="Verify"}) > 3600
+          time() - min by (namespace, name, schedule) (kvorum_backup_due_timestamp_seconds{type!="Verified"}) > 3600
           unless on (namespace, name) kvorum_cluster_in_service == 0
         for: 10m
         labels: {severity: warning}
@@ -418,7 +418,7 @@ groups:
 
       - alert: KvorumBackupNotVerified
         expr: |
-          time() - min by (namespace, name, schedule) (kvorum_backup_due_timestamp_seconds{type="Verify"}) > 6 * 3600
+          time() - min by (namespace, name, schedule) (kvorum_backup_due_timestamp_seconds{type="Verified"}) > 6 * 3600
           unless on (namespace, name) kvorum_cluster_in_service == 0
         for: 10m
         labels: {severity: warning}

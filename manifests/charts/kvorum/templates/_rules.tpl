@@ -1,5 +1,6 @@
 {{/* The operator's permissions in a watched namespace. RightsIT compares them with its requests. */}}
 {{- define "kvorum.rules" -}}
+{{- $delete := ternary ", delete" "" .Values.rbac.ownerReferencesEnforced -}}
 # StoreClusters: the operator writes their status and manages the finalizer for their volumes.
 - apiGroups: [kvorum.io]
   resources: [storeclusters]
@@ -7,15 +8,19 @@
 # StoreMembers: the operator's records of the members.
 - apiGroups: [kvorum.io]
   resources: [storemembers]
-  verbs: [get, list, watch, create, patch, delete]
-# StoreOperations: the operator runs them and deletes them when their TTL expires.
+  verbs: [get, list, watch, create, update, patch, delete]
+# StoreStates: its records of clusters and schedules. They are garbage-collected with their owners.
+- apiGroups: [kvorum.io]
+  resources: [storestates]
+  verbs: [get, list, watch, create, update, patch{{ $delete }}]
+# StoreOperations: the operator runs them, copies their status into an annotation, and deletes them when their TTL expires.
 - apiGroups: [kvorum.io]
   resources: [storeoperations]
-  verbs: [get, list, watch, delete]
+  verbs: [get, list, watch, patch, delete]
 - apiGroups: [kvorum.io]
-  resources: [storeclusters/status, storemembers/status, storeoperations/status]
+  resources: [storeclusters/status, storeoperations/status]
   verbs: [update]
-# StoreBackups and their schedules. Patch is needed for the finalizer of onDelete: Delete.
+# StoreBackups and their schedules. Patch is needed for the finalizer of whenDeleted: Delete, and for the copy of a backup's status.
 - apiGroups: [kvorum.io]
   resources: [storebackups]
   verbs: [get, list, watch, create, patch, delete]
@@ -28,15 +33,18 @@
 # Jobs make and restore backups.
 - apiGroups: [batch]
   resources: [jobs]
-  verbs: [get, create, delete]
+  verbs: [get, list, watch, create, delete]
 # Members and their volumes. Patch is needed to set a Pod's role label and to expand a volume.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [get, list, watch, create, patch, delete]
-# Two Services, a ConfigMap and a disruption budget for each cluster. They are garbage-collected with the StoreCluster.
-{{- $delete := ternary ", delete" "" .Values.rbac.ownerReferencesEnforced }}
+# Two Services for each cluster. Delete is needed when spec.service.name changes.
 - apiGroups: [""]
-  resources: [services, configmaps]
+  resources: [services]
+  verbs: [get, list, watch, create, patch, delete]
+# A ConfigMap and a disruption budget for each cluster. They are garbage-collected with the StoreCluster.
+- apiGroups: [""]
+  resources: [configmaps]
   verbs: [get, list, watch, create, patch{{ $delete }}]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]

@@ -39,7 +39,10 @@ spec:
           args:
             - --health-address=0.0.0.0:8080
             - --store-repository={{ .Values.image.registry }}/{{ .Values.image.storeRepository }}
-            - --renewals={{ .Values.renewals }}
+            - --max-concurrent-rollouts={{ .Values.maxConcurrentRollouts }}
+            {{- with .Values.clusterDomain }}
+            - --cluster-domain={{ . }}
+            {{- end }}
             {{- with .Values.watchNamespaces }}
             - --namespaces={{ join "," . }}
             {{- end }}

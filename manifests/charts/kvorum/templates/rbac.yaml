@@ -46,7 +46,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [kvorum.io]
-    resources: [storeclusters, storemembers, storeoperations, storebackups, storebackupschedules]
+    resources: [storeclusters, storemembers, storestates, storeoperations, storebackups, storebackupschedules]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

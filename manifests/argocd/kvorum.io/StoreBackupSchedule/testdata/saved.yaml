@@ -1,4 +1,4 @@
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreBackupSchedule
 metadata: {name: demo, generation: 1}
 status:

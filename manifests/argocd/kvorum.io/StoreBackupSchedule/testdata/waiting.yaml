@@ -1,7 +1,7 @@
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreBackupSchedule
 metadata: {name: demo, generation: 1}
 status:
   conditions:
-    - {type: Ready, status: "False", observedGeneration: 1, reason: ClusterForming, message: StoreCluster demo has not formed yet}
-    - {type: Stalled, status: "False", observedGeneration: 1, reason: ClusterForming, message: StoreCluster demo has not formed yet}
+    - {type: Ready, status: "False", observedGeneration: 1, reason: Forming, message: StoreCluster demo has not formed yet}
+    - {type: Stalled, status: "False", observedGeneration: 1, reason: Forming, message: StoreCluster demo has not formed yet}

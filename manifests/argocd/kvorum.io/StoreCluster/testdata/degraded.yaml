@@ -1,9 +1,9 @@
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata: {name: demo, generation: 1}
-spec: {version: 0.1.0}
+spec: {}
 status:
   observedGeneration: 1
-  verdict: Degraded
+  health: Degraded
   conditions:
-    - {type: Ready, status: "False", reason: MemberDown, message: demo-3 is unhealthy}
+    - {type: Ready, status: "False", reason: Progressing, message: demo-3 is unhealthy}

@@ -1,9 +1,9 @@
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata: {name: demo, generation: 1}
-spec: {version: 0.1.0}
+spec: {}
 status:
   observedGeneration: 1
-  verdict: Down
+  health: Unavailable
   conditions:
     - {type: Ready, status: "False", reason: NoQuorum, message: the cluster has no quorum}

@@ -1,9 +1,9 @@
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata: {name: demo, generation: 1}
-spec: {version: 0.1.0}
+spec: {}
 status:
   observedGeneration: 1
-  verdict: Working
+  health: Progressing
   conditions:
     - {type: Ready, status: "False", reason: Forming, message: demo-1 is starting and will bootstrap the cluster}

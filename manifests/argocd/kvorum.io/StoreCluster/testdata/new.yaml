@@ -1,4 +1,4 @@
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata: {name: demo, generation: 1}
-spec: {version: 0.1.0}
+spec: {}

@@ -1,9 +1,9 @@
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata: {name: demo, generation: 1}
-spec: {version: 0.1.0, paused: true}
+spec: {paused: true}
 status:
   observedGeneration: 1
-  verdict: Healthy
+  health: Healthy
   conditions:
-    - {type: Ready, status: "True", reason: AsDesired, message: 3 of 3 members are healthy}
+    - {type: Ready, status: "True", reason: AsExpected, message: 3 of 3 members are healthy}

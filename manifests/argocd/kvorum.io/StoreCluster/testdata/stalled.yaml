@@ -1,10 +1,10 @@
-apiVersion: kvorum.io/v1alpha1
+apiVersion: kvorum.io/v1beta1
 kind: StoreCluster
 metadata: {name: demo, generation: 1}
-spec: {version: 0.1.0}
+spec: {}
 status:
   observedGeneration: 1
-  verdict: Stalled
+  health: Stalled
   conditions:
-    - {type: Ready, status: "False", reason: Certificates, message: Secret store-tls does not exist}
-    - {type: Stalled, status: "True", reason: Certificates, message: Secret store-tls does not exist}
+    - {type: Ready, status: "False", reason: InvalidCertificates, message: Secret store-tls does not exist}
+    - {type: Stalled, status: "True", reason: InvalidCertificates, message: Secret store-tls does not exist}

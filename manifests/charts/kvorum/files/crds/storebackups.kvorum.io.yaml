@@ -7,6 +7,8 @@ spec:
   group: kvorum.io
   names:
     kind: StoreBackup
+    categories:
+    - kvorum
     plural: storebackups
     shortNames:
     - kvb
@@ -43,13 +45,13 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    name: v1alpha1
+    name: v1beta1
     schema:
       openAPIV3Schema:
         description: A StoreBackup saves a cluster to a bucket or a volume, once.
         properties:
           spec:
-            description: The backup to make. Only onDelete and ttlSecondsAfterFinished
+            description: The backup to make. Only whenDeleted and ttlSecondsAfterFinished
               can be changed.
             properties:
               authSecretRef:
@@ -58,9 +60,9 @@ spec:
                   enabled and asks for no client certificates.
                 properties:
                   name:
-                    description: Name of the Secret.
+                    description: Name of the object.
                     maxLength: 253
-                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string
                 required:
                 - name
@@ -69,10 +71,9 @@ spec:
                 description: The StoreCluster to back up. It must be in the same namespace.
                 properties:
                   name:
-                    description: Name of the StoreCluster.
-                    maxLength: 40
-                    minLength: 1
-                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                    description: Name of the object.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string
                 required:
                 - name
@@ -84,6 +85,14 @@ spec:
                   s3:
                     description: A bucket of any store with the S3 API.
                     properties:
+                      addressingStyle:
+                        default: VirtualHosted
+                        description: Whether the bucket is named in the URL's host
+                          or in its path. MinIO and Ceph usually need Path.
+                        enum:
+                        - VirtualHosted
+                        - Path
+                        type: string
                       bucket:
                         description: Name of the bucket. It must exist.
                         maxLength: 255
@@ -95,21 +104,21 @@ spec:
                           endpoint. Default: the public CAs.'
                         properties:
                           name:
-                            description: Name of the Secret.
+                            description: Name of the object.
                             maxLength: 253
-                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
                         required:
                         - name
                         type: object
                       credentialsSecretRef:
                         description: 'Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
-                          Default: the identity of job.serviceAccountName.'
+                          Default: the identity of the Job''s service account.'
                         properties:
                           name:
-                            description: Name of the Secret.
+                            description: Name of the object.
                             maxLength: 253
-                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
                         required:
                         - name
@@ -126,10 +135,6 @@ spec:
                         maxLength: 2048
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                         type: string
-                      pathStyle:
-                        description: If true, the bucket is named in the URL's path
-                          and not in its host, as MinIO and Ceph usually need.
-                        type: boolean
                       prefix:
                         description: 'Folder in the bucket, such as prod/orders. Default:
                           the top of the bucket.'
@@ -163,41 +168,68 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'destination: set exactly one of s3 and volume'
+                - message: set exactly one of s3 and volume
                   rule: has(self.s3) != has(self.volume)
               job:
-                description: Customizes the Jobs.
+                description: Customizes the Jobs, on top of the StoreCluster's spec.job.
                 properties:
                   activeDeadlineSeconds:
                     description: 'Seconds after which an unfinished Job fails. Default:
                       7200.'
+                    format: int64
                     maximum: 604800.0
                     minimum: 1.0
                     type: integer
-                  annotations:
-                    additionalProperties:
-                      type: string
-                    description: Annotations to add to the Pod. Keys that start with
-                      kvorum.io/ are ignored.
-                    maxProperties: 64
-                    type: object
                   image:
                     description: 'Kvorum''s store image, with tag or digest. Default:
-                      the members'' image; for upstream etcd, the store image of the
-                      operator''s version.'
+                      the members'' image; with the engine Etcd, the store image of
+                      the operator''s version.'
                     maxLength: 512
                     pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
                     type: string
-                  labels:
-                    additionalProperties:
-                      type: string
-                    description: Labels to add to the Pod. Keys that start with kvorum.io/
-                      are ignored.
-                    maxProperties: 64
+                  podTemplate:
+                    description: Customizes the Pod, on top of the members' podTemplate.
+                      The members' sidecars, anti-affinity and spread constraints
+                      are left out.
+                    properties:
+                      metadata:
+                        description: Labels and annotations of the Pod.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                          labels:
+                            additionalProperties:
+                              pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                              type: string
+                            description: Labels to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                        type: object
+                      spec:
+                        description: 'A strategic merge patch for the Pod''s spec:
+                          node selectors, tolerations, affinity, security contexts,
+                          variables, volumes, further containers and so on. The main
+                          container is named store. Its image, command, ports, probes
+                          and data volume cannot be changed here.'
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                     type: object
                   resources:
-                    description: 'CPU and memory of the Pod. Default: requests of
-                      100m and 256Mi, and no limits.'
+                    description: 'CPU and memory of the Pod. Default: the members''.'
                     properties:
                       claims:
                         items:
@@ -208,6 +240,7 @@ spec:
                               type: string
                           type: object
                         type: array
+                        x-kubernetes-list-type: atomic
                       limits:
                         additionalProperties:
                           anyOf:
@@ -223,22 +256,19 @@ spec:
                           x-kubernetes-int-or-string: true
                         type: object
                     type: object
-                  serviceAccountName:
-                    description: ServiceAccount of the Pod. Set it to reach a bucket
-                      with the Pod's identity.
-                    maxLength: 253
-                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                    type: string
                   workVolume:
                     description: 'A temporary volume for the Job''s files. It needs
                       three times the size of the database. Default: an emptyDir on
                       the node.'
                     properties:
                       size:
+                        anyOf:
+                        - type: integer
+                        - type: string
                         description: Size of the volume, such as 20Gi.
-                        maxLength: 32
-                        pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi|k|M|G)?$
-                        type: string
+                        minimum: 1.0
+                        pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                        x-kubernetes-int-or-string: true
                       storageClassName:
                         description: 'StorageClass of the volume. Default: the default
                           StorageClass.'
@@ -248,103 +278,143 @@ spec:
                     - size
                     type: object
                 type: object
-              onDelete:
-                description: 'Retain or Delete the backup''s data when this object
-                  is deleted. Delete also removes the deltas that need it. Default:
-                  Retain.'
-                maxLength: 16
-                pattern: ^(Retain|Delete)$
-                type: string
               ttlSecondsAfterFinished:
                 description: 'Seconds after which this object is deleted once it has
                   finished. Default: it is never deleted.'
+                format: int32
                 maximum: 2.147483647E9
                 minimum: 0.0
                 type: integer
               type:
                 default: Full
                 description: Full saves the whole store in etcd's format. Delta saves
-                  the changes since the newest backup in the destination. Verify restores
-                  the newest backups, compares the result with the cluster, and saves
-                  it as a full backup.
-                maxLength: 16
-                pattern: ^(Full|Delta|Verify)$
+                  the changes since the newest backup in the destination. Verified
+                  is a full backup that is made by restoring the newest backups and
+                  comparing the result with the cluster.
+                enum:
+                - Full
+                - Delta
+                - Verified
+                type: string
+              whenDeleted:
+                default: Retain
+                description: What becomes of the backup's data when this object is
+                  deleted. Delete also removes the deltas that need it.
+                enum:
+                - Retain
+                - Delete
                 type: string
             required:
             - clusterRef
             - destination
             type: object
             x-kubernetes-validations:
-            - message: 'spec: a backup cannot be changed, except for onDelete and
-                ttlSecondsAfterFinished; delete it and create another'
+            - message: a backup cannot be changed, except for whenDeleted and ttlSecondsAfterFinished;
+                delete it and create another
               rule: self.clusterRef == oldSelf.clusterRef && self.type == oldSelf.type
                 && self.destination == oldSelf.destination && has(self.job) == has(oldSelf.job)
                 && (!has(self.job) || self.job == oldSelf.job) && has(self.authSecretRef)
                 == has(oldSelf.authSecretRef) && (!has(self.authSecretRef) || self.authSecretRef
                 == oldSelf.authSecretRef)
           status:
+            default:
+              observedGeneration: -1
             description: Progress and result of the backup.
             properties:
+              backupName:
+                description: Name of the backup in the cluster's folder.
+                type: string
               clusterID:
                 description: ID of the cluster, in hexadecimal.
                 type: string
-              completedAt:
+              completionTime:
                 description: Time at which the backup succeeded or failed.
+                format: date-time
                 type: string
               conditions:
-                description: Ready is true once the backup has succeeded. Otherwise
-                  its reason and message say what the backup waits for or why it failed.
-                  Reconciling and Stalled repeat that for kstatus.
+                description: Ready is true once the backup has succeeded, Stalled
+                  if it has failed or needs help, and Reconciling otherwise. All three
+                  say what it waits for or why it failed.
                 items:
                   properties:
                     lastTransitionTime:
+                      format: date-time
                       type: string
                     message:
                       type: string
                     observedGeneration:
+                      format: int64
                       type: integer
                     reason:
                       type: string
                     status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                       type: string
                     type:
                       type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   type: object
                 type: array
-              gap:
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              fullBackupReason:
                 description: Why a full backup was made in place of a delta.
                 type: string
-              kind:
-                description: 'What was saved: Full, Delta, or None if nothing had
-                  changed.'
-                type: string
-              name:
-                description: Name of the backup in the cluster's folder.
-                type: string
+              observedGeneration:
+                description: Generation of the spec that this status describes. It
+                  is -1 until the operator has seen the object.
+                format: int64
+                type: integer
               oldestRevision:
                 description: Oldest revision that the destination could restore afterwards.
+                format: int64
                 type: integer
               oldestTime:
                 description: Time of that revision.
+                format: date-time
                 type: string
               phase:
-                description: Pending, Running, Succeeded or Failed. The last two are
-                  final.
+                description: Succeeded and Failed are final.
+                enum:
+                - Pending
+                - Running
+                - Succeeded
+                - Failed
                 type: string
               revision:
                 description: Revision of the store that the backup holds.
+                format: int64
                 type: integer
               sha256:
                 description: SHA-256 of the backup, in hexadecimal.
                 type: string
               sizeBytes:
                 description: Size of the backup.
+                format: int64
                 type: integer
-              startedAt:
+              startTime:
                 description: Time at which the backup reached the front of the queue.
+                format: date-time
                 type: string
               time:
                 description: Time at which the store had that revision.
+                format: date-time
+                type: string
+              type:
+                description: What was saved. None means that nothing had changed.
+                enum:
+                - Full
+                - Delta
+                - None
                 type: string
               uri:
                 description: Where the backup is.
@@ -353,15 +423,22 @@ spec:
                 description: The newest verification in the destination. It is of
                   this backup if the revisions are equal.
                 properties:
-                  restoreSeconds:
-                    description: Seconds that the restore took.
-                    type: number
+                  restoreDuration:
+                    description: How long the restore took.
+                    format: duration
+                    type: string
                   revision:
                     description: Revision at which the hashes were equal.
+                    format: int64
                     type: integer
                   time:
                     description: Time of the verification.
+                    format: date-time
                     type: string
+                required:
+                - restoreDuration
+                - revision
+                - time
                 type: object
               warning:
                 description: What went wrong after the backup was saved, such as a
@@ -375,6 +452,8 @@ spec:
         - message: 'metadata.name: must be at most 63 characters, because it is used
             as a label'
           rule: self.metadata.name.size() <= 63
+    selectableFields:
+    - jsonPath: .spec.clusterRef.name
     served: true
     storage: true
     subresources:

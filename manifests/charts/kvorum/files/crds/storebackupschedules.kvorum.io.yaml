@@ -7,6 +7,8 @@ spec:
   group: kvorum.io
   names:
     kind: StoreBackupSchedule
+    categories:
+    - kvorum
     plural: storebackupschedules
     shortNames:
     - kvbs
@@ -35,7 +37,7 @@ spec:
     - jsonPath: .status.unarchivedRevisions
       name: Unarchived
       type: integer
-    - jsonPath: .status.nextBackupAt
+    - jsonPath: .status.nextBackupTime
       name: Next
       priority: 1
       type: string
@@ -46,7 +48,7 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    name: v1alpha1
+    name: v1beta1
     schema:
       openAPIV3Schema:
         description: A StoreBackupSchedule makes full backups and deltas of a cluster,
@@ -61,9 +63,9 @@ spec:
                   enabled and asks for no client certificates.
                 properties:
                   name:
-                    description: Name of the Secret.
+                    description: Name of the object.
                     maxLength: 253
-                    minLength: 1
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string
                 required:
                 - name
@@ -72,32 +74,47 @@ spec:
                 description: The StoreCluster to back up. It must be in the same namespace.
                 properties:
                   name:
-                    description: Name of the StoreCluster.
-                    maxLength: 40
-                    minLength: 1
-                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                    description: Name of the object.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string
                 required:
                 - name
                 type: object
               deltas:
+                default:
+                  interval: 5m
+                  maxHeldHistory: 1Gi
+                  mode: Enabled
                 description: Saves the changes between full backups.
                 properties:
-                  enabled:
-                    description: 'If false, only full backups are made. Default: true.'
-                    type: boolean
                   interval:
-                    description: 'Time between deltas, such as 30s, 5m or 1h. While
-                      the revision stands still, it is at least an hour. Default:
-                      5m.'
-                    maxLength: 16
-                    pattern: ^([1-9][0-9]{1,4}s|[1-9][0-9]{0,3}m|[1-9][0-9]?h)$
+                    default: 5m
+                    description: Time between deltas. While the revision stands still,
+                      it is at least an hour.
+                    format: duration
+                    maxLength: 28
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be at least 10s
+                      rule: self >= duration('10s')
                   maxHeldHistory:
-                    description: 'How much compacted history the members keep until
-                      it is saved. Default: 1Gi.'
-                    maxLength: 32
-                    pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi|k|M|G)?$
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    default: 1Gi
+                    description: How much compacted history the members keep until
+                      it is saved.
+                    minimum: 1.0
+                    pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                    x-kubernetes-int-or-string: true
+                  mode:
+                    default: Enabled
+                    description: With Disabled, only full backups are made.
+                    enum:
+                    - Enabled
+                    - Disabled
                     type: string
                 type: object
               destination:
@@ -107,6 +124,14 @@ spec:
                   s3:
                     description: A bucket of any store with the S3 API.
                     properties:
+                      addressingStyle:
+                        default: VirtualHosted
+                        description: Whether the bucket is named in the URL's host
+                          or in its path. MinIO and Ceph usually need Path.
+                        enum:
+                        - VirtualHosted
+                        - Path
+                        type: string
                       bucket:
                         description: Name of the bucket. It must exist.
                         maxLength: 255
@@ -118,21 +143,21 @@ spec:
                           endpoint. Default: the public CAs.'
                         properties:
                           name:
-                            description: Name of the Secret.
+                            description: Name of the object.
                             maxLength: 253
-                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
                         required:
                         - name
                         type: object
                       credentialsSecretRef:
                         description: 'Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
-                          Default: the identity of job.serviceAccountName.'
+                          Default: the identity of the Job''s service account.'
                         properties:
                           name:
-                            description: Name of the Secret.
+                            description: Name of the object.
                             maxLength: 253
-                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
                         required:
                         - name
@@ -149,10 +174,6 @@ spec:
                         maxLength: 2048
                         pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                         type: string
-                      pathStyle:
-                        description: If true, the bucket is named in the URL's path
-                          and not in its host, as MinIO and Ceph usually need.
-                        type: boolean
                       prefix:
                         description: 'Folder in the bucket, such as prod/orders. Default:
                           the top of the bucket.'
@@ -186,44 +207,84 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'destination: set exactly one of s3 and volume'
+                - message: set exactly one of s3 and volume
                   rule: has(self.s3) != has(self.volume)
-              immediate:
-                description: If true, the first backup does not wait for the schedule.
-                type: boolean
+              existingBackups:
+                default: Refuse
+                description: Adopt continues the backups that a schedule with another
+                  name has made in the destination.
+                enum:
+                - Refuse
+                - Adopt
+                type: string
+              firstBackup:
+                default: Scheduled
+                description: Immediate makes the first backup without waiting for
+                  the schedule.
+                enum:
+                - Scheduled
+                - Immediate
+                type: string
               job:
-                description: Customizes the Jobs.
+                description: Customizes the Jobs, on top of the StoreCluster's spec.job.
                 properties:
                   activeDeadlineSeconds:
                     description: 'Seconds after which an unfinished Job fails. Default:
                       7200.'
+                    format: int64
                     maximum: 604800.0
                     minimum: 1.0
                     type: integer
-                  annotations:
-                    additionalProperties:
-                      type: string
-                    description: Annotations to add to the Pod. Keys that start with
-                      kvorum.io/ are ignored.
-                    maxProperties: 64
-                    type: object
                   image:
                     description: 'Kvorum''s store image, with tag or digest. Default:
-                      the members'' image; for upstream etcd, the store image of the
-                      operator''s version.'
+                      the members'' image; with the engine Etcd, the store image of
+                      the operator''s version.'
                     maxLength: 512
                     pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
                     type: string
-                  labels:
-                    additionalProperties:
-                      type: string
-                    description: Labels to add to the Pod. Keys that start with kvorum.io/
-                      are ignored.
-                    maxProperties: 64
+                  podTemplate:
+                    description: Customizes the Pod, on top of the members' podTemplate.
+                      The members' sidecars, anti-affinity and spread constraints
+                      are left out.
+                    properties:
+                      metadata:
+                        description: Labels and annotations of the Pod.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                          labels:
+                            additionalProperties:
+                              pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                              type: string
+                            description: Labels to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                        type: object
+                      spec:
+                        description: 'A strategic merge patch for the Pod''s spec:
+                          node selectors, tolerations, affinity, security contexts,
+                          variables, volumes, further containers and so on. The main
+                          container is named store. Its image, command, ports, probes
+                          and data volume cannot be changed here.'
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                     type: object
                   resources:
-                    description: 'CPU and memory of the Pod. Default: requests of
-                      100m and 256Mi, and no limits.'
+                    description: 'CPU and memory of the Pod. Default: the members''.'
                     properties:
                       claims:
                         items:
@@ -234,6 +295,7 @@ spec:
                               type: string
                           type: object
                         type: array
+                        x-kubernetes-list-type: atomic
                       limits:
                         additionalProperties:
                           anyOf:
@@ -249,22 +311,19 @@ spec:
                           x-kubernetes-int-or-string: true
                         type: object
                     type: object
-                  serviceAccountName:
-                    description: ServiceAccount of the Pod. Set it to reach a bucket
-                      with the Pod's identity.
-                    maxLength: 253
-                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                    type: string
                   workVolume:
                     description: 'A temporary volume for the Job''s files. It needs
                       three times the size of the database. Default: an emptyDir on
                       the node.'
                     properties:
                       size:
+                        anyOf:
+                        - type: integer
+                        - type: string
                         description: Size of the volume, such as 20Gi.
-                        maxLength: 32
-                        pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi|k|M|G)?$
-                        type: string
+                        minimum: 1.0
+                        pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                        x-kubernetes-int-or-string: true
                       storageClassName:
                         description: 'StorageClass of the volume. Default: the default
                           StorageClass.'
@@ -274,16 +333,18 @@ spec:
                     - size
                     type: object
                 type: object
-              onDelete:
-                description: 'Retain or Delete the backups of status.clusterID when
-                  the schedule is deleted. Default: Retain.'
-                maxLength: 16
-                pattern: ^(Retain|Delete)$
-                type: string
+              paused:
+                default: false
+                description: If true, no backup starts. One that is running finishes.
+                type: boolean
               retention:
-                description: 'Which full backups are kept, each with its deltas. The
-                  newest and the newest verified one always are. Default: the last
-                  3, 7 daily and 4 weekly.'
+                default:
+                  keepLast: 3
+                  keep:
+                    daily: 7
+                    weekly: 4
+                description: Which full backups are kept, each with its deltas. The
+                  newest and the newest verified one always are.
                 properties:
                   keep:
                     description: Keep the newest full backup of each hour, day, week
@@ -291,37 +352,51 @@ spec:
                     properties:
                       daily:
                         description: Number of days.
+                        format: int32
                         maximum: 10000.0
                         minimum: 1.0
                         type: integer
                       hourly:
                         description: Number of hours.
+                        format: int32
                         maximum: 10000.0
                         minimum: 1.0
                         type: integer
                       monthly:
                         description: Number of months.
+                        format: int32
                         maximum: 10000.0
                         minimum: 1.0
                         type: integer
                       weekly:
                         description: Number of weeks.
+                        format: int32
                         maximum: 10000.0
                         minimum: 1.0
                         type: integer
                     type: object
                   keepLast:
                     description: Keep this many of the newest full backups.
+                    format: int32
                     maximum: 10000.0
                     minimum: 1.0
                     type: integer
                   maxAge:
                     description: Keep the full backups that are younger than this,
-                      such as 36h or 30d.
-                    maxLength: 16
-                    pattern: ^[1-9][0-9]{0,4}(m|h|d)$
+                      such as 720h.
+                    format: duration
+                    maxLength: 28
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be at least 1m
+                      rule: self >= duration('1m')
                 type: object
+                x-kubernetes-validations:
+                - message: set at least one rule, or remove retention to get the default
+                  rule: has(self.keepLast) || has(self.maxAge) || (has(self.keep)
+                    && (has(self.keep.hourly) || has(self.keep.daily) || has(self.keep.weekly)
+                    || has(self.keep.monthly)))
               schedule:
                 description: 'When to make full backups: minute, hour, day of month,
                   month and day of week, as in cron. Each cluster starts up to 5 minutes
@@ -329,40 +404,50 @@ spec:
                 maxLength: 128
                 pattern: ^[0-9*,/-]+( +[0-9A-Za-z*,/-]+){4}$
                 type: string
-              suspend:
-                description: If true, no backup starts. One that is running finishes.
-                type: boolean
-              takeOver:
-                description: If true, the schedule continues the backups of a schedule
-                  with another name.
-                type: boolean
               timeZone:
-                description: 'Time zone of both schedules, such as Europe/Berlin.
-                  Default: UTC.'
+                default: UTC
+                description: Time zone of both schedules, such as Europe/Berlin.
                 maxLength: 64
                 pattern: ^[A-Za-z][A-Za-z0-9_+/-]*$
                 type: string
               verification:
+                default:
+                  mode: Enabled
+                  schedule: 30 3 * * *
                 description: Restores the backups and compares the result with the
                   cluster.
                 properties:
-                  enabled:
-                    description: 'If false, the backups are never verified. Default:
-                      true.'
-                    type: boolean
+                  mode:
+                    default: Enabled
+                    description: With Disabled, the backups are never verified.
+                    enum:
+                    - Enabled
+                    - Disabled
+                    type: string
                   schedule:
-                    description: 'When to verify, as in cron. The first verification
-                      follows the first backup. Default: 30 3 * * *.'
+                    default: 30 3 * * *
+                    description: When to verify, as in cron. The first verification
+                      follows the first backup.
                     maxLength: 128
                     pattern: ^[0-9*,/-]+( +[0-9A-Za-z*,/-]+){4}$
                     type: string
                 type: object
+              whenDeleted:
+                default: Retain
+                description: What becomes of the backups of status.clusterID when
+                  the schedule is deleted.
+                enum:
+                - Retain
+                - Delete
+                type: string
             required:
             - clusterRef
             - destination
             - schedule
             type: object
           status:
+            default:
+              observedGeneration: -1
             description: What the schedule has saved, and what it does next.
             properties:
               clusterID:
@@ -370,71 +455,98 @@ spec:
                   hexadecimal.
                 type: string
               conditions:
-                description: Ready, Reconciling, Stalled, Verified, Continuous.
+                description: Ready, Reconciling, Stalled, Verified and Continuous.
                 items:
                   properties:
                     lastTransitionTime:
+                      format: date-time
                       type: string
                     message:
                       type: string
                     observedGeneration:
+                      format: int64
                       type: integer
                     reason:
                       type: string
                     status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                       type: string
                     type:
                       type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               lastBackup:
                 description: The newest full backup or delta.
                 properties:
                   revision:
                     description: Revision of the store.
+                    format: int64
                     type: integer
                   time:
                     description: Time at which the store had that revision.
+                    format: date-time
                     type: string
                   uri:
                     description: Where the backup is.
                     type: string
                 type: object
-              memory:
-                description: 'Internal: what the operator must remember between runs,
-                  as JSON.'
-                type: string
-              nextBackupAt:
+              nextBackupTime:
                 description: Time at which the next full backup is due.
+                format: date-time
                 type: string
-              nextVerificationAt:
+              nextVerificationTime:
                 description: Time at which the next verification is due.
+                format: date-time
                 type: string
               observedGeneration:
-                description: Generation of the spec that this status describes.
+                description: Generation of the spec that this status describes. It
+                  is -1 until the operator has seen the object.
+                format: int64
                 type: integer
               oldestRevision:
                 description: Oldest revision that can be restored.
+                format: int64
                 type: integer
               oldestTime:
                 description: Time of that revision.
+                format: date-time
                 type: string
               unarchivedRevisions:
                 description: Number of revisions that are in no backup yet. It is
                   updated twice a minute.
+                format: int64
                 type: integer
               verified:
                 description: The newest verification.
                 properties:
-                  restoreSeconds:
-                    description: Seconds that the restore took.
-                    type: number
+                  restoreDuration:
+                    description: How long the restore took.
+                    format: duration
+                    type: string
                   revision:
                     description: Revision at which the hashes were equal.
+                    format: int64
                     type: integer
                   time:
                     description: Time of the verification.
+                    format: date-time
                     type: string
+                required:
+                - restoreDuration
+                - revision
+                - time
                 type: object
             type: object
         required:
@@ -444,6 +556,8 @@ spec:
         - message: 'metadata.name: must be at most 63 characters, because it is used
             as a label'
           rule: self.metadata.name.size() <= 63
+    selectableFields:
+    - jsonPath: .spec.clusterRef.name
     served: true
     storage: true
     subresources:

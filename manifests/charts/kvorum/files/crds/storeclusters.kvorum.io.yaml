@@ -7,6 +7,8 @@ spec:
   group: kvorum.io
   names:
     kind: StoreCluster
+    categories:
+    - kvorum
     plural: storeclusters
     shortNames:
     - kvc
@@ -14,17 +16,17 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - jsonPath: .status.verdict
-      name: Verdict
+    - jsonPath: .status.health
+      name: Health
       type: string
-    - jsonPath: .status.mayFail
-      name: May-Fail
-      type: integer
     - jsonPath: .status.readyReplicas
       name: Ready
       type: integer
     - jsonPath: .spec.replicas
       name: Desired
+      type: integer
+    - jsonPath: .status.failuresTolerated
+      name: Tolerates
       type: integer
     - jsonPath: .status.leader
       name: Leader
@@ -32,24 +34,18 @@ spec:
     - jsonPath: .status.version
       name: Version
       type: string
-    - jsonPath: .status.phase
-      name: Phase
-      type: string
-    - jsonPath: .status.conditions[?(@.type=="Available")].status
-      name: Available
-      type: string
-    - jsonPath: .status.conditions[?(@.type=="Degraded")].reason
-      name: Degraded
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
       priority: 1
       type: string
-    - jsonPath: .status.operation.message
-      name: Operation
+    - jsonPath: .status.conditions[?(@.type=="Ready")].message
+      name: Message
       priority: 1
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    name: v1alpha1
+    name: v1beta1
     schema:
       openAPIV3Schema:
         description: A StoreCluster is a replicated key-value store with the etcd
@@ -71,23 +67,22 @@ spec:
                         properties:
                           revision:
                             description: The revision to restore.
+                            format: int64
                             minimum: 1.0
                             type: integer
                           time:
                             description: The time to restore, such as 2026-12-24T18:00:00Z.
-                            maxLength: 40
-                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$
+                            format: date-time
                             type: string
                         type: object
                         x-kubernetes-validations:
-                        - message: 'spec.bootstrap.restore.at: set exactly one of
-                            revision and time'
+                        - message: set exactly one of revision and time
                           rule: has(self.revision) != has(self.time)
                       backupRef:
                         description: A StoreBackup in the same namespace.
                         properties:
                           name:
-                            description: Name of the StoreBackup.
+                            description: Name of the object.
                             maxLength: 253
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
@@ -95,9 +90,11 @@ spec:
                         - name
                         type: object
                       bumpRevision:
-                        description: 'Raises the revision by this much and marks it
+                        default: 0
+                        description: Raises the revision by this much and marks it
                           compacted, so that watchers start anew. Use 1000000000 behind
-                          a kube-apiserver. Default: 0.'
+                          a kube-apiserver.
+                        format: int64
                         maximum: 1.0E15
                         minimum: 0.0
                         type: integer
@@ -114,6 +111,15 @@ spec:
                           s3:
                             description: A bucket of any store with the S3 API.
                             properties:
+                              addressingStyle:
+                                default: VirtualHosted
+                                description: Whether the bucket is named in the URL's
+                                  host or in its path. MinIO and Ceph usually need
+                                  Path.
+                                enum:
+                                - VirtualHosted
+                                - Path
+                                type: string
                               bucket:
                                 description: Name of the bucket. It must exist.
                                 maxLength: 255
@@ -125,9 +131,9 @@ spec:
                                   of the endpoint. Default: the public CAs.'
                                 properties:
                                   name:
-                                    description: Name of the Secret.
+                                    description: Name of the object.
                                     maxLength: 253
-                                    minLength: 1
+                                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     type: string
                                 required:
                                 - name
@@ -135,12 +141,12 @@ spec:
                               credentialsSecretRef:
                                 description: 'Secret with the keys AWS_ACCESS_KEY_ID
                                   and AWS_SECRET_ACCESS_KEY. Default: the identity
-                                  of job.serviceAccountName.'
+                                  of the Job''s service account.'
                                 properties:
                                   name:
-                                    description: Name of the Secret.
+                                    description: Name of the object.
                                     maxLength: 253
-                                    minLength: 1
+                                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     type: string
                                 required:
                                 - name
@@ -157,11 +163,6 @@ spec:
                                 maxLength: 2048
                                 pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                                 type: string
-                              pathStyle:
-                                description: If true, the bucket is named in the URL's
-                                  path and not in its host, as MinIO and Ceph usually
-                                  need.
-                                type: boolean
                               prefix:
                                 description: 'Folder in the bucket, such as prod/orders.
                                   Default: the top of the bucket.'
@@ -196,7 +197,7 @@ spec:
                             type: object
                         type: object
                         x-kubernetes-validations:
-                        - message: 'destination: set exactly one of s3 and volume'
+                        - message: set exactly one of s3 and volume
                           rule: has(self.s3) != has(self.volume)
                       file:
                         description: Path of one file in the destination that etcd
@@ -212,33 +213,64 @@ spec:
                           activeDeadlineSeconds:
                             description: 'Seconds after which an unfinished Job fails.
                               Default: 7200.'
+                            format: int64
                             maximum: 604800.0
                             minimum: 1.0
                             type: integer
-                          annotations:
-                            additionalProperties:
-                              type: string
-                            description: Annotations to add to the Pod. Keys that
-                              start with kvorum.io/ are ignored.
-                            maxProperties: 64
-                            type: object
                           image:
                             description: 'Kvorum''s store image, with tag or digest.
-                              Default: the members'' image; for upstream etcd, the
-                              store image of the operator''s version.'
+                              Default: the members'' image; with the engine Etcd,
+                              the store image of the operator''s version.'
                             maxLength: 512
                             pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
                             type: string
-                          labels:
-                            additionalProperties:
-                              type: string
-                            description: Labels to add to the Pod. Keys that start
-                              with kvorum.io/ are ignored.
-                            maxProperties: 64
+                          podTemplate:
+                            description: Customizes the Pod, on top of the members'
+                              podTemplate. The members' sidecars, anti-affinity and
+                              spread constraints are left out.
+                            properties:
+                              metadata:
+                                description: Labels and annotations of the Pod.
+                                properties:
+                                  annotations:
+                                    additionalProperties:
+                                      type: string
+                                    description: Annotations to add.
+                                    maxProperties: 64
+                                    type: object
+                                    x-kubernetes-validations:
+                                    - message: each key must be a qualified name such
+                                        as example.org/team, and must not start with
+                                        kvorum.io/
+                                      rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                        && !key.startsWith('kvorum.io/'))
+                                  labels:
+                                    additionalProperties:
+                                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                                      type: string
+                                    description: Labels to add.
+                                    maxProperties: 64
+                                    type: object
+                                    x-kubernetes-validations:
+                                    - message: each key must be a qualified name such
+                                        as example.org/team, and must not start with
+                                        kvorum.io/
+                                      rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                        && !key.startsWith('kvorum.io/'))
+                                type: object
+                              spec:
+                                description: 'A strategic merge patch for the Pod''s
+                                  spec: node selectors, tolerations, affinity, security
+                                  contexts, variables, volumes, further containers
+                                  and so on. The main container is named store. Its
+                                  image, command, ports, probes and data volume cannot
+                                  be changed here.'
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
                             type: object
                           resources:
-                            description: 'CPU and memory of the Pod. Default: requests
-                              of 100m and 256Mi, and no limits.'
+                            description: 'CPU and memory of the Pod. Default: the
+                              members''.'
                             properties:
                               claims:
                                 items:
@@ -249,6 +281,7 @@ spec:
                                       type: string
                                   type: object
                                 type: array
+                                x-kubernetes-list-type: atomic
                               limits:
                                 additionalProperties:
                                   anyOf:
@@ -264,22 +297,19 @@ spec:
                                   x-kubernetes-int-or-string: true
                                 type: object
                             type: object
-                          serviceAccountName:
-                            description: ServiceAccount of the Pod. Set it to reach
-                              a bucket with the Pod's identity.
-                            maxLength: 253
-                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                            type: string
                           workVolume:
                             description: 'A temporary volume for the Job''s files.
                               It needs three times the size of the database. Default:
                               an emptyDir on the node.'
                             properties:
                               size:
+                                anyOf:
+                                - type: integer
+                                - type: string
                                 description: Size of the volume, such as 20Gi.
-                                maxLength: 32
-                                pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi|k|M|G)?$
-                                type: string
+                                minimum: 1.0
+                                pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                                x-kubernetes-int-or-string: true
                               storageClassName:
                                 description: 'StorageClass of the volume. Default:
                                   the default StorageClass.'
@@ -291,163 +321,374 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-validations:
-                    - message: 'spec.bootstrap.restore: set exactly one of backupRef
-                        and destination'
+                    - message: set exactly one of backupRef and destination
                       rule: has(self.backupRef) != has(self.destination)
-                    - message: 'spec.bootstrap.restore: clusterID and file need destination'
+                    - message: clusterID and file need destination
                       rule: has(self.destination) || !(has(self.clusterID) || has(self.file))
-                    - message: 'spec.bootstrap.restore: a file is restored as it is,
-                        without clusterID or at'
+                    - message: a file is restored as it is, without clusterID or at
                       rule: '!has(self.file) || !(has(self.clusterID) || has(self.at))'
                 type: object
               config:
+                default:
+                  autoCompaction:
+                    mode: Periodic
+                    retention: 1h
+                  electionTimeout: 1s
+                  heartbeatInterval: 100ms
+                  maxRequestBytes: 1572864
+                  maxTxnOps: 128
                 description: Configuration of the store. Most fields correspond to
-                  etcd flags.
+                  etcd's flags.
                 properties:
                   autoCompaction:
-                    description: 'Automatic compaction of old revisions. Default:
-                      revisions are kept until a client compacts them.'
+                    default:
+                      mode: Periodic
+                      retention: 1h
+                    description: Automatic compaction of old revisions.
                     properties:
                       mode:
-                        description: Periodic keeps the history for a period of time.
-                          Revision keeps a fixed number of revisions.
-                        pattern: ^(Periodic|Revision)$
+                        default: Periodic
+                        description: Periodic keeps the history of a period of time,
+                          and Revision a number of revisions. None keeps it until
+                          a client compacts it; without such a client the store fills
+                          up.
+                        enum:
+                        - Periodic
+                        - Revision
+                        - None
                         type: string
                       retention:
-                        description: 'How much history to keep: a duration such as
-                          1h for Periodic, or a number of revisions such as 10000
-                          for Revision.'
-                        maxLength: 32
+                        default: 1h
+                        description: The period to keep if mode is Periodic.
+                        format: duration
+                        maxLength: 28
+                        pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                         type: string
-                    required:
-                    - mode
-                    - retention
+                        x-kubernetes-validations:
+                        - message: must be at least 1s
+                          rule: self >= duration('1s')
+                      revisions:
+                        description: The number of revisions to keep if mode is Revision.
+                        format: int64
+                        minimum: 1.0
+                        type: integer
                     type: object
                     x-kubernetes-validations:
-                    - message: 'spec.config.autoCompaction.retention: must be a duration
-                        such as 1h when mode is Periodic, or a number of revisions
-                        such as 10000 when mode is Revision'
-                      rule: 'self.mode == ''Periodic'' ? self.retention.matches(''^[1-9][0-9]*(s|m|h)$'')
-                        : self.retention.matches(''^[1-9][0-9]*$'')'
+                    - message: revisions is required when mode is Revision, and not
+                        allowed otherwise
+                      rule: (self.mode == 'Revision') == has(self.revisions)
                   electionTimeout:
                     default: 1s
                     description: How long a follower waits for a heartbeat before
-                      it starts an election. Must be at least five times heartbeatInterval
+                      it starts an election. It must be at least five times heartbeatInterval
                       and at most 50s.
-                    maxLength: 16
-                    pattern: ^[1-9][0-9]*(ms|s)$
+                    format: duration
+                    maxLength: 28
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be at most 50s
+                      rule: self <= duration('50s')
                   heartbeatInterval:
                     default: 100ms
                     description: Interval between the leader's heartbeats.
-                    maxLength: 16
-                    pattern: ^[1-9][0-9]*(ms|s)$
+                    format: duration
+                    maxLength: 28
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be at least 1ms
+                      rule: self >= duration('1ms')
                   maxFeatureLevel:
                     description: 'Upper limit for status.featureLevel. To keep a rollback
                       possible, set it to the current level when you upgrade spec.version,
-                      and remove it afterwards. Upstream etcd ignores it. Default:
+                      and remove it afterwards. The engine Etcd ignores it. Default:
                       no limit.'
+                    format: int32
                     maximum: 1000.0
                     minimum: 1.0
                     type: integer
                   maxRequestBytes:
-                    description: 'Maximum size of a client request in bytes. Default:
-                      1572864.'
+                    default: 1572864
+                    description: Maximum size of a client request in bytes.
+                    format: int64
                     minimum: 1.0
                     type: integer
                   maxTxnOps:
-                    description: 'Maximum number of operations in a transaction. Default:
-                      128.'
+                    default: 128
+                    description: Maximum number of operations in a transaction.
+                    format: int32
                     minimum: 1.0
                     type: integer
                   quotaBackendBytes:
+                    anyOf:
+                    - type: integer
+                    - type: string
                     description: 'Storage quota for keys and their history, such as
                       8Gi. The store rejects writes when it exceeds the quota. Default:
                       2Gi.'
-                    maxLength: 32
-                    pattern: ^[1-9][0-9]*(Ki|Mi|Gi|Ti|k|M|G|T)?$
-                    type: string
-                  snapshotCount:
-                    description: Number of log entries between snapshots. Applies
-                      only to upstream etcd.
                     minimum: 1.0
-                    type: integer
+                    pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                    x-kubernetes-int-or-string: true
                 type: object
                 x-kubernetes-validations:
-                - message: 'spec.config.electionTimeout: must be at least five times
-                    spec.config.heartbeatInterval'
-                  rule: duration(self.electionTimeout) >= duration(self.heartbeatInterval)
-                    + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)
-                    + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)
-                - message: 'spec.config.electionTimeout: must be at most 50s'
-                  rule: duration(self.electionTimeout) <= duration('50s')
+                - message: electionTimeout must be at least five times heartbeatInterval
+                  rule: self.electionTimeout >= self.heartbeatInterval + self.heartbeatInterval
+                    + self.heartbeatInterval + self.heartbeatInterval + self.heartbeatInterval
+              dataLossAcknowledgedFor:
+                description: Set it to status.clusterID to acknowledge that a recovery
+                  may have lost data. That ends the condition DataLossPossible. You
+                  can remove it afterwards.
+                maxLength: 16
+                pattern: ^[0-9a-f]{1,16}$
+                type: string
+              engine:
+                default: Kvorum
+                description: 'The store that the members run: Kvorum, or upstream
+                  etcd. It cannot be changed.'
+                enum:
+                - Kvorum
+                - Etcd
+                type: string
+                x-kubernetes-validations:
+                - message: cannot be changed; restore a backup into a new cluster
+                  rule: self == oldSelf
               failurePolicy:
+                default:
+                  crashLoopRestarts: 5
+                  minTimeBetweenReplacements: 10m
+                  mode: Auto
+                  nodeLost: Replace
+                  replaceAfter: 2m
                 description: Controls when the operator replaces a failed member.
                 properties:
                   crashLoopRestarts:
-                    description: 'Number of consecutive container restarts after which
-                      a member is considered failed. Default: 5.'
+                    default: 5
+                    description: Number of consecutive container restarts after which
+                      a member is considered failed.
+                    format: int32
                     maximum: 100.0
                     minimum: 1.0
                     type: integer
                   minTimeBetweenReplacements:
-                    description: 'Minimum time between two replacements. It does not
-                      apply to members that have lost their data. Default: 10m.'
-                    maxLength: 16
-                    pattern: ^[0-9]+(s|m|h)$
+                    default: 10m
+                    description: Minimum time between two replacements. It does not
+                      apply to members that have lost their data.
+                    format: duration
+                    maxLength: 28
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
                   mode:
+                    default: Auto
                     description: 'Auto: the operator replaces failed members. Manual:
-                      it only reports them. Default: Auto.'
-                    pattern: ^(Auto|Manual)$
+                      it only reports them.'
+                    enum:
+                    - Auto
+                    - Manual
                     type: string
                   nodeLost:
+                    default: Replace
                     description: 'Replace: the operator replaces a member whose node
-                      is lost. Wait: it waits for the node to return. Default: Replace.'
-                    pattern: ^(Replace|Wait)$
+                      is lost. Wait: it waits for the node to return.'
+                    enum:
+                    - Replace
+                    - Wait
                     type: string
                   replaceAfter:
-                    description: 'How long a member must be down before the operator
+                    default: 2m
+                    description: How long a member must be down before the operator
                       replaces it. A member that has lost its data is replaced immediately.
-                      Default: 2m.'
-                    maxLength: 16
-                    pattern: ^[0-9]+(s|m|h)$
+                    format: duration
+                    maxLength: 28
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                     type: string
                 type: object
               image:
+                default:
+                  pullPolicy: IfNotPresent
                 description: Container image of the members.
                 properties:
                   command:
                     description: Overrides the image's entrypoint. Set it if the entrypoint
-                      is not the server. The operator passes etcd flags as arguments.
+                      is not the server. The operator passes etcd's flags as arguments.
                     items:
                       type: string
+                    maxItems: 16
                     type: array
+                    x-kubernetes-list-type: atomic
                   digest:
-                    description: Image digest. If set, it is used instead of the tag.
+                    description: Pins the image of spec.version to this digest. Change
+                      the two together.
                     pattern: ^sha256:[0-9a-f]{64}$
                     type: string
                   pullPolicy:
-                    description: 'Image pull policy: Always, IfNotPresent or Never.
-                      Default: IfNotPresent.'
-                    pattern: ^(Always|IfNotPresent|Never)$
+                    default: IfNotPresent
+                    description: When the kubelet pulls the image.
+                    enum:
+                    - Always
+                    - IfNotPresent
+                    - Never
                     type: string
                   pullSecrets:
-                    description: Names of the Secrets that hold registry credentials.
+                    description: Secrets that hold registry credentials.
                     items:
-                      type: string
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 16
                     type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   repository:
-                    description: 'Image repository, without a tag. A repository that
-                      ends in /etcd is treated as upstream etcd. Default: ghcr.io/kvorum/store.'
+                    description: 'Image repository, without a tag. It is required
+                      with the engine Etcd. Default: the operator''s --store-repository.'
                     maxLength: 255
                     pattern: ^[a-z0-9]([a-z0-9._:/-]*[a-z0-9])?$
                     type: string
-                  tag:
-                    description: 'Image tag. Default: spec.version.'
-                    pattern: ^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$
+                type: object
+              inheritedMetadata:
+                description: Labels and annotations of everything that the operator
+                  creates for the cluster. An edit restarts no member.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations to add.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: each key must be a qualified name such as example.org/team,
+                        and must not start with kvorum.io/
+                      rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                        && !key.startsWith('kvorum.io/'))
+                  labels:
+                    additionalProperties:
+                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                      type: string
+                    description: Labels to add.
+                    maxProperties: 64
+                    type: object
+                    x-kubernetes-validations:
+                    - message: each key must be a qualified name such as example.org/team,
+                        and must not start with kvorum.io/
+                      rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                        && !key.startsWith('kvorum.io/'))
+                type: object
+              job:
+                description: Customizes every Job of the cluster. A backup, a restore
+                  or a recovery can add its own settings.
+                properties:
+                  activeDeadlineSeconds:
+                    description: 'Seconds after which an unfinished Job fails. Default:
+                      7200.'
+                    format: int64
+                    maximum: 604800.0
+                    minimum: 1.0
+                    type: integer
+                  image:
+                    description: 'Kvorum''s store image, with tag or digest. Default:
+                      the members'' image; with the engine Etcd, the store image of
+                      the operator''s version.'
+                    maxLength: 512
+                    pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
                     type: string
+                  podTemplate:
+                    description: Customizes the Pod, on top of the members' podTemplate.
+                      The members' sidecars, anti-affinity and spread constraints
+                      are left out.
+                    properties:
+                      metadata:
+                        description: Labels and annotations of the Pod.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                          labels:
+                            additionalProperties:
+                              pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                              type: string
+                            description: Labels to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                        type: object
+                      spec:
+                        description: 'A strategic merge patch for the Pod''s spec:
+                          node selectors, tolerations, affinity, security contexts,
+                          variables, volumes, further containers and so on. The main
+                          container is named store. Its image, command, ports, probes
+                          and data volume cannot be changed here.'
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                    type: object
+                  resources:
+                    description: 'CPU and memory of the Pod. Default: the members''.'
+                    properties:
+                      claims:
+                        items:
+                          properties:
+                            name:
+                              type: string
+                            request:
+                              type: string
+                          type: object
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      limits:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          x-kubernetes-int-or-string: true
+                        type: object
+                      requests:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          x-kubernetes-int-or-string: true
+                        type: object
+                    type: object
+                  workVolume:
+                    description: 'A temporary volume for the Job''s files. It needs
+                      three times the size of the database. Default: an emptyDir on
+                      the node.'
+                    properties:
+                      size:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: Size of the volume, such as 20Gi.
+                        minimum: 1.0
+                        pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                        x-kubernetes-int-or-string: true
+                      storageClassName:
+                        description: 'StorageClass of the volume. Default: the default
+                          StorageClass.'
+                        maxLength: 253
+                        type: string
+                    required:
+                    - size
+                    type: object
                 type: object
               maintenanceWindows:
                 description: 'Time windows in which a spec change may restart healthy
@@ -455,25 +696,39 @@ spec:
                 items:
                   properties:
                     days:
-                      description: 'Days on which the window opens: Mon, Tue, Wed,
-                        Thu, Fri, Sat, Sun. Default: every day.'
+                      description: 'Days on which the window opens. Default: every
+                        day.'
                       items:
-                        pattern: ^(Mon|Tue|Wed|Thu|Fri|Sat|Sun)$
+                        enum:
+                        - Mon
+                        - Tue
+                        - Wed
+                        - Thu
+                        - Fri
+                        - Sat
+                        - Sun
                         type: string
                       maxItems: 7
+                      minItems: 1
                       type: array
+                      x-kubernetes-list-type: set
                     duration:
                       description: How long the window stays open, such as 90m or
-                        4h. At most 24h.
-                      pattern: ^([1-9][0-9]{0,2}m|([1-9]|1[0-9]|2[0-4])h)$
+                        4h.
+                      format: duration
+                      maxLength: 28
+                      pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
                       type: string
+                      x-kubernetes-validations:
+                      - message: must be between 1m and 24h
+                        rule: self >= duration('1m') && self <= duration('24h')
                     start:
                       description: Time at which the window opens, such as 02:00.
                       pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                       type: string
                     timeZone:
-                      description: 'Time zone of start, such as Europe/Berlin. Default:
-                        UTC.'
+                      default: UTC
+                      description: Time zone of start, such as Europe/Berlin.
                       maxLength: 64
                       pattern: ^[A-Za-z][A-Za-z0-9_+/-]*$
                       type: string
@@ -483,521 +738,69 @@ spec:
                   type: object
                 maxItems: 16
                 type: array
+                x-kubernetes-list-type: atomic
               paused:
+                default: false
                 description: If true, the operator only updates the status. It makes
                   no changes and no repairs.
                 type: boolean
               podTemplate:
-                description: Customizes the members' Pods.
+                description: Customizes the members' Pods. Jobs start from it too.
                 properties:
-                  affinity:
-                    description: Affinity of the Pods. It replaces the default, which
-                      prefers a different node for each member.
-                    properties:
-                      nodeAffinity:
-                        properties:
-                          preferredDuringSchedulingIgnoredDuringExecution:
-                            items:
-                              properties:
-                                preference:
-                                  properties:
-                                    matchExpressions:
-                                      items:
-                                        properties:
-                                          key:
-                                            type: string
-                                          operator:
-                                            type: string
-                                          values:
-                                            items:
-                                              type: string
-                                            type: array
-                                        type: object
-                                      type: array
-                                    matchFields:
-                                      items:
-                                        properties:
-                                          key:
-                                            type: string
-                                          operator:
-                                            type: string
-                                          values:
-                                            items:
-                                              type: string
-                                            type: array
-                                        type: object
-                                      type: array
-                                  type: object
-                                weight:
-                                  type: integer
-                              type: object
-                            type: array
-                          requiredDuringSchedulingIgnoredDuringExecution:
-                            properties:
-                              nodeSelectorTerms:
-                                items:
-                                  properties:
-                                    matchExpressions:
-                                      items:
-                                        properties:
-                                          key:
-                                            type: string
-                                          operator:
-                                            type: string
-                                          values:
-                                            items:
-                                              type: string
-                                            type: array
-                                        type: object
-                                      type: array
-                                    matchFields:
-                                      items:
-                                        properties:
-                                          key:
-                                            type: string
-                                          operator:
-                                            type: string
-                                          values:
-                                            items:
-                                              type: string
-                                            type: array
-                                        type: object
-                                      type: array
-                                  type: object
-                                type: array
-                            type: object
-                        type: object
-                      podAffinity:
-                        properties:
-                          preferredDuringSchedulingIgnoredDuringExecution:
-                            items:
-                              properties:
-                                podAffinityTerm:
-                                  properties:
-                                    labelSelector:
-                                      properties:
-                                        matchExpressions:
-                                          items:
-                                            properties:
-                                              key:
-                                                type: string
-                                              operator:
-                                                type: string
-                                              values:
-                                                items:
-                                                  type: string
-                                                type: array
-                                            type: object
-                                          type: array
-                                        matchLabels:
-                                          additionalProperties:
-                                            type: string
-                                          type: object
-                                      type: object
-                                    matchLabelKeys:
-                                      items:
-                                        type: string
-                                      type: array
-                                    mismatchLabelKeys:
-                                      items:
-                                        type: string
-                                      type: array
-                                    namespaceSelector:
-                                      properties:
-                                        matchExpressions:
-                                          items:
-                                            properties:
-                                              key:
-                                                type: string
-                                              operator:
-                                                type: string
-                                              values:
-                                                items:
-                                                  type: string
-                                                type: array
-                                            type: object
-                                          type: array
-                                        matchLabels:
-                                          additionalProperties:
-                                            type: string
-                                          type: object
-                                      type: object
-                                    namespaces:
-                                      items:
-                                        type: string
-                                      type: array
-                                    topologyKey:
-                                      type: string
-                                  type: object
-                                weight:
-                                  type: integer
-                              type: object
-                            type: array
-                          requiredDuringSchedulingIgnoredDuringExecution:
-                            items:
-                              properties:
-                                labelSelector:
-                                  properties:
-                                    matchExpressions:
-                                      items:
-                                        properties:
-                                          key:
-                                            type: string
-                                          operator:
-                                            type: string
-                                          values:
-                                            items:
-                                              type: string
-                                            type: array
-                                        type: object
-                                      type: array
-                                    matchLabels:
-                                      additionalProperties:
-                                        type: string
-                                      type: object
-                                  type: object
-                                matchLabelKeys:
-                                  items:
-                                    type: string
-                                  type: array
-                                mismatchLabelKeys:
-                                  items:
-                                    type: string
-                                  type: array
-                                namespaceSelector:
-                                  properties:
-                                    matchExpressions:
-                                      items:
-                                        properties:
-                                          key:
-                                            type: string
-                                          operator:
-                                            type: string
-                                          values:
-                                            items:
-                                              type: string
-                                            type: array
-                                        type: object
-                                      type: array
-                                    matchLabels:
-                                      additionalProperties:
-                                        type: string
-                                      type: object
-                                  type: object
-                                namespaces:
-                                  items:
-                                    type: string
-                                  type: array
-                                topologyKey:
-                                  type: string
-                              type: object
-                            type: array
-                        type: object
-                      podAntiAffinity:
-                        properties:
-                          preferredDuringSchedulingIgnoredDuringExecution:
-                            items:
-                              properties:
-                                podAffinityTerm:
-                                  properties:
-                                    labelSelector:
-                                      properties:
-                                        matchExpressions:
-                                          items:
-                                            properties:
-                                              key:
-                                                type: string
-                                              operator:
-                                                type: string
-                                              values:
-                                                items:
-                                                  type: string
-                                                type: array
-                                            type: object
-                                          type: array
-                                        matchLabels:
-                                          additionalProperties:
-                                            type: string
-                                          type: object
-                                      type: object
-                                    matchLabelKeys:
-                                      items:
-                                        type: string
-                                      type: array
-                                    mismatchLabelKeys:
-                                      items:
-                                        type: string
-                                      type: array
-                                    namespaceSelector:
-                                      properties:
-                                        matchExpressions:
-                                          items:
-                                            properties:
-                                              key:
-                                                type: string
-                                              operator:
-                                                type: string
-                                              values:
-                                                items:
-                                                  type: string
-                                                type: array
-                                            type: object
-                                          type: array
-                                        matchLabels:
-                                          additionalProperties:
-                                            type: string
-                                          type: object
-                                      type: object
-                                    namespaces:
-                                      items:
-                                        type: string
-                                      type: array
-                                    topologyKey:
-                                      type: string
-                                  type: object
-                                weight:
-                                  type: integer
-                              type: object
-                            type: array
-                          requiredDuringSchedulingIgnoredDuringExecution:
-                            items:
-                              properties:
-                                labelSelector:
-                                  properties:
-                                    matchExpressions:
-                                      items:
-                                        properties:
-                                          key:
-                                            type: string
-                                          operator:
-                                            type: string
-                                          values:
-                                            items:
-                                              type: string
-                                            type: array
-                                        type: object
-                                      type: array
-                                    matchLabels:
-                                      additionalProperties:
-                                        type: string
-                                      type: object
-                                  type: object
-                                matchLabelKeys:
-                                  items:
-                                    type: string
-                                  type: array
-                                mismatchLabelKeys:
-                                  items:
-                                    type: string
-                                  type: array
-                                namespaceSelector:
-                                  properties:
-                                    matchExpressions:
-                                      items:
-                                        properties:
-                                          key:
-                                            type: string
-                                          operator:
-                                            type: string
-                                          values:
-                                            items:
-                                              type: string
-                                            type: array
-                                        type: object
-                                      type: array
-                                    matchLabels:
-                                      additionalProperties:
-                                        type: string
-                                      type: object
-                                  type: object
-                                namespaces:
-                                  items:
-                                    type: string
-                                  type: array
-                                topologyKey:
-                                  type: string
-                              type: object
-                            type: array
-                        type: object
-                    type: object
                   metadata:
-                    description: Labels and annotations that are added to each Pod.
+                    description: Labels and annotations of the Pod.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: Annotations to add to each Pod. Keys that start
-                          with kvorum.io/ are ignored.
+                        description: Annotations to add.
+                        maxProperties: 64
                         type: object
+                        x-kubernetes-validations:
+                        - message: each key must be a qualified name such as example.org/team,
+                            and must not start with kvorum.io/
+                          rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            && !key.startsWith('kvorum.io/'))
                       labels:
                         additionalProperties:
+                          pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
                           type: string
-                        description: Labels to add to each Pod. Keys that start with
-                          kvorum.io/ are ignored.
+                        description: Labels to add.
+                        maxProperties: 64
                         type: object
-                    type: object
-                  nodeSelector:
-                    additionalProperties:
-                      type: string
-                    description: Node selector of the Pods.
-                    type: object
-                  priorityClassName:
-                    description: Priority class of the Pods.
-                    type: string
-                  securityContext:
-                    description: Security context of the Pods. It replaces the default,
-                      which meets the restricted Pod Security Standard.
-                    properties:
-                      appArmorProfile:
-                        properties:
-                          localhostProfile:
-                            type: string
-                          type:
-                            type: string
-                        type: object
-                      fsGroup:
-                        type: integer
-                      fsGroupChangePolicy:
-                        type: string
-                      runAsGroup:
-                        type: integer
-                      runAsNonRoot:
-                        type: boolean
-                      runAsUser:
-                        type: integer
-                      seLinuxChangePolicy:
-                        type: string
-                      seLinuxOptions:
-                        properties:
-                          level:
-                            type: string
-                          role:
-                            type: string
-                          type:
-                            type: string
-                          user:
-                            type: string
-                        type: object
-                      seccompProfile:
-                        properties:
-                          localhostProfile:
-                            type: string
-                          type:
-                            type: string
-                        type: object
-                      supplementalGroups:
-                        items:
-                          type: integer
-                        type: array
-                      supplementalGroupsPolicy:
-                        type: string
-                      sysctls:
-                        items:
-                          properties:
-                            name:
-                              type: string
-                            value:
-                              type: string
-                          type: object
-                        type: array
-                      windowsOptions:
-                        properties:
-                          gmsaCredentialSpec:
-                            type: string
-                          gmsaCredentialSpecName:
-                            type: string
-                          hostProcess:
-                            type: boolean
-                          runAsUserName:
-                            type: string
-                        type: object
+                        x-kubernetes-validations:
+                        - message: each key must be a qualified name such as example.org/team,
+                            and must not start with kvorum.io/
+                          rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            && !key.startsWith('kvorum.io/'))
                     type: object
                   spec:
-                    description: A strategic merge patch for the Pod spec, applied
-                      after the other podTemplate fields. Use it to add environment
-                      variables, sidecars, init containers, volumes or a service account.
-                      The member's container is named store. Its image, command, ports,
-                      probes and data volume cannot be changed here.
+                    description: 'A strategic merge patch for the Pod''s spec: node
+                      selectors, tolerations, affinity, security contexts, variables,
+                      volumes, further containers and so on. The main container is
+                      named store. Its image, command, ports, probes and data volume
+                      cannot be changed here.'
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
-                  terminationGracePeriodSeconds:
-                    description: 'Seconds a member has to shut down before it is killed.
-                      Default: 30.'
-                    maximum: 3600.0
-                    minimum: 1.0
-                    type: integer
-                  tolerations:
-                    description: Tolerations of the Pods.
-                    items:
-                      properties:
-                        effect:
-                          type: string
-                        key:
-                          type: string
-                        operator:
-                          type: string
-                        tolerationSeconds:
-                          type: integer
-                        value:
-                          type: string
-                      type: object
-                    type: array
-                  topologySpreadConstraints:
-                    description: Topology spread constraints of the Pods. They replace
-                      the default, which prefers an even spread over zones.
-                    items:
-                      properties:
-                        labelSelector:
-                          properties:
-                            matchExpressions:
-                              items:
-                                properties:
-                                  key:
-                                    type: string
-                                  operator:
-                                    type: string
-                                  values:
-                                    items:
-                                      type: string
-                                    type: array
-                                type: object
-                              type: array
-                            matchLabels:
-                              additionalProperties:
-                                type: string
-                              type: object
-                          type: object
-                        matchLabelKeys:
-                          items:
-                            type: string
-                          type: array
-                        maxSkew:
-                          type: integer
-                        minDomains:
-                          type: integer
-                        nodeAffinityPolicy:
-                          type: string
-                        nodeTaintsPolicy:
-                          type: string
-                        topologyKey:
-                          type: string
-                        whenUnsatisfiable:
-                          type: string
-                      type: object
-                    type: array
                 type: object
               replicas:
                 default: 3
                 description: 'Number of voting members. Use an odd number: 4 members
                   tolerate no more failures than 3. Set it to 0 to stop all members
                   and keep their volumes.'
+                format: int32
                 maximum: 9.0
                 minimum: 0.0
                 type: integer
               resources:
-                description: CPU and memory requests and limits of each member. A
-                  member sizes its caches by the memory request, and its heap by the
-                  memory limit.
+                default:
+                  limits:
+                    memory: 1Gi
+                  requests:
+                    cpu: 100m
+                    memory: 1Gi
+                description: CPU and memory of each member. A member sizes its caches
+                  by the memory request, and its heap by the memory limit.
                 properties:
                   claims:
                     items:
@@ -1008,6 +811,7 @@ spec:
                           type: string
                       type: object
                     type: array
+                    x-kubernetes-list-type: atomic
                   limits:
                     additionalProperties:
                       anyOf:
@@ -1024,76 +828,145 @@ spec:
                     type: object
                 type: object
               service:
+                default:
+                  type: ClusterIP
                 description: Customizes the Service that clients connect to.
                 properties:
-                  annotations:
-                    additionalProperties:
-                      type: string
-                    description: Annotations of the Service, such as those of a load
-                      balancer.
-                    type: object
                   ipFamilies:
-                    description: IPv4, IPv6 or both. The first entry cannot be changed
+                    description: The IP families, in order. The first cannot be changed
                       later.
                     items:
-                      pattern: ^IPv[46]$
+                      enum:
+                      - IPv4
+                      - IPv6
                       type: string
                     maxItems: 2
                     type: array
+                    x-kubernetes-list-type: atomic
                   ipFamilyPolicy:
-                    description: SingleStack, PreferDualStack or RequireDualStack.
-                    pattern: ^(SingleStack|PreferDualStack|RequireDualStack)$
+                    description: Whether the Service has addresses of one IP family
+                      or of both.
+                    enum:
+                    - SingleStack
+                    - PreferDualStack
+                    - RequireDualStack
                     type: string
                   loadBalancerSourceRanges:
                     description: 'Client IP ranges that may access the load balancer.
                       Default: all.'
                     items:
                       type: string
+                    maxItems: 64
                     type: array
+                    x-kubernetes-list-type: set
+                  metadata:
+                    description: Labels and annotations of the Service, such as those
+                      of a load balancer.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations to add.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: each key must be a qualified name such as example.org/team,
+                            and must not start with kvorum.io/
+                          rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            && !key.startsWith('kvorum.io/'))
+                      labels:
+                        additionalProperties:
+                          pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                          type: string
+                        description: Labels to add.
+                        maxProperties: 64
+                        type: object
+                        x-kubernetes-validations:
+                        - message: each key must be a qualified name such as example.org/team,
+                            and must not start with kvorum.io/
+                          rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            && !key.startsWith('kvorum.io/'))
+                    type: object
+                  name:
+                    description: 'Name of the Service. When it changes, the Service
+                      with the old name is deleted. Default: the cluster''s name with
+                      -client appended.'
+                    maxLength: 63
+                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                    type: string
                   type:
-                    description: 'ClusterIP, NodePort or LoadBalancer. Default: ClusterIP.'
-                    pattern: ^(ClusterIP|NodePort|LoadBalancer)$
+                    default: ClusterIP
+                    description: How the Service is exposed.
+                    enum:
+                    - ClusterIP
+                    - NodePort
+                    - LoadBalancer
                     type: string
                 type: object
               storage:
                 default:
+                  existingVolumes: Wait
+                  retention:
+                    whenDeleted: Retain
+                    whenReplaced: Delete
+                    whenScaled: Delete
                   size: 8Gi
                 description: Persistent storage of each member.
                 properties:
                   existingVolumes:
-                    description: 'What to do with volumes left by a deleted StoreCluster
+                    default: Wait
+                    description: What to do with volumes left by a deleted StoreCluster
                       of the same name. Adopt starts the cluster from their data.
-                      Ignore creates an empty cluster and leaves them untouched. Default:
-                      the operator waits until you choose.'
-                    pattern: ^(Adopt|Ignore)$
+                      Ignore creates an empty cluster and leaves them untouched. Wait
+                      does nothing until you choose.
+                    enum:
+                    - Wait
+                    - Adopt
+                    - Ignore
                     type: string
                   retention:
+                    default:
+                      whenDeleted: Retain
+                      whenReplaced: Delete
+                      whenScaled: Delete
                     description: Whether volumes are kept or deleted when they are
                       no longer used.
                     properties:
-                      onClusterDelete:
-                        description: 'Retain or Delete the volumes when the StoreCluster
-                          is deleted. Default: Retain.'
-                        pattern: ^(Retain|Delete)$
+                      whenDeleted:
+                        default: Retain
+                        description: What becomes of the volumes when the StoreCluster
+                          is deleted.
+                        enum:
+                        - Retain
+                        - Delete
                         type: string
-                      onReplace:
-                        description: 'Retain or Delete the volume of a failed member
-                          that was replaced. Default: Delete.'
-                        pattern: ^(Retain|Delete)$
+                      whenReplaced:
+                        default: Delete
+                        description: What becomes of the volume of a member that was
+                          replaced.
+                        enum:
+                        - Retain
+                        - Delete
                         type: string
-                      onScaleDown:
-                        description: 'Retain or Delete the volume of a member that
-                          is removed by scaling down. Default: Delete.'
-                        pattern: ^(Retain|Delete)$
+                      whenScaled:
+                        default: Delete
+                        description: What becomes of the volume of a member that is
+                          removed by scaling down.
+                        enum:
+                        - Retain
+                        - Delete
                         type: string
                     type: object
                   size:
+                    anyOf:
+                    - type: integer
+                    - type: string
                     default: 8Gi
-                    description: Size of each member's volume, such as 8Gi. Increase
-                      it to expand the volumes. Volumes cannot shrink.
-                    maxLength: 32
-                    pattern: ^[1-9][0-9]*(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
-                    type: string
+                    description: Size of each member's volume. Increase it to expand
+                      the volumes. Volumes cannot shrink.
+                    minimum: 1.0
+                    pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                    x-kubernetes-int-or-string: true
                   storageClassName:
                     description: 'StorageClass of the volumes. It cannot be changed
                       later. Default: the default StorageClass.'
@@ -1101,33 +974,103 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: 'spec.storage.storageClassName: cannot be changed; create
-                    a new cluster to use another StorageClass'
+                - message: storageClassName cannot be changed; create a new cluster
+                    to use another StorageClass
                   rule: has(self.storageClassName) == has(oldSelf.storageClassName)
                     && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
+              suspendedMembers:
+                description: Voters whose Pods run with their volumes but without
+                  the store, so that you can look at the data. They are never replaced.
+                  A member that the quorum needs is not suspended.
+                items:
+                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                  type: string
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: set
               tls:
+                default:
+                  client:
+                    clientAuth: Required
+                    source: None
+                  peer:
+                    source: Operator
                 description: TLS settings. By default only traffic between members
-                  is encrypted. Set it to {} to encrypt client traffic as well.
+                  is encrypted.
                 properties:
                   client:
-                    description: 'TLS between clients and members. Default: disabled,
-                      unless spec.tls is the empty object {}.'
+                    default:
+                      clientAuth: Required
+                      source: None
+                    description: TLS between clients and members.
                     properties:
+                      applicationSecretMetadata:
+                        description: Labels and annotations of the Secret for applications,
+                          which exists when source is Operator.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                          labels:
+                            additionalProperties:
+                              pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                              type: string
+                            description: Labels to add.
+                            maxProperties: 64
+                            type: object
+                            x-kubernetes-validations:
+                            - message: each key must be a qualified name such as example.org/team,
+                                and must not start with kvorum.io/
+                              rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                && !key.startsWith('kvorum.io/'))
+                        type: object
                       clientAuth:
-                        description: 'Whether clients must present a certificate:
-                          Required or None. It is ignored for peer, where certificates
-                          are always required. Default: Required.'
-                        pattern: ^(Required|None)$
+                        default: Required
+                        description: Whether clients must present a certificate. It
+                          has no effect when source is None.
+                        enum:
+                        - Required
+                        - None
                         type: string
+                      extraDNSNames:
+                        description: Further names in the members' certificate, for
+                          clients that connect by an outside name.
+                        items:
+                          pattern: ^(\*\.)?([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\.)*[a-z]([-a-z0-9]{0,61}[a-z0-9])?$
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                      extraIPAddresses:
+                        description: Further addresses in the members' certificate,
+                          such as those of nodes or of a load balancer.
+                        items:
+                          pattern: ^((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])(\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}|([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F]{0,4})$
+                          type: string
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
                       issuerRef:
                         description: The cert-manager issuer. It must provide ca.crt.
-                          Required when source is CertManager.
+                          It is required when source is CertManager.
                         properties:
                           group:
-                            description: 'API group of the issuer. Default: cert-manager.io.'
+                            default: cert-manager.io
+                            description: API group of the issuer.
+                            maxLength: 253
                             type: string
                           kind:
-                            description: 'Issuer or ClusterIssuer. Default: Issuer.'
+                            default: Issuer
+                            description: Kind of the issuer, such as Issuer or ClusterIssuer.
+                            maxLength: 63
                             type: string
                           name:
                             description: Name of the issuer.
@@ -1139,52 +1082,59 @@ spec:
                         type: object
                       secretRef:
                         description: Secret that contains tls.crt, tls.key and ca.crt.
-                          Required when source is Secret.
+                          It is required when source is Secret.
                         properties:
                           name:
-                            description: Name of the Secret.
+                            description: Name of the object.
                             maxLength: 253
-                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
                         required:
                         - name
                         type: object
                       source:
-                        default: Operator
+                        default: None
                         description: 'Where certificates come from. Operator: the
                           operator issues and renews them with its own CA. CertManager:
                           cert-manager issues them, using issuerRef. Secret: you provide
                           them in secretRef. None: traffic is not encrypted.'
-                        pattern: ^(Operator|CertManager|Secret|None)$
+                        enum:
+                        - Operator
+                        - CertManager
+                        - Secret
+                        - None
                         type: string
                     type: object
                     x-kubernetes-validations:
-                    - message: 'tls secretRef: required when source is Secret, and
-                        not allowed otherwise; it must name a Secret with tls.crt,
-                        tls.key and ca.crt'
+                    - message: secretRef is required when source is Secret, and not
+                        allowed otherwise
                       rule: (self.source == 'Secret') == has(self.secretRef)
-                    - message: 'tls issuerRef: required when source is CertManager,
-                        and not allowed otherwise'
+                    - message: issuerRef is required when source is CertManager, and
+                        not allowed otherwise
                       rule: (self.source == 'CertManager') == has(self.issuerRef)
+                    - message: extraDNSNames and extraIPAddresses need the source
+                        Operator or CertManager
+                      rule: self.source in ['Operator', 'CertManager'] || !(has(self.extraDNSNames)
+                        || has(self.extraIPAddresses))
                   peer:
-                    description: 'Mutual TLS between members. Default: enabled, with
-                      certificates issued by the operator.'
+                    default:
+                      source: Operator
+                    description: Mutual TLS between members. It cannot be turned off
+                      once it is in use.
                     properties:
-                      clientAuth:
-                        description: 'Whether clients must present a certificate:
-                          Required or None. It is ignored for peer, where certificates
-                          are always required. Default: Required.'
-                        pattern: ^(Required|None)$
-                        type: string
                       issuerRef:
                         description: The cert-manager issuer. It must provide ca.crt.
-                          Required when source is CertManager.
+                          It is required when source is CertManager.
                         properties:
                           group:
-                            description: 'API group of the issuer. Default: cert-manager.io.'
+                            default: cert-manager.io
+                            description: API group of the issuer.
+                            maxLength: 253
                             type: string
                           kind:
-                            description: 'Issuer or ClusterIssuer. Default: Issuer.'
+                            default: Issuer
+                            description: Kind of the issuer, such as Issuer or ClusterIssuer.
+                            maxLength: 63
                             type: string
                           name:
                             description: Name of the issuer.
@@ -1196,12 +1146,12 @@ spec:
                         type: object
                       secretRef:
                         description: Secret that contains tls.crt, tls.key and ca.crt.
-                          Required when source is Secret.
+                          It is required when source is Secret.
                         properties:
                           name:
-                            description: Name of the Secret.
+                            description: Name of the object.
                             maxLength: 253
-                            minLength: 1
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             type: string
                         required:
                         - name
@@ -1212,189 +1162,173 @@ spec:
                           operator issues and renews them with its own CA. CertManager:
                           cert-manager issues them, using issuerRef. Secret: you provide
                           them in secretRef. None: traffic is not encrypted.'
-                        pattern: ^(Operator|CertManager|Secret|None)$
+                        enum:
+                        - Operator
+                        - CertManager
+                        - Secret
+                        - None
                         type: string
                     type: object
                     x-kubernetes-validations:
-                    - message: 'tls secretRef: required when source is Secret, and
-                        not allowed otherwise; it must name a Secret with tls.crt,
-                        tls.key and ca.crt'
+                    - message: secretRef is required when source is Secret, and not
+                        allowed otherwise
                       rule: (self.source == 'Secret') == has(self.secretRef)
-                    - message: 'tls issuerRef: required when source is CertManager,
-                        and not allowed otherwise'
+                    - message: issuerRef is required when source is CertManager, and
+                        not allowed otherwise
                       rule: (self.source == 'CertManager') == has(self.issuerRef)
                 type: object
-                x-kubernetes-validations:
-                - message: 'spec.tls: setting only peer would turn off client encryption;
-                    add client: {} to keep it, or client: {source: None} to turn it
-                    off'
-                  rule: has(oldSelf.peer) || has(oldSelf.client) || !has(self.peer)
-                    || has(self.client)
               version:
-                description: Version of the store. It is used as the image tag.
-                pattern: ^[0-9A-Za-z_][0-9A-Za-z_.-]{0,63}$
+                default: 0.1.0
+                description: Version of the store, which is the tag of its image.
+                  A new cluster gets the operator's version, and keeps it until you
+                  change this field.
+                maxLength: 128
+                pattern: ^[0-9A-Za-z_][0-9A-Za-z_.-]*$
                 type: string
-            required:
-            - version
             type: object
+            x-kubernetes-validations:
+            - message: the engine Etcd needs image.repository, and one of etcd's versions
+                such as v3.6.5
+              rule: self.engine != 'Etcd' || (has(self.image.repository) && self.version.matches('^v?3[.]'))
+            - message: this looks like an image of etcd; set engine to Etcd
+              rule: self.engine == 'Etcd' || !has(self.image.repository) || !self.image.repository.matches('(^|/)etcd$')
+                || !self.version.matches('^v?3[.]')
           status:
+            default:
+              observedGeneration: -1
             description: State of the cluster, as last observed by the operator.
             properties:
-              acceptedPod:
-                description: 'Internal: the last Pod settings that worked, as JSON.
-                  The operator uses them to recreate a lost Pod while the current
-                  settings are invalid.'
-                type: string
-              alarms:
-                description: Alarms raised by members.
-                items:
-                  type: string
-                type: array
-              bootstrapped:
-                description: True once the cluster has been bootstrapped. It is never
-                  bootstrapped again.
-                type: boolean
+              change:
+                description: The membership change or restart in progress. Only one
+                  runs at a time.
+                properties:
+                  cause:
+                    description: Why it was started.
+                    type: string
+                  member:
+                    description: Name of the member that is changed.
+                    type: string
+                  message:
+                    description: What the operator is doing or waiting for now.
+                    type: string
+                  startTime:
+                    description: Time at which the change started.
+                    format: date-time
+                    type: string
+                  type:
+                    description: What is changed. UpdateMember is a restart with a
+                      new Pod spec.
+                    enum:
+                    - BootstrapCluster
+                    - AdoptVolumes
+                    - RecoverQuorum
+                    - AddMember
+                    - RemoveMember
+                    - ReplaceMember
+                    - UpdateMember
+                    type: string
+                required:
+                - cause
+                - member
+                - message
+                - startTime
+                - type
+                type: object
               clusterID:
                 description: Cluster ID in hexadecimal. Only a recovery from a lost
                   quorum changes it.
                 type: string
-              clusterToken:
-                description: Value of --initial-cluster-token for the members.
-                type: string
               conditions:
-                description: Ready, Reconciling, Stalled, Available, QuorumHealthy,
-                  Progressing, Degraded, MembersUpToDate, ClusterIDConsistent, AlarmsClear,
-                  OperatorReachesMembers, SpecAccepted, CertificatesReady, SurvivesZoneLoss,
-                  DataLossPossible.
+                description: Ready, Reconciling, Stalled, Available, Degraded, CertificatesReady
+                  and DataLossPossible.
                 items:
                   properties:
                     lastTransitionTime:
+                      format: date-time
                       type: string
                     message:
                       type: string
                     observedGeneration:
+                      format: int64
                       type: integer
                     reason:
                       type: string
                     status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                       type: string
                     type:
                       type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              failuresTolerated:
+                description: Number of further voting members that can fail or be
+                  drained before the cluster loses its quorum. It is not set while
+                  there is none.
+                format: int32
+                type: integer
               featureLevel:
                 description: Version of the protocol and data format that all members
                   use. It never decreases. You can roll spec.version back to any version
-                  that supports this level. Not set for upstream etcd.
+                  that supports this level. It is not set with the engine Etcd.
+                format: int32
                 type: integer
-              highestRevision:
-                description: Highest revision that the operator has seen. It is set
-                  only while there is no quorum.
-                type: integer
-              lastOperationID:
-                description: Sequence number of the latest operation.
-                type: integer
-              lastRecovery:
-                description: The latest completed recovery from a lost quorum.
-                properties:
-                  data:
-                    description: What was kept.
-                    properties:
-                      clusterID:
-                        description: ID of the new cluster, in hexadecimal.
-                        type: string
-                      revision:
-                        description: Revision of the data, before bumpRevision was
-                          added.
-                        type: integer
-                      seconds:
-                        description: Seconds that the restore took.
-                        type: number
-                      source:
-                        description: Where the data came from.
-                        type: string
-                      time:
-                        description: Time at which the store had that revision, if
-                          it is known.
-                        type: string
-                      warning:
-                        description: Why the data may not be what was expected.
-                        type: string
-                    type: object
-                  formerClusterID:
-                    description: Cluster ID before the recovery.
-                    type: string
-                  highestRevision:
-                    description: Highest revision of the old cluster that the operator
-                      or a backup has seen.
-                    type: integer
-                  lostNodes:
-                    description: Nodes of voters that were not ready. If enough return
-                      in time, the recovery is undone.
-                    items:
-                      type: string
-                    type: array
-                  member:
-                    description: The first member of the new cluster.
-                    type: string
-                  message:
-                    description: Why the recovery is undone.
-                    type: string
-                  missingVoters:
-                    description: Number of voters that the quorum lacked.
-                    type: integer
-                  operationUID:
-                    description: UID of the StoreOperation.
-                    type: string
-                  peerURL:
-                    description: Peer URL of that member.
-                    type: string
-                  reason:
-                    description: Why the recovery is undone, in one word.
-                    type: string
-                  stage:
-                    description: Stopping, Copying, Starting, Undoing, Switching (it
-                      cannot be undone any more), Done or Acknowledged.
-                    type: string
-                  survivor:
-                    description: The member whose data is kept.
-                    type: string
-                type: object
+              health:
+                description: The cluster's state in one word.
+                enum:
+                - Healthy
+                - Progressing
+                - Degraded
+                - Stalled
+                - Unavailable
+                - Unknown
+                - Hibernated
+                type: string
               lastReplacement:
-                description: The latest replacement of a failed member.
+                description: The latest replacement of a member.
                 properties:
+                  cause:
+                    description: Why the member was replaced.
+                    type: string
                   member:
                     description: Name of the member that was replaced.
                     type: string
-                  reason:
-                    description: Why the member was replaced.
-                    type: string
                   time:
                     description: Time at which the replacement started.
+                    format: date-time
                     type: string
+                required:
+                - cause
+                - member
+                - time
                 type: object
-              lastSerial:
-                description: Highest number used in a member name so far. Numbers
-                  are never reused.
-                type: integer
               leader:
                 description: Name of the leader.
                 type: string
-              mayFail:
-                description: Number of additional voting members that can fail or
-                  be drained before the cluster loses quorum.
-                type: integer
               members:
                 description: Status of each member.
                 items:
                   properties:
-                    dbSize:
-                      description: Size of the member's database, rounded up to a
-                        power of two.
-                      type: string
-                    downSince:
-                      description: Time at which the member stopped responding.
-                      type: string
+                    databaseSize:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: Size of the member's database. It is updated when
+                        it has changed by a tenth.
+                      minimum: 1.0
+                      pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                      x-kubernetes-int-or-string: true
                     healthy:
                       description: True if the member responds and has a leader.
                       type: boolean
@@ -1409,193 +1343,108 @@ spec:
                       description: Name of the member. Its Pod, PersistentVolumeClaim
                         and StoreMember have the same name.
                       type: string
-                    node:
+                    nodeName:
                       description: Node that runs the member's Pod.
                       type: string
+                    outageStartTime:
+                      description: Time at which the member stopped responding.
+                      format: date-time
+                      type: string
                     role:
-                      description: Leader, Voter, Learner, or None if the member has
-                        not joined yet or has left.
+                      description: None means that the member has not joined yet or
+                        has left.
+                      enum:
+                      - Leader
+                      - Voter
+                      - Learner
+                      - None
                       type: string
                     version:
                       description: Version that the member reports.
                       type: string
+                  required:
+                  - healthy
+                  - name
+                  - role
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               observedGeneration:
-                description: Generation of the spec that this status describes.
-                type: integer
-              operation:
-                description: The membership change or restart in progress, if any.
-                  Only one runs at a time.
-                properties:
-                  id:
-                    description: Sequence number of the operation.
-                    type: integer
-                  kind:
-                    description: BootstrapCluster, TakeUpVolumes (start from the volumes
-                      of a previous cluster), RecoverQuorum, AddMember, RemoveMember,
-                      ReplaceMember or UpdateMember (restart with a new Pod spec).
-                    type: string
-                  message:
-                    description: What the operator is doing or waiting for now.
-                    type: string
-                  reason:
-                    description: Why the operation was started.
-                    type: string
-                  startedAt:
-                    description: Time at which the operation started.
-                    type: string
-                  target:
-                    description: Name of the member that the operation changes.
-                    type: string
-                type: object
-              phase:
-                description: Pending, Bootstrapping, Running, Scaling, Updating, Repairing,
-                  QuorumLost, Recovering, Unreachable, Hibernated or Paused.
-                type: string
-              quorum:
-                description: Number of voting members that must be available for a
-                  write to succeed.
+                description: Generation of the spec that this status describes. It
+                  is -1 until the operator has seen the object.
+                format: int64
                 type: integer
               readyReplicas:
                 description: Number of voting members that respond and have a leader.
+                format: int32
                 type: integer
-              recovery:
-                description: The recovery from a lost quorum that is in progress.
-                properties:
-                  data:
-                    description: What was kept.
-                    properties:
-                      clusterID:
-                        description: ID of the new cluster, in hexadecimal.
-                        type: string
-                      revision:
-                        description: Revision of the data, before bumpRevision was
-                          added.
-                        type: integer
-                      seconds:
-                        description: Seconds that the restore took.
-                        type: number
-                      source:
-                        description: Where the data came from.
-                        type: string
-                      time:
-                        description: Time at which the store had that revision, if
-                          it is known.
-                        type: string
-                      warning:
-                        description: Why the data may not be what was expected.
-                        type: string
-                    type: object
-                  formerClusterID:
-                    description: Cluster ID before the recovery.
-                    type: string
-                  highestRevision:
-                    description: Highest revision of the old cluster that the operator
-                      or a backup has seen.
-                    type: integer
-                  lostNodes:
-                    description: Nodes of voters that were not ready. If enough return
-                      in time, the recovery is undone.
-                    items:
-                      type: string
-                    type: array
-                  member:
-                    description: The first member of the new cluster.
-                    type: string
-                  message:
-                    description: Why the recovery is undone.
-                    type: string
-                  missingVoters:
-                    description: Number of voters that the quorum lacked.
-                    type: integer
-                  operationUID:
-                    description: UID of the StoreOperation.
-                    type: string
-                  peerURL:
-                    description: Peer URL of that member.
-                    type: string
-                  reason:
-                    description: Why the recovery is undone, in one word.
-                    type: string
-                  stage:
-                    description: Stopping, Copying, Starting, Undoing, Switching (it
-                      cannot be undone any more), Done or Acknowledged.
-                    type: string
-                  survivor:
-                    description: The member whose data is kept.
-                    type: string
-                type: object
               replicas:
                 description: Number of members, including learners and members that
                   are down.
+                format: int32
                 type: integer
-              restore:
-                description: Progress and result of spec.bootstrap.restore.
+              restoredFrom:
+                description: The data that the latest restore or recovery started
+                  the cluster with.
                 properties:
-                  data:
-                    description: What was restored.
-                    properties:
-                      clusterID:
-                        description: ID of the new cluster, in hexadecimal.
-                        type: string
-                      revision:
-                        description: Revision of the data, before bumpRevision was
-                          added.
-                        type: integer
-                      seconds:
-                        description: Seconds that the restore took.
-                        type: number
-                      source:
-                        description: Where the data came from.
-                        type: string
-                      time:
-                        description: Time at which the store had that revision, if
-                          it is known.
-                        type: string
-                      warning:
-                        description: Why the data may not be what was expected.
-                        type: string
-                    type: object
-                  failure:
-                    description: The latest failure, until a Job has succeeded.
-                    properties:
-                      count:
-                        description: Number of Jobs that failed in a row.
-                        type: integer
-                      jobUID:
-                        description: UID of the Job.
-                        type: string
-                      message:
-                        description: What is wrong, and what to do.
-                        type: string
-                      reason:
-                        description: Reason in one word, such as AccessDenied or Damaged.
-                        type: string
-                      time:
-                        description: Time of the failure.
-                        type: string
-                    type: object
-                  member:
-                    description: The first member, whose volume is filled.
+                  clusterID:
+                    description: ID of the new cluster, in hexadecimal.
                     type: string
-                  settings:
-                    description: 'Internal: hash of the settings of the restore.'
+                  restoreDuration:
+                    description: How long the restore took.
+                    format: duration
                     type: string
+                  revision:
+                    description: Revision of the data, before bumpRevision was added.
+                    format: int64
+                    type: integer
+                  source:
+                    description: Where the data came from.
+                    type: string
+                  time:
+                    description: Time at which the store had that revision, if it
+                      is known.
+                    format: date-time
+                    type: string
+                  warning:
+                    description: Why the data may not be what was expected.
+                    type: string
+                required:
+                - clusterID
+                - restoreDuration
+                - revision
+                - source
                 type: object
               selector:
                 description: Label selector of the members' Pods.
                 type: string
-              verdict:
-                description: 'Overall health in one word: Healthy, Working (a change
-                  is in progress), Degraded, Stalled, Down, Unknown or Hibernated.'
-                type: string
               version:
                 description: Lowest version that a member reports.
                 type: string
-              votingMembers:
+              votingReplicas:
                 description: Number of voting members in the store's member list.
+                format: int32
                 type: integer
+              warnings:
+                description: What you should know, although the operator goes on.
+                items:
+                  properties:
+                    message:
+                      description: What is wrong, and what to do.
+                      type: string
+                    reason:
+                      description: The cause in one word.
+                      type: string
+                  required:
+                  - message
+                  - reason
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - reason
+                x-kubernetes-list-type: map
             type: object
         required:
         - spec
@@ -1607,6 +1456,10 @@ spec:
         - message: 'metadata.name: must start with a lowercase letter, contain only
             lowercase letters, digits and ''-'', and not end with ''-'''
           rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
+        - message: 'spec.service.name: this is the name of the members'' own Service;
+            choose another'
+          rule: '!has(self.spec.service.name) || self.spec.service.name != self.metadata.name
+            + ''-peer'''
     served: true
     storage: true
     subresources:

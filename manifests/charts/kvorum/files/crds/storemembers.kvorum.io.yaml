@@ -14,89 +14,124 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - jsonPath: .spec.clusterName
+    - jsonPath: .spec.clusterRef.name
       name: Cluster
       type: string
-    - jsonPath: .status.phase
+    - jsonPath: .spec.learned.phase
       name: Phase
       type: string
-    - jsonPath: .status.memberID
+    - jsonPath: .spec.learned.memberID
       name: MemberID
       type: string
-    - jsonPath: .status.reason
-      name: Reason
+    - jsonPath: .spec.learned.message
+      name: Message
       priority: 1
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    name: v1alpha1
+    name: v1beta1
     schema:
       openAPIV3Schema:
-        description: A StoreMember is the operator's record of one member of a StoreCluster.
-          Do not create or edit it.
+        description: 'Internal: a StoreMember is the operator''s record of one member
+          of a StoreCluster. Do not create or edit it.'
         properties:
           spec:
-            description: Identity of the member. It cannot be changed.
+            description: Identity of the member, and what the operator must remember
+              of it.
             properties:
-              clusterName:
-                description: Name of the StoreCluster that the member belongs to.
-                maxLength: 253
-                type: string
+              clusterRef:
+                description: The StoreCluster that the member belongs to.
+                properties:
+                  name:
+                    description: Name of the object.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    type: string
+                required:
+                - name
+                type: object
+                x-kubernetes-validations:
+                - message: cannot be changed
+                  rule: self == oldSelf
+              learned:
+                description: What the operator has learned since.
+                properties:
+                  memberID:
+                    description: Member ID in hexadecimal. It is set once the member
+                      has been added.
+                    type: string
+                  message:
+                    description: Why the member is in this phase.
+                    type: string
+                  objectUID:
+                    description: UID of the StoreMember that this was written to.
+                      A copy that a backup tool has restored is ignored, because its
+                      volume has a new UID too.
+                    type: string
+                  outageSeenTime:
+                    description: Last time the operator saw the member down. It is
+                      updated once a minute.
+                    format: date-time
+                    type: string
+                  outageStartTime:
+                    description: Start of the member's current outage.
+                    format: date-time
+                    type: string
+                  peerURL:
+                    description: Peer URL of the member in the store's member list,
+                      as last seen.
+                    type: string
+                  phase:
+                    description: Unreachable is a voter that is down.
+                    enum:
+                    - Joining
+                    - Learner
+                    - Voter
+                    - Unreachable
+                    - Removed
+                    type: string
+                  volumeUID:
+                    description: UID of the PersistentVolumeClaim that holds the member's
+                      data.
+                    type: string
+                required:
+                - objectUID
+                - peerURL
+                - phase
+                type: object
               peerURL:
                 description: Peer URL with which the member was added to the cluster.
                 maxLength: 512
                 type: string
+                x-kubernetes-validations:
+                - message: cannot be changed
+                  rule: self == oldSelf
               seed:
-                description: True for the member that bootstraps the cluster.
+                description: True for a member that starts without joining another.
                 type: boolean
+                x-kubernetes-validations:
+                - message: cannot be changed
+                  rule: self == oldSelf
               serial:
                 description: Number in the member's name. A cluster never uses a number
                   twice.
+                format: int32
                 minimum: 1.0
                 type: integer
+                x-kubernetes-validations:
+                - message: cannot be changed
+                  rule: self == oldSelf
             required:
-            - clusterName
+            - clusterRef
             - peerURL
+            - seed
             - serial
-            type: object
-            x-kubernetes-validations:
-            - message: 'spec: the spec of a StoreMember cannot be changed'
-              rule: self == oldSelf
-          status:
-            description: State of the member, as last observed by the operator.
-            properties:
-              memberID:
-                description: Member ID in hexadecimal. It is set once the member has
-                  been added.
-                type: string
-              peerURL:
-                description: Peer URL of the member in the store's member list, as
-                  last seen.
-                type: string
-              phase:
-                description: Joining, Learner, Voter, Suspect (a voter that is down)
-                  or Gone (removed from the cluster).
-                type: string
-              reason:
-                description: Why the member is in this phase.
-                type: string
-              suspectSeen:
-                description: Last time the operator saw the member down. It is updated
-                  once a minute.
-                type: string
-              suspectSince:
-                description: Start of the member's current outage.
-                type: string
-              volumeUID:
-                description: UID of the PersistentVolumeClaim that holds the member's
-                  data.
-                type: string
             type: object
         required:
         - spec
         type: object
+    selectableFields:
+    - jsonPath: .spec.clusterRef.name
     served: true
     storage: true
-    subresources:
-      status: {}

@@ -7,6 +7,8 @@ spec:
   group: kvorum.io
   names:
     kind: StoreOperation
+    categories:
+    - kvorum
     plural: storeoperations
     shortNames:
     - kvo
@@ -36,7 +38,7 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
-    name: v1alpha1
+    name: v1beta1
     schema:
       openAPIV3Schema:
         description: A StoreOperation asks the operator to move the leader, replace
@@ -50,10 +52,9 @@ spec:
                   namespace.
                 properties:
                   name:
-                    description: Name of the StoreCluster.
-                    maxLength: 40
-                    minLength: 1
-                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                    description: Name of the object.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string
                 required:
                 - name
@@ -72,9 +73,10 @@ spec:
                 description: Parameters for type RecoverQuorum.
                 properties:
                   bumpRevision:
-                    description: 'Raises the revision by this much and marks it compacted,
-                      so that no revision is used twice. 0 turns that off. Default:
-                      1000000000.'
+                    default: 1000000000
+                    description: Raises the revision by this much and marks it compacted,
+                      so that no revision is used twice. 0 turns that off.
+                    format: int64
                     maximum: 1.0E15
                     minimum: 0.0
                     type: integer
@@ -91,33 +93,60 @@ spec:
                       activeDeadlineSeconds:
                         description: 'Seconds after which an unfinished Job fails.
                           Default: 7200.'
+                        format: int64
                         maximum: 604800.0
                         minimum: 1.0
                         type: integer
-                      annotations:
-                        additionalProperties:
-                          type: string
-                        description: Annotations to add to the Pod. Keys that start
-                          with kvorum.io/ are ignored.
-                        maxProperties: 64
-                        type: object
                       image:
                         description: 'Kvorum''s store image, with tag or digest. Default:
-                          the members'' image; for upstream etcd, the store image
+                          the members'' image; with the engine Etcd, the store image
                           of the operator''s version.'
                         maxLength: 512
                         pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
                         type: string
-                      labels:
-                        additionalProperties:
-                          type: string
-                        description: Labels to add to the Pod. Keys that start with
-                          kvorum.io/ are ignored.
-                        maxProperties: 64
+                      podTemplate:
+                        description: Customizes the Pod, on top of the members' podTemplate.
+                          The members' sidecars, anti-affinity and spread constraints
+                          are left out.
+                        properties:
+                          metadata:
+                            description: Labels and annotations of the Pod.
+                            properties:
+                              annotations:
+                                additionalProperties:
+                                  type: string
+                                description: Annotations to add.
+                                maxProperties: 64
+                                type: object
+                                x-kubernetes-validations:
+                                - message: each key must be a qualified name such
+                                    as example.org/team, and must not start with kvorum.io/
+                                  rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                    && !key.startsWith('kvorum.io/'))
+                              labels:
+                                additionalProperties:
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                                  type: string
+                                description: Labels to add.
+                                maxProperties: 64
+                                type: object
+                                x-kubernetes-validations:
+                                - message: each key must be a qualified name such
+                                    as example.org/team, and must not start with kvorum.io/
+                                  rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                    && !key.startsWith('kvorum.io/'))
+                            type: object
+                          spec:
+                            description: 'A strategic merge patch for the Pod''s spec:
+                              node selectors, tolerations, affinity, security contexts,
+                              variables, volumes, further containers and so on. The
+                              main container is named store. Its image, command, ports,
+                              probes and data volume cannot be changed here.'
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
                         type: object
                       resources:
-                        description: 'CPU and memory of the Pod. Default: requests
-                          of 100m and 256Mi, and no limits.'
+                        description: 'CPU and memory of the Pod. Default: the members''.'
                         properties:
                           claims:
                             items:
@@ -128,6 +157,7 @@ spec:
                                   type: string
                               type: object
                             type: array
+                            x-kubernetes-list-type: atomic
                           limits:
                             additionalProperties:
                               anyOf:
@@ -143,22 +173,19 @@ spec:
                               x-kubernetes-int-or-string: true
                             type: object
                         type: object
-                      serviceAccountName:
-                        description: ServiceAccount of the Pod. Set it to reach a
-                          bucket with the Pod's identity.
-                        maxLength: 253
-                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                        type: string
                       workVolume:
                         description: 'A temporary volume for the Job''s files. It
                           needs three times the size of the database. Default: an
                           emptyDir on the node.'
                         properties:
                           size:
+                            anyOf:
+                            - type: integer
+                            - type: string
                             description: Size of the volume, such as 20Gi.
-                            maxLength: 32
-                            pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi|k|M|G)?$
-                            type: string
+                            minimum: 1.0
+                            pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                            x-kubernetes-int-or-string: true
                           storageClassName:
                             description: 'StorageClass of the volume. Default: the
                               default StorageClass.'
@@ -168,14 +195,29 @@ spec:
                         - size
                         type: object
                     type: object
+                  savePolicy:
+                    default: IfConfigured
+                    description: IfConfigured first saves the survivor's data to saveTo,
+                      or else to the destination of the cluster's StoreBackupSchedule.
+                      Its volume is kept in any case.
+                    enum:
+                    - IfConfigured
+                    - Never
+                    type: string
                   saveTo:
-                    description: 'Where the survivor''s data is saved first. Default:
-                      the destination of the cluster''s StoreBackupSchedule, if it
-                      has one.'
+                    description: Where the survivor's data is saved first.
                     properties:
                       s3:
                         description: A bucket of any store with the S3 API.
                         properties:
+                          addressingStyle:
+                            default: VirtualHosted
+                            description: Whether the bucket is named in the URL's
+                              host or in its path. MinIO and Ceph usually need Path.
+                            enum:
+                            - VirtualHosted
+                            - Path
+                            type: string
                           bucket:
                             description: Name of the bucket. It must exist.
                             maxLength: 255
@@ -187,21 +229,22 @@ spec:
                               the endpoint. Default: the public CAs.'
                             properties:
                               name:
-                                description: Name of the Secret.
+                                description: Name of the object.
                                 maxLength: 253
-                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 type: string
                             required:
                             - name
                             type: object
                           credentialsSecretRef:
                             description: 'Secret with the keys AWS_ACCESS_KEY_ID and
-                              AWS_SECRET_ACCESS_KEY. Default: the identity of job.serviceAccountName.'
+                              AWS_SECRET_ACCESS_KEY. Default: the identity of the
+                              Job''s service account.'
                             properties:
                               name:
-                                description: Name of the Secret.
+                                description: Name of the object.
                                 maxLength: 253
-                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 type: string
                             required:
                             - name
@@ -218,11 +261,6 @@ spec:
                             maxLength: 2048
                             pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
                             type: string
-                          pathStyle:
-                            description: If true, the bucket is named in the URL's
-                              path and not in its host, as MinIO and Ceph usually
-                              need.
-                            type: boolean
                           prefix:
                             description: 'Folder in the bucket, such as prod/orders.
                               Default: the top of the bucket.'
@@ -257,12 +295,8 @@ spec:
                         type: object
                     type: object
                     x-kubernetes-validations:
-                    - message: 'destination: set exactly one of s3 and volume'
+                    - message: set exactly one of s3 and volume
                       rule: has(self.s3) != has(self.volume)
-                  skipSave:
-                    description: If true, the survivor's data is not saved to the
-                      schedule's destination. Its volume is kept in any case.
-                    type: boolean
                   survivor:
                     description: Name of the member whose data the cluster continues
                       with.
@@ -274,8 +308,8 @@ spec:
                 - survivor
                 type: object
                 x-kubernetes-validations:
-                - message: 'spec.recoverQuorum: set at most one of saveTo and skipSave'
-                  rule: '!(has(self.saveTo) && has(self.skipSave))'
+                - message: saveTo is not allowed when savePolicy is Never
+                  rule: self.savePolicy != 'Never' || !has(self.saveTo)
               replaceMember:
                 description: Parameters for type ReplaceMember.
                 properties:
@@ -288,8 +322,9 @@ spec:
                 - member
                 type: object
               ttlSecondsAfterFinished:
-                description: 'Seconds after which a finished operation is deleted.
-                  Default: it is never deleted.'
+                description: 'Seconds after which this object is deleted once it has
+                  finished. Default: it is never deleted.'
+                format: int32
                 maximum: 2.147483647E9
                 minimum: 0.0
                 type: integer
@@ -298,51 +333,70 @@ spec:
                   ReplaceMember replaces a voting member with a new member on a new
                   volume. RecoverQuorum starts a cluster that has lost its quorum
                   anew, from the data of one member.
-                maxLength: 32
-                pattern: ^(MoveLeader|ReplaceMember|RecoverQuorum)$
+                enum:
+                - MoveLeader
+                - ReplaceMember
+                - RecoverQuorum
                 type: string
             required:
             - clusterRef
             - type
             type: object
             x-kubernetes-validations:
-            - message: 'spec: an operation cannot be changed; delete it and create
-                another'
+            - message: an operation cannot be changed; delete it and create another
               rule: self == oldSelf
-            - message: 'spec.replaceMember: required when type is ReplaceMember, and
-                not allowed otherwise'
+            - message: replaceMember is required when type is ReplaceMember, and not
+                allowed otherwise
               rule: (self.type == 'ReplaceMember') == has(self.replaceMember)
-            - message: 'spec.moveLeader: allowed only when type is MoveLeader'
+            - message: moveLeader is allowed only when type is MoveLeader
               rule: self.type == 'MoveLeader' || !has(self.moveLeader)
-            - message: 'spec.recoverQuorum: required when type is RecoverQuorum, and
-                not allowed otherwise'
+            - message: recoverQuorum is required when type is RecoverQuorum, and not
+                allowed otherwise
               rule: (self.type == 'RecoverQuorum') == has(self.recoverQuorum)
           status:
+            default:
+              observedGeneration: -1
             description: Progress of the operation.
             properties:
-              completedAt:
+              completionTime:
                 description: Time at which the operation succeeded or failed.
+                format: date-time
                 type: string
               conditions:
-                description: The Ready condition is true once the operation has succeeded.
-                  Otherwise its reason and message say what the operation is waiting
-                  for or why it failed.
+                description: Ready is true once the operation has succeeded, Stalled
+                  if it has failed or needs help, and Reconciling otherwise. All three
+                  say what it waits for or why it failed.
                 items:
                   properties:
                     lastTransitionTime:
+                      format: date-time
                       type: string
                     message:
                       type: string
                     observedGeneration:
+                      format: int64
                       type: integer
                     reason:
                       type: string
                     status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
                       type: string
                     type:
                       type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
                   type: object
                 type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
               member:
                 description: Name of the new leader, of the member being replaced,
                   or of the survivor.
@@ -350,18 +404,30 @@ spec:
               memberID:
                 description: ID of that member, in hexadecimal.
                 type: string
+              observedGeneration:
+                description: Generation of the spec that this status describes. It
+                  is -1 until the operator has seen the object.
+                format: int64
+                type: integer
               phase:
-                description: Pending, Running, Succeeded or Failed. The last two are
-                  final.
+                description: Succeeded and Failed are final.
+                enum:
+                - Pending
+                - Running
+                - Succeeded
+                - Failed
                 type: string
-              startedAt:
+              startTime:
                 description: Time at which the operation reached the front of the
                   queue.
+                format: date-time
                 type: string
             type: object
         required:
         - spec
         type: object
+    selectableFields:
+    - jsonPath: .spec.clusterRef.name
     served: true
     storage: true
     subresources:

@@ -59,11 +59,13 @@ template:
             name: "login"
       image: "ghcr.io/kvorum/store:1"
       imagePullPolicy: "IfNotPresent"
-      name: "ctl"
+      name: "store"
       resources:
+        limits:
+          memory: "1Gi"
         requests:
           cpu: "100m"
-          memory: "256Mi"
+          memory: "1Gi"
       securityContext:
         allowPrivilegeEscalation: false
         capabilities:
@@ -96,11 +98,13 @@ template:
       seccompProfile:
         type: "RuntimeDefault"
     serviceAccountName: "saver"
+    terminationGracePeriodSeconds: 30
     volumes:
     - emptyDir: {}
       name: "tmp"
     - ephemeral:
         volumeClaimTemplate:
+          metadata: {}
           spec:
             accessModes:
             - "ReadWriteOnce"

@@ -53,7 +53,7 @@ tests:
       - {series: 'kvorum_cluster_voters{namespace="a", name="out-of-reach", state="ready"}', values: '0x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="out-of-reach", state="wanted"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="out-of-reach"}', values: '2x30'}
-      - {series: 'kvorum_cluster_condition{namespace="a", name="out-of-reach", type="QuorumHealthy", status="Unknown"}', values: '1x30'}
+      - {series: 'kvorum_cluster_condition{namespace="a", name="out-of-reach", type="Available", status="Unknown"}', values: '1x30'}
     promql_expr_test:
       - eval_time: 9m
         expr: *firing
@@ -125,7 +125,7 @@ tests:
       - {series: 'grpc_server_handled_total{namespace="a", name="full", grpc_type="unary", grpc_service="etcdserverpb.KV", grpc_code="ResourceExhausted"}', values: '0+600x30'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="paused", type="Available", status="False", reason="NoSpace"}', values: '1x30'}
       - {series: 'kvorum_cluster_in_service{namespace="a", name="paused"}', values: '0x30'}
-      - {series: 'kvorum_cluster_condition{namespace="a", name="serving", type="Available", status="True", reason="QuorumAnswers"}', values: '1x30'}
+      - {series: 'kvorum_cluster_condition{namespace="a", name="serving", type="Available", status="True", reason="QuorumAvailable"}', values: '1x30'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="stalled", type="Stalled", status="True"}', values: '1x30'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="mended", type="Stalled", status="True"}', values: '1x8 stale'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="serving", type="Stalled", status="False"}', values: '1x30'}
@@ -136,12 +136,12 @@ tests:
           - {labels: '{alertname="KvorumWritesRefused", severity="critical", name="full"}', value: 1}
           - {labels: '{alertname="KvorumClusterStalled", severity="warning", name="stalled"}', value: 1}
 
-  - name: operations
+  - name: changes
     interval: 1m
     input_series:
-      - {series: 'kvorum_cluster_operation_seconds{namespace="a", name="stuck", kind="AddMember"}', values: '0+60x40'}
-      - {series: 'kvorum_cluster_operation_seconds{namespace="a", name="one-after-another", kind="UpdateMember"}', values: '0+60x20 0+60x20'}
-      - {series: 'kvorum_cluster_operation_seconds{namespace="a", name="paused", kind="AddMember"}', values: '0+60x40'}
+      - {series: 'kvorum_cluster_change_seconds{namespace="a", name="stuck", type="AddMember"}', values: '0+60x40'}
+      - {series: 'kvorum_cluster_change_seconds{namespace="a", name="one-after-another", type="UpdateMember"}', values: '0+60x20 0+60x20'}
+      - {series: 'kvorum_cluster_change_seconds{namespace="a", name="paused", type="AddMember"}', values: '0+60x40'}
       - {series: 'kvorum_cluster_paused{namespace="a", name="paused"}', values: '1x1500'}
       - {series: 'kvorum_cluster_paused{namespace="a", name="resumed"}', values: '1x1400 0x100'}
     promql_expr_test:
@@ -158,11 +158,11 @@ tests:
   - name: zones
     interval: 1m
     input_series:
-      - {series: 'kvorum_cluster_condition{namespace="a", name="crowded", type="SurvivesZoneLoss", status="False"}', values: '1x70'}
+      - {series: 'kvorum_cluster_warning{namespace="a", name="crowded", reason="QuorumInOneZone"}', values: '1x70'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="crowded", state="wanted"}', values: '3x70'}
-      - {series: 'kvorum_cluster_condition{namespace="a", name="spread", type="SurvivesZoneLoss", status="True"}', values: '1x70'}
+      - {series: 'kvorum_cluster_warning{namespace="a", name="spread", reason="UnknownTimeZone"}', values: '1x70'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="spread", state="wanted"}', values: '3x70'}
-      - {series: 'kvorum_cluster_condition{namespace="a", name="single", type="SurvivesZoneLoss", status="False"}', values: '1x70'}
+      - {series: 'kvorum_cluster_warning{namespace="a", name="single", reason="QuorumInOneZone"}', values: '1x70'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="single", state="wanted"}', values: '1x70'}
     promql_expr_test:
       - eval_time: 65m
@@ -257,10 +257,10 @@ tests:
     input_series:
       - {series: 'etcd_server_leader_changes_seen_total{namespace="a", name="restless"}', values: '0+1x30'}
       - {series: 'etcd_server_leader_changes_seen_total{namespace="a", name="twice"}', values: '0x9 1 2x20'}
-      - {series: 'etcd_server_leader_changes_seen_total{namespace="a", name="long-operation"}', values: '0+1x30'}
-      - {series: 'kvorum_cluster_operation_seconds{namespace="a", name="long-operation", kind="UpdateMember"}', values: '_x5 10 stale'}
-      - {series: 'etcd_server_leader_changes_seen_total{namespace="a", name="short-operation"}', values: '0+1x30'}
-      - {series: 'kvorum_operator_operations_total{namespace="a", name="short-operation", kind="UpdateMember"}', values: '0x5 1x25'}
+      - {series: 'etcd_server_leader_changes_seen_total{namespace="a", name="long-change"}', values: '0+1x30'}
+      - {series: 'kvorum_cluster_change_seconds{namespace="a", name="long-change", type="UpdateMember"}', values: '_x5 10 stale'}
+      - {series: 'etcd_server_leader_changes_seen_total{namespace="a", name="short-change"}', values: '0+1x30'}
+      - {series: 'kvorum_operator_changes_total{namespace="a", name="short-change", type="UpdateMember"}', values: '0x5 1x25'}
     promql_expr_test:
       - eval_time: 20m
         expr: *firing
@@ -456,7 +456,7 @@ tests:
       - {series: 'kvorum_backup_ready{namespace="a", name="failing", schedule="s", reason="AccessDenied"}', values: '0x19 stale'}
       - {series: 'kvorum_backup_ready{namespace="a", name="failing", schedule="s", reason="NoSuchBucket"}', values: '_x20 0x20'}
       - {series: 'kvorum_backup_ready{namespace="a", name="retried", schedule="s", reason="any"}', values: '0x20 1 0x20'}
-      - {series: 'kvorum_backup_ready{namespace="a", name="asleep", schedule="s", reason="ClusterHibernated"}', values: '0x40'}
+      - {series: 'kvorum_backup_ready{namespace="a", name="asleep", schedule="s", reason="Hibernated"}', values: '0x40'}
       - {series: 'kvorum_cluster_in_service{namespace="a", name="asleep"}', values: '0x40'}
     promql_expr_test:
       - eval_time: 35m
@@ -470,8 +470,8 @@ tests:
       - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="late", schedule="s", type="Delta"}', values: '0x80'}
       - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="late", schedule="s", type="Full"}', values: '86400x80'}
       - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="punctual", schedule="s", type="Delta"}', values: '0+60x80'}
-      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="verifying", schedule="s", type="Verify"}', values: '0x80'}
-      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="unverified", schedule="s", type="Verify"}', values: '-21600x80'}
+      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="verifying", schedule="s", type="Verified"}', values: '0x80'}
+      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="unverified", schedule="s", type="Verified"}', values: '-21600x80'}
     promql_expr_test:
       - eval_time: 75m
         expr: *firing
@@ -482,7 +482,7 @@ tests:
   - name: a verification finds a difference once
     interval: 1m
     input_series:
-      - {series: 'kvorum_backup_failures_total{namespace="a", name="differs", schedule="s", type="Verify", reason="HashMismatch"}', values: '0x5 1x30'}
+      - {series: 'kvorum_backup_failures_total{namespace="a", name="differs", schedule="s", type="Verified", reason="HashMismatch"}', values: '0x5 1x30'}
       - {series: 'kvorum_backup_failures_total{namespace="a", name="unlucky", schedule="s", type="Delta", reason="Other"}', values: '0x5 1x30'}
     promql_expr_test:
       - eval_time: 30m

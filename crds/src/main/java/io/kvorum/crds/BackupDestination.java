@@ -1,8 +1,7 @@
 package io.kvorum.crds;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
@@ -10,31 +9,29 @@ import io.fabric8.generator.annotation.ValidationRule;
 import org.jspecify.annotations.Nullable;
 
 /// Where backups are kept: a bucket or a volume.
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 @ValidationRule(
     value = "has(self.s3) != has(self.volume)",
-    message = "destination: set exactly one of s3 and volume")
+    message = "set exactly one of s3 and volume")
 public record BackupDestination(
     @JsonPropertyDescription("A bucket of any store with the S3 API.") @Nullable S3 s3,
     @JsonPropertyDescription("A folder on a PersistentVolumeClaim.") @Nullable Claim volume) {
-
-  /// A relative path. No segment starts with a dot, so it cannot leave its folder.
-  static final String PATH = "^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$";
-
-  static final String OBJECT_NAME = "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$";
+  /// Where a URL names the bucket.
+  public enum AddressingStyle implements ApiName {
+    VIRTUAL_HOSTED,
+    PATH
+  }
 
   /// A bucket, and how to reach it.
-  @JsonIgnoreProperties(ignoreUnknown = true)
-  @JsonInclude(JsonInclude.Include.NON_NULL)
+  @ApiType
   public record S3(
       @Required
           @Size(min = 3, max = 255)
           @Pattern("^[A-Za-z0-9][A-Za-z0-9_.-]*$")
           @JsonPropertyDescription("Name of the bucket. It must exist.")
-          @Nullable String bucket,
+          String bucket,
       @Size(max = 512)
-          @Pattern(PATH)
+          @Pattern(Api.PATH)
           @JsonPropertyDescription(
               "Folder in the bucket, such as prod/orders. Default: the top of the bucket.")
           @Nullable String prefix,
@@ -47,15 +44,16 @@ public record BackupDestination(
           @Pattern("^[A-Za-z0-9][A-Za-z0-9_-]*$")
           @JsonPropertyDescription("Region of the bucket. Most stores other than AWS need none.")
           @Nullable String region,
+      @Default("VirtualHosted")
+          @JsonPropertyDescription(
+              "Whether the bucket is named in the URL's host or in its path. MinIO and Ceph usually need Path.")
+          AddressingStyle addressingStyle,
       @JsonPropertyDescription(
-              "If true, the bucket is named in the URL's path and not in its host, as MinIO and Ceph usually need.")
-          @Nullable Boolean pathStyle,
-      @JsonPropertyDescription(
-              "Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the identity of job.serviceAccountName.")
-          TlsPlaneSpec.@Nullable SecretRef credentialsSecretRef,
+              "Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the identity of the Job's service account.")
+          @Nullable ObjectRef credentialsSecretRef,
       @JsonPropertyDescription(
               "Secret whose key ca.crt holds the CA of the endpoint. Default: the public CAs.")
-          TlsPlaneSpec.@Nullable SecretRef caSecretRef,
+          @Nullable ObjectRef caSecretRef,
       @Size(max = 2048)
           @Pattern("^[A-Za-z0-9][A-Za-z0-9_:/.-]*$")
           @JsonPropertyDescription(
@@ -63,16 +61,15 @@ public record BackupDestination(
           @Nullable String kmsKeyID) {}
 
   /// A folder on a volume.
-  @JsonIgnoreProperties(ignoreUnknown = true)
-  @JsonInclude(JsonInclude.Include.NON_NULL)
+  @ApiType
   public record Claim(
       @Required
           @Size(max = 253)
-          @Pattern(OBJECT_NAME)
+          @Pattern(Api.OBJECT_NAME)
           @JsonPropertyDescription("Name of a PersistentVolumeClaim in the same namespace.")
-          @Nullable String claimName,
+          String claimName,
       @Size(max = 512)
-          @Pattern(PATH)
+          @Pattern(Api.PATH)
           @JsonPropertyDescription("Folder on the volume. Default: its top.")
           @Nullable String subPath) {}
 }

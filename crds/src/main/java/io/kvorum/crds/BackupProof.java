@@ -1,14 +1,12 @@
 package io.kvorum.crds;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
-import org.jspecify.annotations.Nullable;
+import io.fabric8.generator.annotation.Required;
+import java.time.Instant;
 
 /// The result of a verification: the backups were restored, and equalled the cluster by hash.
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 public record BackupProof(
-    @JsonPropertyDescription("Revision at which the hashes were equal.") @Nullable Long revision,
-    @JsonPropertyDescription("Time of the verification.") @Nullable String time,
-    @JsonPropertyDescription("Seconds that the restore took.") @Nullable Double restoreSeconds) {}
+    @Required @JsonPropertyDescription("Revision at which the hashes were equal.") Long revision,
+    @Required @JsonPropertyDescription("Time of the verification.") Instant time,
+    @Required @JsonPropertyDescription("How long the restore took.") String restoreDuration) {}

@@ -1,7 +1,5 @@
 package io.kvorum.crds;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Max;
@@ -9,57 +7,71 @@ import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import io.fabric8.kubernetes.api.model.Quantity;
 import org.jspecify.annotations.Nullable;
 
 /// `spec.config`: the configuration of the store. It has no free-form flags, because the operator
 /// manages names, addresses and bootstrapping.
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 @ValidationRule(
     value =
-        "duration(self.electionTimeout) >= duration(self.heartbeatInterval)"
-            + " + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)"
-            + " + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)",
-    message =
-        "spec.config.electionTimeout: must be at least five times spec.config.heartbeatInterval")
-@ValidationRule(
-    value = "duration(self.electionTimeout) <= duration('50s')",
-    message = "spec.config.electionTimeout: must be at most 50s")
+        "self.electionTimeout >= self.heartbeatInterval + self.heartbeatInterval + self.heartbeatInterval + self.heartbeatInterval + self.heartbeatInterval",
+    message = "electionTimeout must be at least five times heartbeatInterval")
 public record ConfigSpec(
-    @Size(max = 32)
-        @Pattern("^[1-9][0-9]*(Ki|Mi|Gi|Ti|k|M|G|T)?$")
-        @JsonPropertyDescription(
-            "Storage quota for keys and their history, such as 8Gi. The store rejects"
-                + " writes when it exceeds the quota. Default: 2Gi.")
-        @Nullable String quotaBackendBytes,
-    @Default("100ms")
-        @Size(max = 16)
-        @Pattern("^[1-9][0-9]*(ms|s)$")
-        @JsonPropertyDescription("Interval between the leader's heartbeats.")
-        @Nullable String heartbeatInterval,
-    @Default("1s")
-        @Size(max = 16)
-        @Pattern("^[1-9][0-9]*(ms|s)$")
-        @JsonPropertyDescription(
-            "How long a follower waits for a heartbeat before it starts an election. Must"
-                + " be at least five times heartbeatInterval and at most 50s.")
-        @Nullable String electionTimeout,
-    @Min(1)
-        @JsonPropertyDescription(
-            "Number of log entries between snapshots. Applies only to upstream etcd.")
-        @Nullable Long snapshotCount,
-    @Min(1) @JsonPropertyDescription("Maximum size of a client request in bytes. Default: 1572864.")
-        @Nullable Long maxRequestBytes,
-    @Min(1) @JsonPropertyDescription("Maximum number of operations in a transaction. Default: 128.")
-        @Nullable Integer maxTxnOps,
     @JsonPropertyDescription(
-            "Automatic compaction of old revisions. Default: revisions are kept until a"
-                + " client compacts them.")
-        @Nullable AutoCompactionSpec autoCompaction,
+            "Storage quota for keys and their history, such as 8Gi. The store rejects writes when it exceeds the quota. Default: 2Gi.")
+        @Nullable Quantity quotaBackendBytes,
+    @Default("100ms")
+        @Pattern(Api.DURATION)
+        @Size(max = 28)
+        @ValidationRule(value = "self >= duration('1ms')", message = "must be at least 1ms")
+        @JsonPropertyDescription("Interval between the leader's heartbeats.")
+        String heartbeatInterval,
+    @Default("1s")
+        @Pattern(Api.DURATION)
+        @Size(max = 28)
+        @ValidationRule(value = "self <= duration('50s')", message = "must be at most 50s")
+        @JsonPropertyDescription(
+            "How long a follower waits for a heartbeat before it starts an election. It must be at least five times heartbeatInterval and at most 50s.")
+        String electionTimeout,
+    @Default("1572864")
+        @Min(1)
+        @JsonPropertyDescription("Maximum size of a client request in bytes.")
+        Long maxRequestBytes,
+    @Default("128")
+        @Min(1)
+        @JsonPropertyDescription("Maximum number of operations in a transaction.")
+        Integer maxTxnOps,
+    @Default("{}") @JsonPropertyDescription("Automatic compaction of old revisions.")
+        AutoCompaction autoCompaction,
     @Min(1)
         @Max(1000)
         @JsonPropertyDescription(
-            "Upper limit for status.featureLevel. To keep a rollback possible, set it to"
-                + " the current level when you upgrade spec.version, and remove it afterwards."
-                + " Upstream etcd ignores it. Default: no limit.")
-        @Nullable Integer maxFeatureLevel) {}
+            "Upper limit for status.featureLevel. To keep a rollback possible, set it to the current level when you upgrade spec.version, and remove it afterwards. The engine Etcd ignores it. Default: no limit.")
+        @Nullable Integer maxFeatureLevel) {
+  /// What decides which revisions are compacted.
+  public enum CompactionMode implements ApiName {
+    PERIODIC,
+    REVISION,
+    NONE
+  }
+
+  /// How much history is kept.
+  @ApiType
+  @ValidationRule(
+      value = "(self.mode == 'Revision') == has(self.revisions)",
+      message = "revisions is required when mode is Revision, and not allowed otherwise")
+  public record AutoCompaction(
+      @Default("Periodic")
+          @JsonPropertyDescription(
+              "Periodic keeps the history of a period of time, and Revision a number of revisions. None keeps it until a client compacts it; without such a client the store fills up.")
+          CompactionMode mode,
+      @Default("1h")
+          @Pattern(Api.DURATION)
+          @Size(max = 28)
+          @ValidationRule(value = "self >= duration('1s')", message = "must be at least 1s")
+          @JsonPropertyDescription("The period to keep if mode is Periodic.")
+          String retention,
+      @Min(1) @JsonPropertyDescription("The number of revisions to keep if mode is Revision.")
+          @Nullable Long revisions) {}
+}

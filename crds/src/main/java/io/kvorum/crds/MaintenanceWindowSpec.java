@@ -1,32 +1,45 @@
 package io.kvorum.crds;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
-import java.util.List;
+import io.fabric8.generator.annotation.ValidationRule;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// An entry of `spec.maintenanceWindows`: a weekly time window.
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 public record MaintenanceWindowSpec(
-    @Size(max = 7)
-        @JsonPropertyDescription(
-            "Days on which the window opens: Mon, Tue, Wed, Thu, Fri, Sat, Sun. Default:"
-                + " every day.")
-        @Nullable List<@Pattern("^(Mon|Tue|Wed|Thu|Fri|Sat|Sun)$") String> days,
+    @Size(min = 1, max = 7)
+        @JsonPropertyDescription("Days on which the window opens. Default: every day.")
+        @Nullable Set<Day> days,
     @Required
         @Pattern("^([01][0-9]|2[0-3]):[0-5][0-9]$")
         @JsonPropertyDescription("Time at which the window opens, such as 02:00.")
-        @Nullable String start,
+        String start,
     @Required
-        @Pattern("^([1-9][0-9]{0,2}m|([1-9]|1[0-9]|2[0-4])h)$")
-        @JsonPropertyDescription("How long the window stays open, such as 90m or 4h. At most 24h.")
-        @Nullable String duration,
-    @Size(max = 64)
-        @Pattern("^[A-Za-z][A-Za-z0-9_+/-]*$")
-        @JsonPropertyDescription("Time zone of start, such as Europe/Berlin. Default: UTC.")
-        @Nullable String timeZone) {}
+        @Pattern(Api.DURATION)
+        @Size(max = 28)
+        @ValidationRule(
+            value = "self >= duration('1m') && self <= duration('24h')",
+            message = "must be between 1m and 24h")
+        @JsonPropertyDescription("How long the window stays open, such as 90m or 4h.")
+        String duration,
+    @Default("UTC")
+        @Size(max = 64)
+        @Pattern(Api.TIME_ZONE)
+        @JsonPropertyDescription("Time zone of start, such as Europe/Berlin.")
+        String timeZone) {
+  /// A day of the week.
+  public enum Day implements ApiName {
+    MON,
+    TUE,
+    WED,
+    THU,
+    FRI,
+    SAT,
+    SUN
+  }
+}

@@ -1,28 +1,37 @@
 package io.kvorum.crds;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Required;
+import io.fabric8.kubernetes.api.model.Quantity;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /// An entry of `status.members`.
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 public record MemberStatus(
-    @JsonPropertyDescription(
+    @Required
+        @JsonPropertyDescription(
             "Name of the member. Its Pod, PersistentVolumeClaim and StoreMember have the same name.")
-        @Nullable String name,
+        String name,
     @JsonPropertyDescription("Member ID in hexadecimal, as shown by etcdctl member list.")
         @Nullable String memberID,
-    @JsonPropertyDescription(
-            "Leader, Voter, Learner, or None if the member has not joined yet or has left.")
-        @Nullable String role,
-    @JsonPropertyDescription("True if the member responds and has a leader.")
-        @Nullable Boolean healthy,
+    @Required @JsonPropertyDescription("None means that the member has not joined yet or has left.")
+        Role role,
+    @Required @JsonPropertyDescription("True if the member responds and has a leader.")
+        boolean healthy,
     @JsonPropertyDescription("Why the member is unhealthy.") @Nullable String message,
     @JsonPropertyDescription("Version that the member reports.") @Nullable String version,
-    @JsonPropertyDescription("Node that runs the member's Pod.") @Nullable String node,
-    @JsonPropertyDescription("Size of the member's database, rounded up to a power of two.")
-        @Nullable String dbSize,
+    @JsonPropertyDescription("Node that runs the member's Pod.") @Nullable String nodeName,
+    @JsonPropertyDescription(
+            "Size of the member's database. It is updated when it has changed by a tenth.")
+        @Nullable Quantity databaseSize,
     @JsonPropertyDescription("Time at which the member stopped responding.")
-        @Nullable String downSince) {}
+        @Nullable Instant outageStartTime) {
+  /// A member's part in the consensus.
+  public enum Role implements ApiName {
+    LEADER,
+    VOTER,
+    LEARNER,
+    NONE
+  }
+}

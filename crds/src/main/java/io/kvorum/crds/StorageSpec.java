@@ -1,45 +1,54 @@
 package io.kvorum.crds;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
-import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import io.fabric8.kubernetes.api.model.Quantity;
 import org.jspecify.annotations.Nullable;
 
 /// `spec.storage`: the volume of each member.
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 @ValidationRule(
     value =
-        "has(self.storageClassName) == has(oldSelf.storageClassName) &&"
-            + " (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)",
+        "has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)",
     message =
-        "spec.storage.storageClassName: cannot be changed; create a new cluster to"
-            + " use another StorageClass")
+        "storageClassName cannot be changed; create a new cluster to use another StorageClass")
 public record StorageSpec(
-    @Default(StorageSpec.DEFAULT_SIZE)
-        @Size(max = 32)
-        @Pattern("^[1-9][0-9]*(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$")
+    @Default("8Gi")
         @JsonPropertyDescription(
-            "Size of each member's volume, such as 8Gi. Increase it to expand the"
-                + " volumes. Volumes cannot shrink.")
-        @Nullable String size,
+            "Size of each member's volume. Increase it to expand the volumes. Volumes cannot shrink.")
+        Quantity size,
     @Size(max = 253)
         @JsonPropertyDescription(
-            "StorageClass of the volumes. It cannot be changed later. Default: the"
-                + " default StorageClass.")
+            "StorageClass of the volumes. It cannot be changed later. Default: the default StorageClass.")
         @Nullable String storageClassName,
-    @JsonPropertyDescription("Whether volumes are kept or deleted when they are no longer used.")
-        @Nullable RetentionSpec retention,
-    @Pattern("^(Adopt|Ignore)$")
+    @Default("{}")
         @JsonPropertyDescription(
-            "What to do with volumes left by a deleted StoreCluster of the same name."
-                + " Adopt starts the cluster from their data. Ignore creates an empty cluster"
-                + " and leaves them untouched. Default: the operator waits until you choose.")
-        @Nullable String existingVolumes) {
+            "Whether volumes are kept or deleted when they are no longer used.")
+        VolumeRetention retention,
+    @Default("Wait")
+        @JsonPropertyDescription(
+            "What to do with volumes left by a deleted StoreCluster of the same name. Adopt starts the cluster from their data. Ignore creates an empty cluster and leaves them untouched. Wait does nothing until you choose.")
+        ExistingVolumes existingVolumes) {
+  /// What to do with volumes that exist before the cluster does.
+  public enum ExistingVolumes implements ApiName {
+    WAIT,
+    ADOPT,
+    IGNORE
+  }
 
-  static final String DEFAULT_SIZE = "8Gi";
+  /// A kept volume is used again only if a new cluster of the same name adopts it.
+  @ApiType
+  public record VolumeRetention(
+      @Default("Retain")
+          @JsonPropertyDescription("What becomes of the volumes when the StoreCluster is deleted.")
+          DataPolicy whenDeleted,
+      @Default("Delete")
+          @JsonPropertyDescription(
+              "What becomes of the volume of a member that is removed by scaling down.")
+          DataPolicy whenScaled,
+      @Default("Delete")
+          @JsonPropertyDescription("What becomes of the volume of a member that was replaced.")
+          DataPolicy whenReplaced) {}
 }

@@ -1,43 +1,38 @@
 package io.kvorum.crds;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.kubernetes.api.model.Condition;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a schedule has saved. A restarted operator resumes from it.
+/// What a schedule has saved.
 @JsonClassDescription("What the schedule has saved, and what it does next.")
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 public record StoreBackupScheduleStatus(
-    @JsonPropertyDescription("Generation of the spec that this status describes.")
+    @JsonPropertyDescription(
+            "Generation of the spec that this status describes. It is -1 until the operator has seen the object.")
         @Nullable Long observedGeneration,
-    @JsonPropertyDescription("Ready, Reconciling, Stalled, Verified, Continuous.")
+    @JsonPropertyDescription("Ready, Reconciling, Stalled, Verified and Continuous.")
         @Nullable List<Condition> conditions,
     @JsonPropertyDescription("ID of the cluster that the other fields describe, in hexadecimal.")
         @Nullable String clusterID,
     @JsonPropertyDescription("The newest full backup or delta.") @Nullable Point lastBackup,
     @JsonPropertyDescription("The newest verification.") @Nullable BackupProof verified,
     @JsonPropertyDescription("Oldest revision that can be restored.") @Nullable Long oldestRevision,
-    @JsonPropertyDescription("Time of that revision.") @Nullable String oldestTime,
+    @JsonPropertyDescription("Time of that revision.") @Nullable Instant oldestTime,
     @JsonPropertyDescription(
             "Number of revisions that are in no backup yet. It is updated twice a minute.")
         @Nullable Long unarchivedRevisions,
     @JsonPropertyDescription("Time at which the next full backup is due.")
-        @Nullable String nextBackupAt,
+        @Nullable Instant nextBackupTime,
     @JsonPropertyDescription("Time at which the next verification is due.")
-        @Nullable String nextVerificationAt,
-    @JsonPropertyDescription("Internal: what the operator must remember between runs, as JSON.")
-        @Nullable String memory) {
-
+        @Nullable Instant nextVerificationTime) {
   /// A state of the store that can be restored.
-  @JsonIgnoreProperties(ignoreUnknown = true)
-  @JsonInclude(JsonInclude.Include.NON_NULL)
+  @ApiType
   public record Point(
       @JsonPropertyDescription("Revision of the store.") @Nullable Long revision,
-      @JsonPropertyDescription("Time at which the store had that revision.") @Nullable String time,
+      @JsonPropertyDescription("Time at which the store had that revision.") @Nullable Instant time,
       @JsonPropertyDescription("Where the backup is.") @Nullable String uri) {}
 }

@@ -1,74 +1,82 @@
 package io.kvorum.crds;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.kubernetes.api.model.Condition;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The progress and the result of a backup.
 @JsonClassDescription("Progress and result of the backup.")
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 public record StoreBackupStatus(
-    @JsonPropertyDescription("Pending, Running, Succeeded or Failed. The last two are final.")
-        @Nullable String phase,
     @JsonPropertyDescription(
-            "Ready is true once the backup has succeeded. Otherwise its reason and message say what the backup waits for or why it failed. Reconciling and Stalled repeat that for kstatus.")
+            "Generation of the spec that this status describes. It is -1 until the operator has seen the object.")
+        @Nullable Long observedGeneration,
+    @JsonPropertyDescription("Succeeded and Failed are final.") @Nullable RunPhase phase,
+    @JsonPropertyDescription(
+            "Ready is true once the backup has succeeded, Stalled if it has failed or needs help, and Reconciling otherwise. All three say what it waits for or why it failed.")
         @Nullable List<Condition> conditions,
     @JsonPropertyDescription("Time at which the backup reached the front of the queue.")
-        @Nullable String startedAt,
+        @Nullable Instant startTime,
     @JsonPropertyDescription("Time at which the backup succeeded or failed.")
-        @Nullable String completedAt,
-    @JsonPropertyDescription("What was saved: Full, Delta, or None if nothing had changed.")
-        @Nullable String kind,
+        @Nullable Instant completionTime,
+    @JsonPropertyDescription("What was saved. None means that nothing had changed.")
+        @Nullable Saved type,
     @JsonPropertyDescription("ID of the cluster, in hexadecimal.") @Nullable String clusterID,
-    @JsonPropertyDescription("Name of the backup in the cluster's folder.") @Nullable String name,
+    @JsonPropertyDescription("Name of the backup in the cluster's folder.")
+        @Nullable String backupName,
     @JsonPropertyDescription("Where the backup is.") @Nullable String uri,
     @JsonPropertyDescription("Size of the backup.") @Nullable Long sizeBytes,
     @JsonPropertyDescription("SHA-256 of the backup, in hexadecimal.") @Nullable String sha256,
     @JsonPropertyDescription("Revision of the store that the backup holds.")
         @Nullable Long revision,
-    @JsonPropertyDescription("Time at which the store had that revision.") @Nullable String time,
+    @JsonPropertyDescription("Time at which the store had that revision.") @Nullable Instant time,
     @JsonPropertyDescription("Why a full backup was made in place of a delta.")
-        @Nullable String gap,
+        @Nullable String fullBackupReason,
     @JsonPropertyDescription("Oldest revision that the destination could restore afterwards.")
         @Nullable Long oldestRevision,
-    @JsonPropertyDescription("Time of that revision.") @Nullable String oldestTime,
+    @JsonPropertyDescription("Time of that revision.") @Nullable Instant oldestTime,
     @JsonPropertyDescription(
             "The newest verification in the destination. It is of this backup if the revisions are equal.")
         @Nullable BackupProof verified,
     @JsonPropertyDescription(
             "What went wrong after the backup was saved, such as a failed deletion of old ones.")
         @Nullable String warning) {
-
   public static final StoreBackupStatus EMPTY =
       new StoreBackupStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null);
+          null, null, null);
 
-  /// The same result in another phase.
+  /// What a backup holds.
+  public enum Saved implements ApiName {
+    FULL,
+    DELTA,
+    NONE
+  }
+
+  /// The same result in another phase. The generation is that of the conditions.
   public StoreBackupStatus in(
-      @Nullable String newPhase,
-      @Nullable List<Condition> newConditions,
-      @Nullable String started,
-      @Nullable String completed) {
+      @Nullable RunPhase newPhase,
+      List<Condition> newConditions,
+      @Nullable Instant started,
+      @Nullable Instant completed) {
     return new StoreBackupStatus(
+        newConditions.isEmpty() ? null : newConditions.getFirst().getObservedGeneration(),
         newPhase,
         newConditions,
         started,
         completed,
-        kind,
+        type,
         clusterID,
-        name,
+        backupName,
         uri,
         sizeBytes,
         sha256,
         revision,
         time,
-        gap,
+        fullBackupReason,
         oldestRevision,
         oldestTime,
         verified,

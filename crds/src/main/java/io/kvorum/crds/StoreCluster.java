@@ -21,13 +21,9 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @Singular("storecluster")
 @ShortNames("kvc")
 @AdditionalPrinterColumn(
-    name = "Verdict",
-    jsonPath = ".status.verdict",
+    name = "Health",
+    jsonPath = ".status.health",
     type = AdditionalPrinterColumn.Type.STRING)
-@AdditionalPrinterColumn(
-    name = "May-Fail",
-    jsonPath = ".status.mayFail",
-    type = AdditionalPrinterColumn.Type.INTEGER)
 @AdditionalPrinterColumn(
     name = "Ready",
     jsonPath = ".status.readyReplicas",
@@ -35,6 +31,10 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @AdditionalPrinterColumn(
     name = "Desired",
     jsonPath = ".spec.replicas",
+    type = AdditionalPrinterColumn.Type.INTEGER)
+@AdditionalPrinterColumn(
+    name = "Tolerates",
+    jsonPath = ".status.failuresTolerated",
     type = AdditionalPrinterColumn.Type.INTEGER)
 @AdditionalPrinterColumn(
     name = "Leader",
@@ -45,21 +45,13 @@ import io.fabric8.kubernetes.model.annotation.Version;
     jsonPath = ".status.version",
     type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
-    name = "Phase",
-    jsonPath = ".status.phase",
-    type = AdditionalPrinterColumn.Type.STRING)
-@AdditionalPrinterColumn(
-    name = "Available",
-    jsonPath = ".status.conditions[?(@.type==\"Available\")].status",
-    type = AdditionalPrinterColumn.Type.STRING)
-@AdditionalPrinterColumn(
-    name = "Degraded",
-    jsonPath = ".status.conditions[?(@.type==\"Degraded\")].reason",
+    name = "Reason",
+    jsonPath = ".status.conditions[?(@.type==\"Ready\")].reason",
     type = AdditionalPrinterColumn.Type.STRING,
     priority = 1)
 @AdditionalPrinterColumn(
-    name = "Operation",
-    jsonPath = ".status.operation.message",
+    name = "Message",
+    jsonPath = ".status.conditions[?(@.type==\"Ready\")].message",
     type = AdditionalPrinterColumn.Type.STRING,
     priority = 1)
 @AdditionalPrinterColumn(
@@ -76,6 +68,10 @@ import io.fabric8.kubernetes.model.annotation.Version;
     message =
         "metadata.name: must start with a lowercase letter, contain only lowercase"
             + " letters, digits and '-', and not end with '-'")
+@ValidationRule(
+    value =
+        "!has(self.spec.service.name) || self.spec.service.name != self.metadata.name + '-peer'",
+    message = "spec.service.name: this is the name of the members' own Service; choose another")
 public final class StoreCluster extends CustomResource<StoreClusterSpec, StoreClusterStatus>
     implements Namespaced {
 

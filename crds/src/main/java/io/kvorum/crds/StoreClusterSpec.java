@@ -1,65 +1,101 @@
 package io.kvorum.crds;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Max;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
-import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
+import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.fabric8.kubernetes.model.annotation.SpecReplicas;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// The desired state of a cluster. Each field's description names its default.
+/// The desired state of a cluster.
 ///
 /// To add a field, follow "Add a field to StoreCluster" in `CONTRIBUTING.md`.
 @JsonClassDescription("Desired state of the cluster.")
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
+@ValidationRule(
+    value =
+        "self.engine != 'Etcd' || (has(self.image.repository) && self.version.matches('^v?3[.]'))",
+    message = "the engine Etcd needs image.repository, and one of etcd's versions such as v3.6.5")
+@ValidationRule(
+    value =
+        "self.engine == 'Etcd' || !has(self.image.repository) || !self.image.repository.matches('(^|/)etcd$') || !self.version.matches('^v?3[.]')",
+    message = "this looks like an image of etcd; set engine to Etcd")
 public record StoreClusterSpec(
-    @SpecReplicas
+    @Default("3")
+        @SpecReplicas
         @Min(0)
         @Max(9)
-        @Default("3")
         @JsonPropertyDescription(
-            "Number of voting members. Use an odd number: 4 members tolerate no more"
-                + " failures than 3. Set it to 0 to stop all members and keep their volumes.")
-        @Nullable Integer replicas,
-    @Required
-        @Pattern("^[0-9A-Za-z_][0-9A-Za-z_.-]{0,63}$")
-        @JsonPropertyDescription("Version of the store. It is used as the image tag.")
-        @Nullable String version,
-    @JsonPropertyDescription(
+            "Number of voting members. Use an odd number: 4 members tolerate no more failures than 3. Set it to 0 to stop all members and keep their volumes.")
+        Integer replicas,
+    @Default("Kvorum")
+        @ValidationRule(
+            value = "self == oldSelf",
+            message = "cannot be changed; restore a backup into a new cluster")
+        @JsonPropertyDescription(
+            "The store that the members run: Kvorum, or upstream etcd. It cannot be changed.")
+        Engine engine,
+    @Default(Api.STORE_VERSION)
+        @Size(max = 128)
+        @Pattern("^[0-9A-Za-z_][0-9A-Za-z_.-]*$")
+        @JsonPropertyDescription(
+            "Version of the store, which is the tag of its image. A new cluster gets the operator's version, and keeps it until you change this field.")
+        String version,
+    @Default("false")
+        @JsonPropertyDescription(
             "If true, the operator only updates the status. It makes no changes and no repairs.")
-        @Nullable Boolean paused,
-    @JsonPropertyDescription("Container image of the members.") @Nullable ImageSpec image,
-    @Default("{\"size\": \"" + StorageSpec.DEFAULT_SIZE + "\"}")
-        @JsonPropertyDescription("Persistent storage of each member.")
-        @Nullable StorageSpec storage,
+        Boolean paused,
+    @Default("{}") @JsonPropertyDescription("Container image of the members.") ImageSpec image,
+    @Default("{}") @JsonPropertyDescription("Persistent storage of each member.")
+        StorageSpec storage,
+    @Default(
+            "{\"requests\": {\"cpu\": \"100m\", \"memory\": \"1Gi\"}, \"limits\": {\"memory\": \"1Gi\"}}")
+        @JsonPropertyDescription(
+            "CPU and memory of each member. A member sizes its caches by the memory request, and its heap by the memory limit.")
+        ResourceRequirements resources,
+    @Default("{}")
+        @JsonPropertyDescription(
+            "Configuration of the store. Most fields correspond to etcd's flags.")
+        ConfigSpec config,
     @JsonPropertyDescription(
-            "CPU and memory requests and limits of each member. A member sizes its caches by the memory request, and its heap by the memory limit.")
-        @Nullable ResourceRequirements resources,
-    @JsonPropertyDescription("Configuration of the store. Most fields correspond to etcd flags.")
-        @Nullable ConfigSpec config,
-    @JsonPropertyDescription("Customizes the members' Pods.") @Nullable PodTemplateSpec podTemplate,
+            "Labels and annotations of everything that the operator creates for the cluster. An edit restarts no member.")
+        @Nullable MetadataSpec inheritedMetadata,
+    @JsonPropertyDescription("Customizes the members' Pods. Jobs start from it too.")
+        @Nullable PodTemplateSpec podTemplate,
     @JsonPropertyDescription(
-            "TLS settings. By default only traffic between members is encrypted. Set it"
-                + " to {} to encrypt client traffic as well.")
-        @Nullable TlsSpec tls,
-    @JsonPropertyDescription("Controls when the operator replaces a failed member.")
-        @Nullable FailurePolicySpec failurePolicy,
+            "Customizes every Job of the cluster. A backup, a restore or a recovery can add its own settings.")
+        @Nullable JobSpec job,
+    @Default("{}")
+        @JsonPropertyDescription(
+            "TLS settings. By default only traffic between members is encrypted.")
+        TlsSpec tls,
+    @Default("{}") @JsonPropertyDescription("Controls when the operator replaces a failed member.")
+        FailurePolicySpec failurePolicy,
     @Size(max = 16)
         @JsonPropertyDescription(
-            "Time windows in which a spec change may restart healthy members. Repairs do"
-                + " not wait for a window. Default: any time.")
+            "Time windows in which a spec change may restart healthy members. Repairs do not wait for a window. Default: any time.")
         @Nullable List<MaintenanceWindowSpec> maintenanceWindows,
-    @JsonPropertyDescription("Customizes the Service that clients connect to.")
-        @Nullable ServiceSpec service,
+    @Default("{}") @JsonPropertyDescription("Customizes the Service that clients connect to.")
+        ServiceSpec service,
     @JsonPropertyDescription(
             "The data that a new cluster starts with. It is ignored once the cluster is bootstrapped. Default: none.")
-        @Nullable BootstrapSpec bootstrap) {}
+        @Nullable BootstrapSpec bootstrap,
+    @Size(max = 16)
+        @JsonDeserialize(as = LinkedHashSet.class)
+        @JsonPropertyDescription(
+            "Voters whose Pods run with their volumes but without the store, so that you can look at the data. They are never replaced. A member that the quorum needs is not suspended.")
+        @Nullable Set<@Pattern(Api.OBJECT_NAME) String> suspendedMembers,
+    @Size(max = 16)
+        @Pattern(Api.CLUSTER_ID)
+        @JsonPropertyDescription(
+            "Set it to status.clusterID to acknowledge that a recovery may have lost data. That ends the condition DataLossPossible. You can remove it afterwards.")
+        @Nullable String dataLossAcknowledgedFor) {}

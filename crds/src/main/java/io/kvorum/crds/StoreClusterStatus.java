@@ -1,96 +1,85 @@
 package io.kvorum.crds;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Required;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.model.annotation.LabelSelector;
 import io.fabric8.kubernetes.model.annotation.StatusReplicas;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The observed state of a cluster. Some fields are also the operator's persistent state:
-/// `bootstrapped`, `clusterID`, `lastSerial`, `operation`, `lastOperationID`, `lastReplacement`,
-/// `acceptedPod`, `restore`, `recovery`, `lastRecovery` and `highestRevision`.
+/// The observed state of a cluster. It is only a report: the operator can build it again at any
+/// time.
 @JsonClassDescription("State of the cluster, as last observed by the operator.")
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
+@ApiType
 public record StoreClusterStatus(
-    @JsonPropertyDescription("Generation of the spec that this status describes.")
-        @Nullable Long observedGeneration,
     @JsonPropertyDescription(
-            "Pending, Bootstrapping, Running, Scaling, Updating, Repairing, QuorumLost,"
-                + " Recovering, Unreachable, Hibernated or Paused.")
-        @Nullable String phase,
+            "Generation of the spec that this status describes. It is -1 until the operator has seen the object.")
+        @Nullable Long observedGeneration,
+    @JsonPropertyDescription("The cluster's state in one word.") @Nullable Health health,
+    @JsonPropertyDescription(
+            "Ready, Reconciling, Stalled, Available, Degraded, CertificatesReady and DataLossPossible.")
+        @Nullable List<Condition> conditions,
+    @JsonPropertyDescription("What you should know, although the operator goes on.")
+        @Nullable List<Finding> warnings,
     @StatusReplicas
         @JsonPropertyDescription("Number of members, including learners and members that are down.")
         @Nullable Integer replicas,
     @JsonPropertyDescription("Number of voting members that respond and have a leader.")
         @Nullable Integer readyReplicas,
     @JsonPropertyDescription("Number of voting members in the store's member list.")
-        @Nullable Integer votingMembers,
+        @Nullable Integer votingReplicas,
     @JsonPropertyDescription(
-            "Number of voting members that must be available for a write to succeed.")
-        @Nullable Integer quorum,
+            "Number of further voting members that can fail or be drained before the cluster loses its quorum. It is not set while there is none.")
+        @Nullable Integer failuresTolerated,
     @LabelSelector @JsonPropertyDescription("Label selector of the members' Pods.")
         @Nullable String selector,
     @JsonPropertyDescription(
             "Cluster ID in hexadecimal. Only a recovery from a lost quorum changes it.")
         @Nullable String clusterID,
-    @JsonPropertyDescription("Value of --initial-cluster-token for the members.")
-        @Nullable String clusterToken,
-    @JsonPropertyDescription(
-            "True once the cluster has been bootstrapped. It is never bootstrapped again.")
-        @Nullable Boolean bootstrapped,
-    @JsonPropertyDescription(
-            "Highest number used in a member name so far. Numbers are never reused.")
-        @Nullable Integer lastSerial,
     @JsonPropertyDescription("Name of the leader.") @Nullable String leader,
     @JsonPropertyDescription("Lowest version that a member reports.") @Nullable String version,
+    @JsonPropertyDescription(
+            "Version of the protocol and data format that all members use. It never decreases. You can roll spec.version back to any version that supports this level. It is not set with the engine Etcd.")
+        @Nullable Integer featureLevel,
     @JsonPropertyDescription("Status of each member.") @Nullable List<MemberStatus> members,
     @JsonPropertyDescription(
-            "The membership change or restart in progress, if any. Only one runs at a time.")
-        @Nullable OperationStatus operation,
-    @JsonPropertyDescription("Sequence number of the latest operation.")
-        @Nullable Long lastOperationID,
-    @JsonPropertyDescription("The latest replacement of a failed member.")
-        @Nullable ReplacementStatus lastReplacement,
-    @JsonPropertyDescription("Alarms raised by members.") @Nullable List<String> alarms,
+            "The membership change or restart in progress. Only one runs at a time.")
+        @Nullable Change change,
+    @JsonPropertyDescription("The latest replacement of a member.")
+        @Nullable Replacement lastReplacement,
     @JsonPropertyDescription(
-            "Ready, Reconciling, Stalled, Available, QuorumHealthy, Progressing, Degraded,"
-                + " MembersUpToDate, ClusterIDConsistent, AlarmsClear, OperatorReachesMembers,"
-                + " SpecAccepted, CertificatesReady, SurvivesZoneLoss, DataLossPossible.")
-        @Nullable List<Condition> conditions,
-    @JsonPropertyDescription(
-            "Overall health in one word: Healthy, Working (a change is in progress),"
-                + " Degraded, Stalled, Down, Unknown or Hibernated.")
-        @Nullable String verdict,
-    @JsonPropertyDescription(
-            "Number of additional voting members that can fail or be drained before the"
-                + " cluster loses quorum.")
-        @Nullable Integer mayFail,
-    @JsonPropertyDescription(
-            "Internal: the last Pod settings that worked, as JSON. The operator uses them"
-                + " to recreate a lost Pod while the current settings are invalid.")
-        @Nullable String acceptedPod,
-    @JsonPropertyDescription(
-            "Version of the protocol and data format that all members use. It never"
-                + " decreases. You can roll spec.version back to any version that supports this"
-                + " level. Not set for upstream etcd.")
-        @Nullable Integer featureLevel,
-    @JsonPropertyDescription("Progress and result of spec.bootstrap.restore.")
-        @Nullable RestoreStatus restore,
-    @JsonPropertyDescription("The recovery from a lost quorum that is in progress.")
-        @Nullable RecoveryStatus recovery,
-    @JsonPropertyDescription("The latest completed recovery from a lost quorum.")
-        @Nullable RecoveryStatus lastRecovery,
-    @JsonPropertyDescription(
-            "Highest revision that the operator has seen. It is set only while there is no quorum.")
-        @Nullable Long highestRevision) {
-
+            "The data that the latest restore or recovery started the cluster with.")
+        @Nullable RestoredData restoredFrom) {
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null, null, null, null, null, null, null, null);
+          null, null);
+
+  /// Whether the operator saw a quorum.
+  public boolean hasQuorum() {
+    return failuresTolerated != null;
+  }
+
+  /// A change in progress.
+  @ApiType
+  public record Change(
+      @Required
+          @JsonPropertyDescription(
+              "What is changed. UpdateMember is a restart with a new Pod spec.")
+          ChangeType type,
+      @Required @JsonPropertyDescription("Name of the member that is changed.") String member,
+      @Required @JsonPropertyDescription("Time at which the change started.") Instant startTime,
+      @Required @JsonPropertyDescription("Why it was started.") String cause,
+      @Required @JsonPropertyDescription("What the operator is doing or waiting for now.")
+          String message) {}
+
+  /// A replacement of a member.
+  @ApiType
+  public record Replacement(
+      @Required @JsonPropertyDescription("Name of the member that was replaced.") String member,
+      @Required @JsonPropertyDescription("Time at which the replacement started.") Instant time,
+      @Required @JsonPropertyDescription("Why the member was replaced.") String cause) {}
 }

@@ -13,7 +13,7 @@ import io.fabric8.kubernetes.model.annotation.Version;
 /// The operator's record of one member. It is created before the member is added and before its
 /// Pod, so that a restarted operator can resume. Users should not edit it.
 @JsonClassDescription(
-    "A StoreMember is the operator's record of one member of a StoreCluster. Do not"
+    "Internal: a StoreMember is the operator's record of one member of a StoreCluster. Do not"
         + " create or edit it.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
@@ -22,27 +22,26 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @ShortNames("kvm")
 @AdditionalPrinterColumn(
     name = "Cluster",
-    jsonPath = ".spec.clusterName",
+    jsonPath = ".spec.clusterRef.name",
     type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
     name = "Phase",
-    jsonPath = ".status.phase",
+    jsonPath = ".spec.learned.phase",
     type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
     name = "MemberID",
-    jsonPath = ".status.memberID",
+    jsonPath = ".spec.learned.memberID",
     type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
-    name = "Reason",
-    jsonPath = ".status.reason",
+    name = "Message",
+    jsonPath = ".spec.learned.message",
     type = AdditionalPrinterColumn.Type.STRING,
     priority = 1)
 @AdditionalPrinterColumn(
     name = "Age",
     jsonPath = ".metadata.creationTimestamp",
     type = AdditionalPrinterColumn.Type.DATE)
-public final class StoreMember extends CustomResource<StoreMemberSpec, StoreMemberStatus>
-    implements Namespaced {
+public final class StoreMember extends CustomResource<StoreMemberSpec, Void> implements Namespaced {
 
   private static final long serialVersionUID = 1L;
 }

@@ -1,35 +1,59 @@
 package io.kvorum.crds;
 
 import com.fasterxml.jackson.annotation.JsonClassDescription;
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// The identity of a member. It is immutable.
-@JsonClassDescription("Identity of the member. It cannot be changed.")
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
-@ValidationRule(
-    value = "self == oldSelf",
-    message = "spec: the spec of a StoreMember cannot be changed")
+/// The identity of a member, and what the operator has learned of it.
+@JsonClassDescription("Identity of the member, and what the operator must remember of it.")
+@ApiType
 public record StoreMemberSpec(
     @Required
-        @Size(max = 253)
-        @JsonPropertyDescription("Name of the StoreCluster that the member belongs to.")
-        @Nullable String clusterName,
+        @ValidationRule(value = "self == oldSelf", message = "cannot be changed")
+        @JsonPropertyDescription("The StoreCluster that the member belongs to.")
+        ObjectRef clusterRef,
     @Required
         @Min(1)
+        @ValidationRule(value = "self == oldSelf", message = "cannot be changed")
         @JsonPropertyDescription(
             "Number in the member's name. A cluster never uses a number twice.")
-        @Nullable Integer serial,
-    @JsonPropertyDescription("True for the member that bootstraps the cluster.")
-        @Nullable Boolean seed,
+        int serial,
+    @Required
+        @ValidationRule(value = "self == oldSelf", message = "cannot be changed")
+        @JsonPropertyDescription("True for a member that starts without joining another.")
+        boolean seed,
     @Required
         @Size(max = 512)
+        @ValidationRule(value = "self == oldSelf", message = "cannot be changed")
         @JsonPropertyDescription("Peer URL with which the member was added to the cluster.")
-        @Nullable String peerURL) {}
+        String peerURL,
+    @JsonPropertyDescription("What the operator has learned since.") @Nullable Learned learned) {
+  /// The part that the operator updates.
+  @ApiType
+  public record Learned(
+      @Required
+          @JsonPropertyDescription(
+              "UID of the StoreMember that this was written to. A copy that a backup tool has restored is ignored, because its volume has a new UID too.")
+          String objectUID,
+      @Required @JsonPropertyDescription("Unreachable is a voter that is down.") MemberPhase phase,
+      @JsonPropertyDescription(
+              "Member ID in hexadecimal. It is set once the member has been added.")
+          @Nullable String memberID,
+      @Required
+          @JsonPropertyDescription(
+              "Peer URL of the member in the store's member list, as last seen.")
+          String peerURL,
+      @JsonPropertyDescription("UID of the PersistentVolumeClaim that holds the member's data.")
+          @Nullable String volumeUID,
+      @JsonPropertyDescription("Start of the member's current outage.")
+          @Nullable Instant outageStartTime,
+      @JsonPropertyDescription(
+              "Last time the operator saw the member down. It is updated once a minute.")
+          @Nullable Instant outageSeenTime,
+      @JsonPropertyDescription("Why the member is in this phase.") @Nullable String message) {}
+}

@@ -1,25 +1,131 @@
 package io.kvorum.crds;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import io.fabric8.generator.annotation.Default;
+import io.fabric8.generator.annotation.Pattern;
+import io.fabric8.generator.annotation.Required;
+import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// `spec.tls`: separate TLS settings for peer traffic and client traffic.
-@JsonIgnoreProperties(ignoreUnknown = true)
-@JsonInclude(JsonInclude.Include.NON_NULL)
-@ValidationRule(
-    value = "has(oldSelf.peer) || has(oldSelf.client) || !has(self.peer) || has(self.client)",
-    message =
-        "spec.tls: setting only peer would turn off client encryption; add client: {}"
-            + " to keep it, or client: {source: None} to turn it off")
+@ApiType
 public record TlsSpec(
-    @JsonPropertyDescription(
-            "Mutual TLS between members. Default: enabled, with certificates issued by"
-                + " the operator.")
-        @Nullable TlsPlaneSpec peer,
-    @JsonPropertyDescription(
-            "TLS between clients and members. Default: disabled, unless spec.tls is the"
-                + " empty object {}.")
-        @Nullable TlsPlaneSpec client) {}
+    @Default("{}")
+        @JsonPropertyDescription(
+            "Mutual TLS between members. It cannot be turned off once it is in use.")
+        Peer peer,
+    @Default("{}") @JsonPropertyDescription("TLS between clients and members.") Client client) {
+  /// Where certificates come from.
+  public enum Source implements ApiName {
+    OPERATOR,
+    CERT_MANAGER,
+    SECRET,
+    NONE
+  }
+
+  /// Whether clients must present a certificate.
+  public enum ClientAuth implements ApiName {
+    REQUIRED,
+    NONE
+  }
+
+  /// What both kinds of traffic have.
+  public sealed interface Issuance {
+    Source source();
+
+    @Nullable ObjectRef secretRef();
+
+    @Nullable IssuerRef issuerRef();
+  }
+
+  /// `spec.tls.peer`.
+  @ApiType
+  @ValidationRule(
+      value = "(self.source == 'Secret') == has(self.secretRef)",
+      message = "secretRef is required when source is Secret, and not allowed otherwise")
+  @ValidationRule(
+      value = "(self.source == 'CertManager') == has(self.issuerRef)",
+      message = "issuerRef is required when source is CertManager, and not allowed otherwise")
+  public record Peer(
+      @Default("Operator")
+          @JsonPropertyDescription(
+              "Where certificates come from. Operator: the operator issues and renews them with its own CA. CertManager: cert-manager issues them, using issuerRef. Secret: you provide them in secretRef. None: traffic is not encrypted.")
+          Source source,
+      @JsonPropertyDescription(
+              "Secret that contains tls.crt, tls.key and ca.crt. It is required when source is Secret.")
+          @Nullable ObjectRef secretRef,
+      @JsonPropertyDescription(
+              "The cert-manager issuer. It must provide ca.crt. It is required when source is CertManager.")
+          @Nullable IssuerRef issuerRef)
+      implements Issuance {}
+
+  /// `spec.tls.client`.
+  @ApiType
+  @ValidationRule(
+      value = "(self.source == 'Secret') == has(self.secretRef)",
+      message = "secretRef is required when source is Secret, and not allowed otherwise")
+  @ValidationRule(
+      value = "(self.source == 'CertManager') == has(self.issuerRef)",
+      message = "issuerRef is required when source is CertManager, and not allowed otherwise")
+  @ValidationRule(
+      value =
+          "self.source in ['Operator', 'CertManager'] || !(has(self.extraDNSNames) || has(self.extraIPAddresses))",
+      message = "extraDNSNames and extraIPAddresses need the source Operator or CertManager")
+  public record Client(
+      @Default("None")
+          @JsonPropertyDescription(
+              "Where certificates come from. Operator: the operator issues and renews them with its own CA. CertManager: cert-manager issues them, using issuerRef. Secret: you provide them in secretRef. None: traffic is not encrypted.")
+          Source source,
+      @JsonPropertyDescription(
+              "Secret that contains tls.crt, tls.key and ca.crt. It is required when source is Secret.")
+          @Nullable ObjectRef secretRef,
+      @JsonPropertyDescription(
+              "The cert-manager issuer. It must provide ca.crt. It is required when source is CertManager.")
+          @Nullable IssuerRef issuerRef,
+      @Default("Required")
+          @JsonPropertyDescription(
+              "Whether clients must present a certificate. It has no effect when source is None.")
+          ClientAuth clientAuth,
+      @Size(max = 64)
+          @JsonDeserialize(as = LinkedHashSet.class)
+          @JsonPropertyDescription(
+              "Further names in the members' certificate, for clients that connect by an outside name.")
+          @Nullable
+              Set<
+                  @Pattern(
+                      "^(\\*\\.)?([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\\.)*[a-z]([-a-z0-9]{0,61}[a-z0-9])?$")
+                  String>
+              extraDNSNames,
+      @Size(max = 64)
+          @JsonDeserialize(as = LinkedHashSet.class)
+          @JsonPropertyDescription(
+              "Further addresses in the members' certificate, such as those of nodes or of a load balancer.")
+          @Nullable
+              Set<
+                  @Pattern(
+                      "^((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])(\\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}|([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F]{0,4})$")
+                  String>
+              extraIPAddresses,
+      @JsonPropertyDescription(
+              "Labels and annotations of the Secret for applications, which exists when source is Operator.")
+          @Nullable MetadataSpec applicationSecretMetadata)
+      implements Issuance {}
+
+  /// A reference to an issuer, like `issuerRef` in a cert-manager Certificate.
+  @ApiType
+  public record IssuerRef(
+      @Required @Size(min = 1, max = 253) @JsonPropertyDescription("Name of the issuer.")
+          String name,
+      @Default("Issuer")
+          @Size(max = 63)
+          @JsonPropertyDescription("Kind of the issuer, such as Issuer or ClusterIssuer.")
+          String kind,
+      @Default("cert-manager.io")
+          @Size(max = 253)
+          @JsonPropertyDescription("API group of the issuer.")
+          String group) {}
+}

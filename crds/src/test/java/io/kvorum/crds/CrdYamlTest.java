@@ -38,7 +38,8 @@ final class CrdYamlTest {
           StoreMember.class,
           StoreOperation.class,
           StoreBackup.class,
-          StoreBackupSchedule.class);
+          StoreBackupSchedule.class,
+          StoreState.class);
 
   private static final CRDPostProcessor COMPLETION =
       new CRDPostProcessor() {
@@ -68,6 +69,12 @@ final class CrdYamlTest {
         ProjectRoot.find().resolve("docs/run/resources.md"), ReferencePage.of(generate().values()));
   }
 
+  @Test
+  void newCluster_getsTheProjectsVersion() throws IOException {
+    assertThat(Files.readString(ProjectRoot.find().resolve("pom.xml")))
+        .contains("\n  <version>" + Api.STORE_VERSION + "</version>");
+  }
+
   private static Map<String, String> generate() throws IOException {
     var output = new InMemoryOutput();
     new CRDGenerator()
@@ -78,9 +85,14 @@ final class CrdYamlTest {
         .withOutput(output)
         .generate();
     var files = new TreeMap<String, String>();
-    output.files.forEach((name, bytes) ->
-        files.put(name.replaceFirst("-v1$", "") + ".yaml", bytes.toString(StandardCharsets.UTF_8)));
+    output.files.forEach(
+        (name, bytes) -> files.put(name.replaceFirst("-v1$", "") + ".yaml", quoteBooleans(bytes)));
     return files;
+  }
+
+  /// The generator leaves the strings `True` and `False` bare, and YAML reads those as booleans.
+  private static String quoteBooleans(ByteArrayOutputStream yaml) {
+    return yaml.toString(StandardCharsets.UTF_8).replaceAll("(?m)- (True|False)$", "- \"$1\"");
   }
 
   /// What annotations cannot say: columns stand in the order of their annotations, the generator
@@ -109,8 +121,11 @@ final class CrdYamlTest {
       Type[] parts = ((ParameterizedType) type.getGenericSuperclass()).getActualTypeArguments();
       Objects.requireNonNull(schema.getProperties().get("spec"))
           .setDescription(description((Class<?>) parts[0]));
-      Objects.requireNonNull(schema.getProperties().get("status"))
-          .setDescription(description((Class<?>) parts[1]));
+      SchemaConventions.apply(crd, version, parts);
+      if (parts[1] != Void.class) {
+        Objects.requireNonNull(schema.getProperties().get("status"))
+            .setDescription(description((Class<?>) parts[1]));
+      }
     }
     return crd;
   }

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Writes the manual's page of all fields from the CRDs.
 final class ReferencePage {
@@ -16,7 +17,7 @@ final class ReferencePage {
       This page is generated from the CRDs: edit the descriptions in `crds/`, then run
       `./kvorum test CrdYamlTest -- -Dgolden=rewrite`. `kubectl explain kvc.spec` shows the same text.
 
-      Fields of Kubernetes' own types, such as `affinity`, are not listed one by one. They mean what they mean in a Pod.
+      Fields of Kubernetes' own types, such as `resources`, are not listed one by one. They mean what they mean in a Pod.
       """;
 
   private ReferencePage() {}
@@ -28,6 +29,12 @@ final class ReferencePage {
       JsonNode names = spec.path("names");
       String kind = names.path("kind").asText();
       for (JsonNode version : spec.path("versions")) {
+        if (!names.has("categories")) {
+          page.append(
+              "\n## %s\n\n%s\n"
+                  .formatted(kind, version.at("/schema/openAPIV3Schema/description").asText()));
+          continue;
+        }
         page.append(
             "\n## %s\n\n`apiVersion: %s/%s`. List them with `kubectl get %s`.\n"
                 .formatted(
@@ -70,11 +77,11 @@ final class ReferencePage {
   private static String type(JsonNode field, boolean required) {
     var words = new ArrayList<String>();
     if (field.has("items")) {
-      words.add("list of " + field.at("/items/type").asText() + "s");
+      words.add("list of " + scalar(field.path("items")));
     } else {
-      words.add(field.has("additionalProperties") ? "map" : field.path("type").asText("object"));
+      words.add(scalar(field));
     }
-    if (field.has("minimum")) {
+    if (field.has("minimum") && field.has("type")) {
       words.add("at least " + field.path("minimum").asLong());
     }
     if (field.has("maximum")) {
@@ -89,6 +96,30 @@ final class ReferencePage {
   private static String meaning(JsonNode field) {
     JsonNode fallback = field.path("default");
     String text = field.path("description").asText().replace("|", "\\|");
-    return fallback.isValueNode() ? text + " Default: " + fallback.asText() + "." : text;
+    boolean repeatsItsFields =
+        field.path("properties").valueStream().anyMatch(each -> each.has("default"));
+    return fallback.isMissingNode() || repeatsItsFields
+        ? text
+        : text
+            + " Default: `"
+            + fallback.toString().replace("\"", "").replaceAll("([:,])", "$1 ")
+            + "`.";
+  }
+
+  private static String scalar(JsonNode field) {
+    if (field.has("enum")) {
+      return field
+          .path("enum")
+          .valueStream()
+          .map(each -> "`" + each.asText() + "`")
+          .collect(Collectors.joining(" / "));
+    }
+    if (field.has("x-kubernetes-int-or-string")) {
+      return "quantity";
+    }
+    String type = field.path("type").asText("object");
+    return field.has("additionalProperties")
+        ? "map"
+        : type.equals("string") ? field.path("format").asText(type) : type;
   }
 }

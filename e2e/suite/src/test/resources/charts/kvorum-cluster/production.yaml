@@ -4,7 +4,7 @@ annotations: {helm.sh/resource-policy: keep}
 spec:
   replicas: 5
   version: 0.1.0
-  tls: {}
+  tls: {client: {source: Operator}}
   storage: {size: 100Gi}
 networkPolicy:
   enabled: true

@@ -10,26 +10,24 @@ import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
-import io.kvorum.operator.act.EventRecorder;
 import io.kvorum.operator.backup.BackupClusters;
+import io.kvorum.operator.backup.BackupMetrics;
 import io.kvorum.operator.backup.BackupReconciler;
 import io.kvorum.operator.backup.ScheduleReconciler;
-import io.kvorum.operator.client.KubernetesClients;
-import io.kvorum.operator.metrics.OperatorMetrics;
-import io.kvorum.operator.process.HealthServer;
-import io.kvorum.operator.process.LeaderElection;
-import io.kvorum.operator.process.OperatorOptions;
-import io.kvorum.operator.process.StartupChecks;
-import io.kvorum.operator.reconcile.ClusterReconciler;
-import io.kvorum.operator.reconcile.OperationReconciler;
-import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.cluster.ClusterReconciler;
+import io.kvorum.operator.cluster.OperationReconciler;
+import io.kvorum.operator.cluster.status.OperatorMetrics;
+import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.OpenShift;
+import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.store.SeenRevisions;
 import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.ParameterException;
@@ -55,8 +53,6 @@ public final class Main {
 
   /// How long DNS results are cached. A recreated Pod gets a new address.
   private static final String NAME_SECONDS = "1";
-
-  private static final Duration BACKUP_CHECK_INTERVAL = Duration.ofSeconds(30);
 
   private Main() {}
 
@@ -103,16 +99,14 @@ public final class Main {
     }
     var leadership = new LeaderElection(client, options);
     var metrics = new OperatorMetrics(InstantSource.system());
-    var stores = new AdminClient();
+    PodPolicy policy = options.podPolicy(OpenShift.isDetected(client));
+    var revisions = new SeenRevisions();
     var reconciler =
-        new ClusterReconciler(client, stores, options.reconcilerConfig(watchesNodes), metrics);
+        new ClusterReconciler(
+            client, revisions, options.reconcilerConfig(policy, watchesNodes), metrics);
     Operator operator = operator(client, reconciler, leadership, options, metrics);
-    String missing = prerequisites.missingForBackups();
-    if (missing.isEmpty()) {
-      registerBackups(operator, client, stores, options, metrics);
-    } else {
-      LOG.warn("no backups are made: {}", missing);
-    }
+    registerBackups(
+        operator, client, new BackupClusters(client, policy, revisions), options, metrics);
     var started = new AtomicBoolean();
     var health = new HealthServer(options, () -> !started.get() || isAlive(operator), started::get);
     health.serve(metrics);
@@ -124,41 +118,23 @@ public final class Main {
         options.identity(),
         health.port(),
         options.namespaces().isEmpty() ? "all" : String.join(", ", options.namespaces()));
-    if (!missing.isEmpty()) {
-      Thread.ofVirtual().start(() -> restartForBackups(prerequisites));
-    }
-  }
-
-  /// Exits when backups have become possible. A running operator cannot take on more reconcilers,
-  /// so Kubernetes must start it again.
-  private static void restartForBackups(StartupChecks prerequisites) {
-    while (true) {
-      LockSupport.parkNanos(BACKUP_CHECK_INTERVAL.toNanos());
-      try {
-        if (prerequisites.missingForBackups().isEmpty()) {
-          LOG.info("the CRDs and permissions for backups are there now; restarting to use them");
-          System.exit(0);
-        }
-      } catch (KubernetesClientException e) {
-        LOG.debug("could not check the prerequisites of backups", e);
-      }
-    }
   }
 
   private static void registerBackups(
       Operator operator,
       KubernetesClient client,
-      AdminClient stores,
+      BackupClusters clusters,
       OperatorOptions options,
       OperatorMetrics metrics) {
-    var clusters = new BackupClusters(client, options.podPolicy(), stores.revisions());
+
     var events = new EventRecorder(client, options.identity());
     InstantSource clock = InstantSource.system();
     operator.register(
         new BackupReconciler(client, clusters, events, clock),
         overrider -> configure(overrider, options));
     operator.register(
-        new ScheduleReconciler(client, clusters, events, metrics.backups(), clock),
+        new ScheduleReconciler(
+            client, clusters, events, new BackupMetrics(metrics.registry()), clock),
         overrider -> configure(overrider, options));
   }
 

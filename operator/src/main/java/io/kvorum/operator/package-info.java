@@ -1,13 +1,7 @@
-/// The operator's entry point and wiring.
+/// The operator as a process: its entry point, flags, startup checks, leader election and health
+/// endpoints.
 ///
-/// One reconciliation (`reconcile.ClusterReconciler`) runs through these packages:
-///
-/// 1. `observe` reads Kubernetes and the members.
-/// 2. `plan` chooses one step. Its `FailureDetector` decides whether a member has failed.
-/// 3. `act` performs the step, with the objects that `pods` builds.
-/// 4. `status` computes the StoreCluster's status.
-///
-/// `CONTRIBUTING.md` explains how to add a field to StoreCluster.
+/// `docs/develop/operator.md` is the map of the other packages.
 @NullMarked
 package io.kvorum.operator;
 

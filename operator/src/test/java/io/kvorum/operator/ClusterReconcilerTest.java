@@ -14,16 +14,12 @@ import io.fabric8.mockwebserver.http.MockResponse;
 import io.fabric8.mockwebserver.http.RecordedRequest;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.StoreCluster;
-import io.kvorum.crds.StoreClusterSpec;
-import io.kvorum.operator.metrics.OperatorMetrics;
-import io.kvorum.operator.plan.Naming;
-import io.kvorum.operator.plan.Scheme;
-import io.kvorum.operator.pods.ClusterObjects;
-import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.process.LeaderElection;
-import io.kvorum.operator.process.OperatorOptions;
-import io.kvorum.operator.reconcile.ClusterReconciler;
-import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.cluster.ClusterReconciler;
+import io.kvorum.operator.cluster.status.OperatorMetrics;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.store.SeenRevisions;
 import io.kvorum.testkit.Await;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -66,7 +62,7 @@ final class ClusterReconcilerTest {
           List.of(
               new CustomResourceDefinitionContext.Builder()
                   .withGroup("kvorum.io")
-                  .withVersion("v1alpha1")
+                  .withVersion("v1beta1")
                   .withKind("StoreCluster")
                   .withPlural("storeclusters")
                   .withStatusSubresource(true)
@@ -90,7 +86,7 @@ final class ClusterReconcilerTest {
     /// A watch tells the cluster as it is, and ends.
     private MockResponse news() {
       MockResponse found =
-          handleGet("/apis/kvorum.io/v1alpha1/namespaces/default/storeclusters/demo");
+          handleGet("/apis/kvorum.io/v1beta1/namespaces/default/storeclusters/demo");
       return found.code() == 200 ? event("MODIFIED", found.getBody().readUtf8()) : endedWatch();
     }
   }
@@ -139,7 +135,7 @@ final class ClusterReconcilerTest {
 
   @Test
   void passThatFails_isTold() throws IOException {
-    awaitStalled("{size: much}", "much", _ -> {});
+    awaitStalled("{size: much}", "NumberFormatException", _ -> {});
 
     assertThat(new String(metrics.page(), StandardCharsets.UTF_8))
         .containsPattern("reconcile_duration_seconds_count.*\"demo\".*\"error\"} [1-9]")
@@ -148,11 +144,7 @@ final class ClusterReconcilerTest {
 
   @Test
   void copyOfAVolume_isNoDataOfAnEarlierCluster() {
-    var earlier =
-        new ClusterSettings(
-            new Naming("demo", "default"),
-            "earlier",
-            Serialization.unmarshal("{}", StoreClusterSpec.class));
+    var earlier = Demo.settingsWithUid("earlier");
     awaitStalled(
         "{}",
         "words of 422",
@@ -164,18 +156,12 @@ final class ClusterReconcilerTest {
 
   private void awaitStalled(String storage, String words, Consumer<KubernetesClient> before) {
     server.init();
-    try (var stores = new AdminClient();
-        KubernetesClient client = server.createClient()) {
+    try (KubernetesClient client = server.createClient()) {
       client.getConfiguration().setRequestRetryBackoffLimit(0);
       client.getConfiguration().setOnlyHttpWatches(true);
       client.getConfiguration().setWatchReconnectInterval(200);
       before.accept(client);
-      OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
-      var reconciler =
-          new ClusterReconciler(client, stores, options.reconcilerConfig(true), metrics);
-      Operator operator =
-          Main.operator(client, reconciler, new LeaderElection(client, options), options, metrics);
-      operator.start();
+      Operator operator = start(client, metrics);
       try {
         var cluster =
             client
@@ -183,7 +169,7 @@ final class ClusterReconcilerTest {
                 .load(
                     new ByteArrayInputStream(
                         """
-                        apiVersion: kvorum.io/v1alpha1
+                        apiVersion: kvorum.io/v1beta1
                         kind: StoreCluster
                         metadata: {name: demo, namespace: default}
                         spec: {version: "1", storage: %s}
@@ -205,5 +191,19 @@ final class ClusterReconcilerTest {
     } finally {
       server.destroy();
     }
+  }
+
+  static Operator start(KubernetesClient client, OperatorMetrics metrics) {
+    OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
+    var reconciler =
+        new ClusterReconciler(
+            client,
+            new SeenRevisions(),
+            options.reconcilerConfig(PodPolicy.DEFAULT, true),
+            metrics);
+    Operator operator =
+        Main.operator(client, reconciler, new LeaderElection(client, options), options, metrics);
+    operator.start();
+    return operator;
   }
 }

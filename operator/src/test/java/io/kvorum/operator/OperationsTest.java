@@ -9,21 +9,15 @@ import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.Operator;
+import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationStatus;
-import io.kvorum.operator.metrics.OperatorMetrics;
-import io.kvorum.operator.observe.OperationMapper;
-import io.kvorum.operator.plan.OperationRequest;
-import io.kvorum.operator.process.LeaderElection;
-import io.kvorum.operator.process.OperatorOptions;
-import io.kvorum.operator.reconcile.ClusterReconciler;
-import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /// The whole operator answers StoreOperations that it cannot carry out, and clears them away.
@@ -39,36 +33,41 @@ final class OperationsTest {
   private KubernetesClient client;
 
   @Test
-  void operations_areRefusedInWords_andDeletedAfterTheirTime() {
+  void operations_areRefusedInWords_runOnce_andAreDeletedAfterTheirTime() {
     server.expectCustomResource(
         CustomResourceDefinitionContext.fromCustomResourceType(StoreCluster.class));
     server.expectCustomResource(
         CustomResourceDefinitionContext.fromCustomResourceType(StoreOperation.class));
-    client
-        .resource(
-            Serialization.unmarshal(
-                "metadata: {name: demo, namespace: default}\nspec: {version: '1', paused: true}",
-                StoreCluster.class))
-        .create();
+    client.resource(Demo.cluster("paused: true")).create();
     var paused = create("paused", "clusterRef: {name: demo}");
     var unknown = create("unknown", "clusterRef: {name: typo}, ttlSecondsAfterFinished: 3600");
     var brief = create("brief", "clusterRef: {name: demo}, ttlSecondsAfterFinished: 1");
 
-    try (var stores = new AdminClient()) {
-      OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
-      var metrics = new OperatorMetrics(InstantSource.system());
-      var reconciler =
-          new ClusterReconciler(client, stores, options.reconcilerConfig(true), metrics);
-      Operator operator =
-          Main.operator(client, reconciler, new LeaderElection(client, options), options, metrics);
-      operator.start();
-      try {
-        Await.until("the brief one is deleted", BOUND, () -> brief.get() == null);
-        awaitFailure(paused, "Paused");
-        awaitFailure(unknown, "NoSuchCluster");
-      } finally {
-        operator.stop();
-      }
+    Operator operator =
+        ClusterReconcilerTest.start(client, new OperatorMetrics(InstantSource.system()));
+    try {
+      Await.until("the brief one is deleted", BOUND, () -> brief.get() == null);
+      awaitFailure(paused, "Paused");
+      awaitFailure(unknown, "NoSuchCluster");
+
+      // From now on, an operation that runs fails for another reason.
+      client.resource(Demo.restored(Demo.cluster("paused: true"), "typo")).create();
+      StoreOperation finished = unknown.get();
+      client
+          .resource(unknown.get())
+          .editStatus(each -> {
+            each.setStatus(null);
+            return each;
+          });
+      awaitFailure(unknown, "NoSuchCluster");
+      unknown.delete();
+      client.resource(Demo.restored(finished, "unknown")).create();
+      awaitFailure(unknown, "NoSuchCluster");
+      assertThat(unknown.get().getStatus()).isEqualTo(finished.getStatus());
+      awaitFailure(
+          client.resource(client.resource(Demo.restored(finished, "copy")).create()), "Paused");
+    } finally {
+      operator.stop();
     }
   }
 
@@ -87,11 +86,15 @@ final class OperationsTest {
     Await.until(
         "it fails as " + reason,
         BOUND,
-        () -> OperationMapper.progress(operation.get()).phase() == OperationRequest.Phase.FAILED);
+        () ->
+            Objects.requireNonNullElse(operation.get().getStatus(), StoreOperationStatus.EMPTY)
+                    .phase()
+                == RunPhase.FAILED);
     StoreOperationStatus status = operation.get().getStatus();
-    assertThat(status.completedAt()).isNotNull();
+    assertThat(status.completionTime()).isNotNull();
     assertThat(status.conditions())
         .extracting(each -> each.getType() + "=" + each.getStatus() + " " + each.getReason())
-        .containsExactly("Ready=False " + reason);
+        .containsExactly(
+            "Ready=False " + reason, "Reconciling=False " + reason, "Stalled=True " + reason);
   }
 }

@@ -15,6 +15,10 @@ final class LayersTest {
 
   private static final JavaClasses ALL = compiled();
 
+  /// What the planner reads and answers, and the rules of each part of the operator.
+  private static final String PLANNER =
+      "io\\.kvorum\\.operator\\.(model\\..*|(?!backup\\.BackupRules).*(Rules|Planner)(\\$.*)?)";
+
   /// Every package is a slice of its own, root packages and subpackages included.
   @Test
   void packages_haveNoCycles() {
@@ -43,7 +47,9 @@ final class LayersTest {
   void coreAndPlanner_haveNoClockThreadOrUnseededRandomness() {
     noClasses()
         .that()
-        .resideInAnyPackage("io.kvorum.node.core..", "io.kvorum.operator.plan..")
+        .resideInAPackage("io.kvorum.node.core..")
+        .or()
+        .haveNameMatching(PLANNER)
         .should()
         .callMethod(System.class, "nanoTime")
         .orShould()
@@ -101,7 +107,7 @@ final class LayersTest {
   void planner_callsNeitherKubernetesNorTheStore() {
     noClasses()
         .that()
-        .resideInAPackage("io.kvorum.operator.plan..")
+        .haveNameMatching(PLANNER)
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("io.fabric8.kubernetes.client..", "io.javaoperatorsdk..", "io.grpc..")

@@ -1,16 +1,15 @@
 package io.kvorum.operator.backup;
 
 import io.kvorum.crds.BackupDestination;
+import io.kvorum.crds.BackupType;
 import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupSpec;
 import io.kvorum.operator.jobs.CtlJob;
-import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.schedule.BackupSource;
-import io.kvorum.operator.schedule.BackupType;
-import io.kvorum.operator.schedule.ScheduleSettings;
+import io.kvorum.operator.kubernetes.SavedStatus;
+import io.kvorum.operator.objects.ClusterSettings;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /// Builds the Jobs that make, verify and delete the backups of one cluster.
@@ -27,9 +26,9 @@ final class BackupJobs {
   /// The Job of a StoreBackup. With its UID as the ID, a second Job finds the first one's backup.
   CtlJob backup(StoreBackup backup, Optional<ScheduleSettings> schedule) {
     StoreBackupSpec spec = backup.getSpec();
-    BackupType type = BackupType.of(spec.type());
+    BackupType type = spec.type();
     CtlJob job =
-        job(spec, type == BackupType.VERIFY ? List.of("backup", "verify") : List.of("backup"));
+        job(spec, type == BackupType.VERIFIED ? List.of("backup", "verify") : List.of("backup"));
     job.connect(source.members(), spec.authSecretRef());
     job.flag("id", backup.getMetadata().getUid());
     job.flag("work-dir", CtlJob.WORK_DIR);
@@ -43,7 +42,11 @@ final class BackupJobs {
             .orElse(0L));
     schedule.ifPresent(each -> {
       job.flag("owner", each.owner());
-      job.flag("take-over", each.spec().takeOver());
+      job.flag(
+          "take-over",
+          each.spec().existingBackups() == StoreBackupScheduleSpec.ExistingBackups.ADOPT
+              ? true
+              : null);
       each.retention().forEach(job::flag);
     });
     return job;
@@ -51,8 +54,8 @@ final class BackupJobs {
 
   CtlJob delete(StoreBackup backup) {
     CtlJob job = job(backup.getSpec(), List.of("backup", "delete"));
-    job.flag("cluster-id", backup.getStatus().clusterID());
-    job.flag("name", backup.getStatus().name());
+    job.flag("cluster-id", SavedStatus.of(backup).clusterID());
+    job.flag("name", SavedStatus.of(backup).backupName());
     return job;
   }
 
@@ -71,7 +74,7 @@ final class BackupJobs {
   }
 
   private CtlJob job(StoreBackupSpec spec, List<String> words) {
-    BackupDestination destination = Objects.requireNonNull(spec.destination());
+    BackupDestination destination = spec.destination();
     var command = new ArrayList<>(words);
     command.add(CtlJob.uri(destination));
     var job = new CtlJob(settings, spec.job(), command);

@@ -4,28 +4,37 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
+import io.javaoperatorsdk.operator.processing.event.source.EventSource;
+import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.DataPolicy;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupStatus;
-import io.kvorum.operator.act.EventRecorder;
-import io.kvorum.operator.act.StepExecutor;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
-import io.kvorum.operator.schedule.BackupConditions;
-import io.kvorum.operator.schedule.BackupPhase;
-import io.kvorum.operator.schedule.Finding;
-import io.kvorum.operator.schedule.ScheduleSettings;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.SavedStatus;
+import io.kvorum.operator.objects.Labels;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the Job of a StoreBackup, and reports its result.
 ///
@@ -34,12 +43,16 @@ import java.util.function.Function;
 /// finalizer itself.
 @ControllerConfiguration(
     name = "storebackup",
-    fieldManager = StepExecutor.FIELD_MANAGER,
-    triggerReconcilerOnAllEvents = true)
+    fieldManager = KubernetesClients.FIELD_MANAGER,
+    triggerReconcilerOnAllEvents = true,
+    generationAwareEventProcessing = false)
 public final class BackupReconciler implements Reconciler<StoreBackup> {
 
   /// How long the Job of a failed backup stays, for its log.
   private static final Duration FAILED_JOB_TTL = Duration.ofDays(1);
+
+  /// A running Job sends an event when it ends, unless a sidecar or a lost node keeps its Pod.
+  private static final Duration WHILE_JOB_RUNS = Duration.ofSeconds(15);
 
   private final KubernetesClient client;
   private final BackupClusters clusters;
@@ -57,6 +70,18 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     this.events = events;
     this.clock = clock;
     this.objects = new BackupObjects(client, events);
+  }
+
+  @Override
+  public List<EventSource<?, StoreBackup>> prepareEventSources(
+      EventSourceContext<StoreBackup> context) {
+    return List.of(
+        new InformerEventSource<>(
+            InformerEventSourceConfiguration.from(Job.class, StoreBackup.class)
+                .withLabelSelector(Labels.JOB_OF)
+                .withNamespacesInheritedFromController()
+                .build(),
+            context));
   }
 
   @Override
@@ -78,12 +103,15 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
       return finish(backup);
     }
     backup = objects.setFinalizer(backup, deletesData(backup));
-    if (!BackupPhase.of(backup.getStatus()).isFinal()) {
-      backup = advance(backup);
-    }
-    return BackupPhase.of(backup.getStatus()).isFinal()
-        ? expire(backup)
-        : Optional.of(BackupObjects.JOB_POLL_INTERVAL);
+    backup =
+        BackupRules.phase(SavedStatus.of(backup)).isFinal()
+            ? save(backup, BackupRules.unchanged(backup, clock.instant()))
+            : advance(backup);
+    return switch (BackupRules.phase(SavedStatus.of(backup))) {
+      case PENDING -> Optional.of(BackupObjects.JOB_POLL_INTERVAL);
+      case RUNNING -> Optional.of(WHILE_JOB_RUNS);
+      case SUCCEEDED, FAILED -> expire(backup);
+    };
   }
 
   private StoreBackup advance(StoreBackup backup) {
@@ -99,18 +127,25 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
             .commands()
             .backup(
                 backup, schedule.map(ScheduleSettings::new).filter(each -> covers(each, backup)));
-    Function<String, BackupRules.Facts> facts =
+    Function<@Nullable String, BackupRules.Facts> facts =
         ahead ->
             new BackupRules.Facts(
-                now, state, cluster.source(), cluster.exists(), orphaned, ahead, command.refusal());
-    if (BackupRules.status(backup).startedAt() == null) {
+                now,
+                state,
+                cluster.source(),
+                cluster.exists(),
+                orphaned,
+                ahead,
+                command.refusal().orElse(null),
+                command.deadline());
+    if (SavedStatus.of(backup).startTime() == null) {
       return enqueue(backup, facts, command);
     }
-    return perform(backup, facts.apply(""), command);
+    return perform(backup, facts.apply(null), command);
   }
 
   private StoreBackup enqueue(
-      StoreBackup backup, Function<String, BackupRules.Facts> facts, CtlJob command) {
+      StoreBackup backup, Function<@Nullable String, BackupRules.Facts> facts, CtlJob command) {
     synchronized (queue) {
       List<StoreBackup> all =
           client
@@ -118,7 +153,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
               .inNamespace(backup.getMetadata().getNamespace())
               .list()
               .getItems();
-      return perform(backup, facts.apply(BackupRules.ahead(backup, all)), command);
+      return perform(backup, facts.apply(BackupRules.ahead(backup, all).orElse(null)), command);
     }
   }
 
@@ -131,58 +166,54 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     } else if (step instanceof BackupStep.Start) {
       Job job = command.build(backup, name);
       job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(FAILED_JOB_TTL.toSeconds()));
-      String refusal = objects.create(backup, job);
-      if (!refusal.isEmpty()) {
-        return perform(saved, facts.refused(refusal), command);
+      Optional<String> refusal = objects.create(backup, job);
+      if (refusal.isPresent()) {
+        return perform(saved, facts.refused(refusal.get()), command);
       }
     }
     return saved;
   }
 
   private StoreBackup save(StoreBackup backup, StoreBackupStatus status) {
-    StoreBackupStatus before = BackupRules.status(backup);
-    if (status.equals(before)) {
+    StoreBackupStatus before = SavedStatus.of(backup);
+    if (status.equals(Objects.requireNonNullElse(backup.getStatus(), StoreBackupStatus.EMPTY))) {
       return backup;
     }
-    backup.setStatus(status);
-    StoreBackup saved = client.resource(backup).updateStatus();
-    Finding finding = BackupConditions.finding(status.conditions(), "Ready");
-    boolean stalled = BackupConditions.holds(status.conditions(), "Stalled");
-    boolean isNew =
-        !finding.reason().equals(BackupConditions.finding(before.conditions(), "Ready").reason());
-    if (BackupPhase.of(status).isFinal() || (stalled && isNew)) {
-      events.record(
-          saved, stalled || status.warning() != null, finding.reason(), finding.message());
-    }
+    boolean isFinal = BackupRules.phase(status).isFinal();
+    StoreBackup saved = SavedStatus.write(client, backup, status, isFinal);
+    boolean stalled = ConditionList.holds(status.conditions(), ConditionType.STALLED);
+    ConditionList.finding(status.conditions(), ConditionType.READY)
+        .filter(finding ->
+            isFinal
+                ? before.phase() != status.phase()
+                : stalled
+                    && !ConditionList.hasReason(
+                        before.conditions(), ConditionType.READY, finding.reason()))
+        .ifPresent(finding ->
+            events.record(
+                saved, stalled || status.warning() != null, finding.reason(), finding.message()));
     return saved;
   }
 
   /// Deletes the object after its TTL. A Job goes at once if it has succeeded, because its Pod
   /// still holds its volumes, or if it could run again.
   private Optional<Duration> expire(StoreBackup backup) {
-    String reason = BackupConditions.finding(backup.getStatus().conditions(), "Ready").reason();
-    if (BackupPhase.of(backup.getStatus()) == BackupPhase.SUCCEEDED
-        || reason.equals(JobState.POD_LOST)) {
+    StoreBackupStatus status = SavedStatus.of(backup);
+    if (status.phase() == RunPhase.SUCCEEDED
+        || ConditionList.hasReason(status.conditions(), ConditionType.READY, Reason.POD_LOST)) {
       new Jobs(client, backup).delete(BackupRules.jobName(backup));
     }
-    Integer ttl = backup.getSpec().ttlSecondsAfterFinished();
-    String completed = backup.getStatus().completedAt();
-    if (ttl == null || completed == null) {
-      return Optional.empty();
-    }
-    Duration left = Duration.between(clock.instant(), Instant.parse(completed).plusSeconds(ttl));
-    if (left.isPositive()) {
-      return Optional.of(left);
-    }
-    // Lock the version, so that a new backup with the same name is not deleted.
-    client.resource(backup).lockResourceVersion(backup.getMetadata().getResourceVersion()).delete();
-    return Optional.empty();
+    return SavedStatus.expire(
+        client,
+        backup,
+        SavedStatus.due(status.completionTime(), backup.getSpec().ttlSecondsAfterFinished()),
+        clock.instant());
   }
 
   private Optional<Duration> finish(StoreBackup deleted) {
-    StoreBackupStatus status = BackupRules.status(deleted);
+    StoreBackupStatus status = SavedStatus.of(deleted);
     // A run that found nothing new names the backup of an earlier run.
-    boolean hasData = status.name() != null && !"None".equals(status.kind());
+    boolean hasData = status.backupName() != null && status.type() != StoreBackupStatus.Saved.NONE;
     if (deleted.hasFinalizer(BackupObjects.FINALIZER)
         && deletesData(deleted)
         && hasData
@@ -195,7 +226,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   }
 
   private static boolean deletesData(StoreBackup backup) {
-    return "Delete".equals(backup.getSpec().onDelete());
+    return backup.getSpec().whenDeleted() == DataPolicy.DELETE;
   }
 
   private BackupClusters.Found cluster(StoreBackup backup) {

@@ -5,24 +5,28 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.BackupDestination;
+import io.kvorum.crds.BackupType;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.ObjectRef;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupStatus;
-import io.kvorum.crds.TlsPlaneSpec;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.JobState;
-import io.kvorum.operator.schedule.BackupConditions;
-import io.kvorum.operator.schedule.BackupConditions.Readiness;
-import io.kvorum.operator.schedule.BackupPhase;
-import io.kvorum.operator.schedule.BackupSource;
-import io.kvorum.operator.schedule.BackupType;
-import io.kvorum.operator.schedule.Finding;
-import io.kvorum.operator.schedule.ScheduleStatusBuilder;
+import io.kvorum.operator.jobs.Jobs;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.kubernetes.ConditionList.Readiness;
+import io.kvorum.operator.kubernetes.SavedStatus;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Decides the next step of an unfinished StoreBackup, and the status that follows. It is pure.
 final class BackupRules {
@@ -30,19 +34,20 @@ final class BackupRules {
   /// What a StoreBackup finds around it.
   ///
   /// @param orphaned whether its schedule is gone
-  /// @param ahead the StoreBackup that it has to wait for; empty if there is none
-  /// @param refusal why the operator's limits or Kubernetes refuse the Job; empty if neither does
+  /// @param ahead the StoreBackup that it has to wait for
+  /// @param refusal why the operator's limits or Kubernetes refuse the Job
   record Facts(
       Instant now,
       JobState job,
       BackupSource source,
       boolean clusterExists,
       boolean orphaned,
-      String ahead,
-      String refusal) {
+      @Nullable String ahead,
+      @Nullable String refusal,
+      Duration deadline) {
 
     Facts refused(String why) {
-      return new Facts(now, job, source, clusterExists, orphaned, ahead, why);
+      return new Facts(now, job, source, clusterExists, orphaned, ahead, why, deadline);
     }
   }
 
@@ -50,7 +55,7 @@ final class BackupRules {
 
   static BackupStep next(StoreBackup backup, Facts facts) {
     boolean abandoned =
-        facts.orphaned() || (!facts.clusterExists() && status(backup).startedAt() != null);
+        facts.orphaned() || (!facts.clusterExists() && SavedStatus.of(backup).startTime() != null);
     String job = jobName(backup);
     return switch (facts.job()) {
       case JobState.Succeeded(JsonNode result) -> succeeded(backup, result);
@@ -59,15 +64,17 @@ final class BackupRules {
       case JobState.Running _, JobState.Waiting _ when abandoned -> new BackupStep.Stop();
       case JobState.Running _ ->
           new BackupStep.Wait(
-              BackupPhase.RUNNING, new Finding("JobRunning", "Job " + job + " is running"), false);
-      case JobState.Waiting(String reason, String message, boolean stuck) ->
-          new BackupStep.Wait(BackupPhase.PENDING, new Finding(reason, message), stuck);
+              RunPhase.RUNNING,
+              new Finding(Reason.JOB_RUNNING, "Job " + job + " is running"),
+              false);
+      case JobState.Waiting(Reason reason, String message, boolean stuck) ->
+          new BackupStep.Wait(RunPhase.PENDING, new Finding(reason, message), stuck);
       case JobState.Absent _ -> start(backup, facts);
     };
   }
 
   private static BackupStep succeeded(StoreBackup backup, JsonNode json) {
-    boolean needsProof = BackupType.of(backup.getSpec().type()) == BackupType.VERIFY;
+    boolean needsProof = backup.getSpec().type() == BackupType.VERIFIED;
     Optional<StoreBackupStatus> result =
         parse(json)
             .filter(each -> each.revision() != null && (!needsProof || each.verified() != null));
@@ -75,11 +82,11 @@ final class BackupRules {
         ? new BackupStep.Succeed(result.get())
         : new BackupStep.Fail(
             new Finding(
-                "NoResult",
+                Reason.NO_RESULT,
                 "Job %s reported an incomplete result: %s".formatted(jobName(backup), json)));
   }
 
-  /// The fields of a result have the same names in the status.
+  /// Reads the result of `ctl backup`.
   private static Optional<StoreBackupStatus> parse(JsonNode json) {
     try {
       ObjectNode fields = json.deepCopy();
@@ -87,9 +94,14 @@ final class BackupRules {
       fields.put(
           "clusterID",
           Long.toHexString(Long.parseUnsignedLong(json.path("clusterID").asText(), 16)));
-      if (json.has("verified")) {
-        // Metrics are made from this time.
-        var _ = Instant.parse(json.at("/verified/time").asText());
+      fields.set("type", json.get("kind"));
+      fields.set("backupName", json.get("name"));
+      fields.set("fullBackupReason", json.get("gap"));
+      if (fields.get("verified") instanceof ObjectNode proof) {
+        proof.put("restoreDuration", Jobs.restoreDuration(proof));
+        if (Jobs.time(proof, "time") == null || !proof.hasNonNull("revision")) {
+          return Optional.empty();
+        }
       }
       return Optional.of(Serialization.unmarshal(fields.toString(), StoreBackupStatus.class));
     } catch (KubernetesClientException | IllegalArgumentException | DateTimeException _) {
@@ -100,36 +112,40 @@ final class BackupRules {
   private static BackupStep abandoned(StoreBackup backup, Facts facts) {
     return new BackupStep.Fail(
         facts.orphaned()
-            ? new Finding("ScheduleDeleted", "its StoreBackupSchedule was deleted")
+            ? new Finding(Reason.SCHEDULE_DELETED, "its StoreBackupSchedule was deleted")
             : new Finding(
-                "ClusterDeleted",
+                Reason.CLUSTER_DELETED,
                 "StoreCluster %s was deleted during the backup; the earlier backups are untouched"
                     .formatted(cluster(backup))));
   }
 
   /// Adds the object to mend to the command's own words, which know nothing of Kubernetes.
   private static BackupStep failed(StoreBackup backup, JobState.Failed failed) {
-    BackupDestination destination = Objects.requireNonNull(backup.getSpec().destination());
-    TlsPlaneSpec.SecretRef login = backup.getSpec().authSecretRef();
-    Finding before = BackupConditions.finding(status(backup).conditions(), "Ready");
+    BackupDestination destination = backup.getSpec().destination();
+    ObjectRef login = backup.getSpec().authSecretRef();
+    Optional<Finding> before =
+        ConditionList.finding(SavedStatus.of(backup).conditions(), ConditionType.READY);
     String hint =
         switch (failed.reason()) {
-          case "AccessDenied" -> "check " + credentials(destination);
-          case "DestinationFull" ->
+          case ACCESS_DENIED -> "check " + credentials(destination);
+          case DESTINATION_FULL ->
               destination.volume() == null
                   ? ""
                   : "expand PersistentVolumeClaim " + destination.volume().claimName();
-          case "NoSuchBucket", "DestinationUnavailable" -> "check spec.destination";
-          case "DestinationInUse" ->
-              "if that owner is gone for good, set spec.takeOver in the schedule";
-          case "StoreRefused" ->
+          case NO_SUCH_BUCKET, DESTINATION_UNAVAILABLE -> "check spec.destination";
+          case DESTINATION_IN_USE ->
+              "if that owner is gone for good, set spec.existingBackups to Adopt in the schedule";
+          case STORE_REFUSED ->
               login == null
                   ? "if the store has users, set spec.authSecretRef"
                   : "check Secret " + login.name();
-          case "StoreUnavailable" -> "run kubectl kvorum status " + cluster(backup);
-          case "DiskFull" -> "give the Job more room with spec.job.workVolume";
-          case "DeadlineExceeded" ->
-              before.reason().equals("JobCannotStart") ? before.message() : "";
+          case STORE_UNAVAILABLE -> "run kubectl kvorum status " + cluster(backup);
+          case DISK_FULL -> "give the Job more room with spec.job.workVolume";
+          case DEADLINE_EXCEEDED ->
+              before
+                  .filter(each -> each.reason() == Reason.JOB_CANNOT_START)
+                  .map(Finding::message)
+                  .orElse("");
           default -> "";
         };
     String message =
@@ -144,101 +160,113 @@ final class BackupRules {
           + Objects.requireNonNull(destination.volume()).claimName();
     }
     return s3.credentialsSecretRef() == null
-        ? "the identity of spec.job.serviceAccountName, or set spec.destination.s3.credentialsSecretRef"
+        ? "the identity of the Job's service account, or set spec.destination.s3.credentialsSecretRef"
         : "Secret " + s3.credentialsSecretRef().name();
   }
 
   private static BackupStep start(StoreBackup backup, Facts facts) {
-    if (!facts.ahead().isEmpty()) {
+    if (facts.ahead() != null) {
       return new BackupStep.Wait(
-          BackupPhase.PENDING,
+          RunPhase.PENDING,
           new Finding(
-              "Queued",
+              Reason.QUEUED,
               "StoreBackup "
                   + facts.ahead()
                   + " has the same cluster and destination, and goes first"),
           false);
     }
     Finding obstacle = facts.source().obstacle();
-    if (obstacle == null && facts.refusal().isEmpty()) {
+    if (obstacle == null && facts.refusal() == null) {
       return new BackupStep.Start();
     }
     Finding finding =
         Objects.requireNonNullElse(
-            obstacle, new Finding("JobRefused", "the Job is refused: " + facts.refusal()));
-    String since =
+            obstacle, new Finding(Reason.JOB_REFUSED, "the Job is refused: " + facts.refusal()));
+    Instant since =
         Objects.requireNonNullElse(
-            status(backup).startedAt(), backup.getMetadata().getCreationTimestamp());
-    return facts.now().isAfter(Instant.parse(since).plus(CtlJob.deadline(backup.getSpec().job())))
+            SavedStatus.of(backup).startTime(),
+            Instant.parse(backup.getMetadata().getCreationTimestamp()));
+    return facts.now().isAfter(since.plus(facts.deadline()))
         ? new BackupStep.Fail(finding)
-        : new BackupStep.Wait(BackupPhase.PENDING, finding, obstacle == null);
+        : new BackupStep.Wait(RunPhase.PENDING, finding, obstacle == null);
   }
 
   /// The status that reports a step.
   static StoreBackupStatus status(StoreBackup backup, BackupStep step, Instant now) {
-    StoreBackupStatus before = status(backup);
+    StoreBackupStatus before = SavedStatus.of(backup);
     var conditions =
-        new BackupConditions(
-            before.conditions(),
-            Objects.requireNonNullElse(backup.getMetadata().getGeneration(), 0L),
-            now);
-    String time = now.truncatedTo(ChronoUnit.SECONDS).toString();
-    String started = before.startedAt();
+        new ConditionList(before.conditions(), backup.getMetadata().getGeneration(), now);
+    Instant time = now.truncatedTo(ChronoUnit.SECONDS);
+    Instant started = before.startTime();
     return switch (step) {
-      case BackupStep.Stop _ -> before;
-      case BackupStep.Start _ when started != null -> before;
+      case BackupStep.Stop _ -> unchanged(backup, now);
+      case BackupStep.Start _ when started != null -> unchanged(backup, now);
       case BackupStep.Start _ -> {
         conditions.add(
             Readiness.RECONCILING,
-            new Finding("JobStarting", "Job " + jobName(backup) + " is starting"));
-        yield before.in(BackupPhase.PENDING.text(), conditions.list(), time, null);
+            new Finding(Reason.JOB_STARTING, "Job " + jobName(backup) + " is starting"));
+        yield before.in(RunPhase.PENDING, conditions.list(), time, null);
       }
-      case BackupStep.Wait(BackupPhase phase, Finding finding, boolean stuck) -> {
+      case BackupStep.Wait(RunPhase phase, Finding finding, boolean stuck) -> {
         conditions.add(stuck ? Readiness.STALLED : Readiness.RECONCILING, finding);
-        yield before.in(phase.text(), conditions.list(), started, null);
+        // The start may have been lost with the status, and the queue goes by it.
+        boolean lost = started == null && phase == RunPhase.RUNNING;
+        yield before.in(phase, conditions.list(), lost ? time : started, null);
       }
       case BackupStep.Succeed(StoreBackupStatus result) -> {
-        conditions.add(Readiness.READY, saved(BackupType.of(backup.getSpec().type()), result));
-        yield result.in(BackupPhase.SUCCEEDED.text(), conditions.list(), started, time);
+        conditions.add(Readiness.READY, saved(backup.getSpec().type(), result));
+        yield result.in(RunPhase.SUCCEEDED, conditions.list(), started, time);
       }
       case BackupStep.Fail(Finding finding) -> {
         conditions.add(Readiness.STALLED, finding);
-        yield before.in(BackupPhase.FAILED.text(), conditions.list(), started, time);
+        yield before.in(RunPhase.FAILED, conditions.list(), started, time);
       }
     };
+  }
+
+  /// The saved status, for the present generation. An edit cannot change the result.
+  static StoreBackupStatus unchanged(StoreBackup backup, Instant now) {
+    StoreBackupStatus saved = SavedStatus.of(backup);
+    return saved.phase() == null
+        ? saved
+        : saved.in(
+            saved.phase(),
+            new ConditionList(saved.conditions(), backup.getMetadata().getGeneration(), now).list(),
+            saved.startTime(),
+            saved.completionTime());
   }
 
   private static Finding saved(BackupType type, StoreBackupStatus result) {
     String where = result.uri() == null ? "" : " in " + result.uri();
     String saved = "revision %d is saved%s".formatted(result.revision(), where);
     String warning = result.warning() == null ? "" : "; " + result.warning();
-    return type == BackupType.VERIFY && result.verified() != null
+    return type == BackupType.VERIFIED && result.verified() != null
         ? new Finding(
-            "HashesEqual", ScheduleStatusBuilder.proven(result.verified()) + "; " + saved + warning)
-        : new Finding("BackedUp", saved + warning);
+            Reason.HASHES_EQUAL,
+            ScheduleStatusBuilder.proven(result.verified()) + "; " + saved + warning)
+        : new Finding(Reason.BACKED_UP, saved + warning);
   }
 
   /// The StoreBackup that goes before this one; empty if none does. Backups of one cluster to one
   /// place run one at a time, oldest first. One that is stalled holds up no other: a mistyped
   /// Secret must not stop a schedule.
-  static String ahead(StoreBackup backup, List<StoreBackup> all) {
+  static Optional<String> ahead(StoreBackup backup, List<StoreBackup> all) {
     return all.stream()
         .filter(other -> !other.getMetadata().getUid().equals(backup.getMetadata().getUid()))
-        .filter(
-            other -> !other.isMarkedForDeletion() && !BackupPhase.of(other.getStatus()).isFinal())
+        .filter(other -> !other.isMarkedForDeletion() && !phase(SavedStatus.of(other)).isFinal())
         .filter(other ->
             cluster(other).equals(cluster(backup)) && location(other).equals(location(backup)))
         .filter(other ->
-            status(other).startedAt() != null
+            SavedStatus.of(other).startTime() != null
                 || BackupObjects.OLDEST_FIRST.compare(other, backup) < 0)
-        .filter(other -> !BackupConditions.holds(status(other).conditions(), "Stalled"))
+        .filter(other ->
+            !ConditionList.holds(SavedStatus.of(other).conditions(), ConditionType.STALLED))
         .min(BackupObjects.OLDEST_FIRST)
-        .map(other -> other.getMetadata().getName())
-        .orElse("");
+        .map(other -> other.getMetadata().getName());
   }
 
-  static StoreBackupStatus status(StoreBackup backup) {
-    return Objects.requireNonNullElse(backup.getStatus(), StoreBackupStatus.EMPTY);
+  static RunPhase phase(StoreBackupStatus status) {
+    return Objects.requireNonNullElse(status.phase(), RunPhase.PENDING);
   }
 
   static String jobName(StoreBackup backup) {
@@ -246,10 +274,10 @@ final class BackupRules {
   }
 
   static String cluster(StoreBackup backup) {
-    return Objects.requireNonNull(Objects.requireNonNull(backup.getSpec().clusterRef()).name());
+    return backup.getSpec().clusterRef().name();
   }
 
   static String location(StoreBackup backup) {
-    return CtlJob.location(Objects.requireNonNull(backup.getSpec().destination()));
+    return CtlJob.location(backup.getSpec().destination());
   }
 }

@@ -1,8 +1,8 @@
 package io.kvorum.operator.backup;
 
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackupStatus;
-import io.kvorum.operator.schedule.BackupPhase;
-import io.kvorum.operator.schedule.Finding;
 
 /// What an unfinished StoreBackup does next.
 sealed interface BackupStep {
@@ -16,7 +16,7 @@ sealed interface BackupStep {
   /// Only report this.
   ///
   /// @param stuck whether somebody has to act
-  record Wait(BackupPhase phase, Finding finding, boolean stuck) implements BackupStep {}
+  record Wait(RunPhase phase, Finding finding, boolean stuck) implements BackupStep {}
 
   /// End with this result.
   record Succeed(StoreBackupStatus result) implements BackupStep {}

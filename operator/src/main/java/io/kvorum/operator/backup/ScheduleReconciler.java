@@ -2,11 +2,13 @@ package io.kvorum.operator.backup;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.KubernetesResourceList;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.javaoperatorsdk.operator.api.config.informer.Informer;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
@@ -16,25 +18,24 @@ import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.DataPolicy;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.MetadataSpec;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleStatus;
-import io.kvorum.operator.act.EventRecorder;
-import io.kvorum.operator.act.StepExecutor;
+import io.kvorum.crds.StoreState;
 import io.kvorum.operator.jobs.CtlJob;
-import io.kvorum.operator.metrics.BackupMetrics;
-import io.kvorum.operator.pods.ApiRejection;
-import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.schedule.ArchiveCoverage;
-import io.kvorum.operator.schedule.BackupConditions;
-import io.kvorum.operator.schedule.BackupPhase;
-import io.kvorum.operator.schedule.Finding;
-import io.kvorum.operator.schedule.ObservedSchedule;
-import io.kvorum.operator.schedule.ScheduleDecision;
-import io.kvorum.operator.schedule.ScheduleMemory;
-import io.kvorum.operator.schedule.SchedulePlanner;
-import io.kvorum.operator.schedule.ScheduleSettings;
-import io.kvorum.operator.schedule.ScheduleStatusBuilder;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.kubernetes.EditedOrStatusLost;
+import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.SavedStatus;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.objects.Labels;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,19 +50,31 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Reconciles one StoreBackupSchedule: observe, plan, save the status, create and delete runs.
+/// Reconciles one StoreBackupSchedule: observe, plan, save its state and status, create and delete
+/// runs.
 ///
 /// Caches only trigger it. It reads from the API server, because a stale read could repeat a run.
 @ControllerConfiguration(
     name = "storebackupschedule",
-    fieldManager = StepExecutor.FIELD_MANAGER,
-    triggerReconcilerOnAllEvents = true)
+    fieldManager = KubernetesClients.FIELD_MANAGER,
+    triggerReconcilerOnAllEvents = true,
+    generationAwareEventProcessing = false,
+    informer = @Informer(onUpdateFilter = EditedOrStatusLost.class))
 public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule> {
 
   /// Bounds how late the schedule notices a new revision or a jump of the clock.
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
 
   private static final Duration WHILE_CLUSTER_IS_AWAY = Duration.ofSeconds(5);
+
+  /// The reasons of false conditions that need no warning.
+  private static final Set<Reason> HARMLESS =
+      Set.of(
+          Reason.FIRST_BACKUP,
+          Reason.FORMING,
+          Reason.HIBERNATED,
+          Reason.VERIFICATION_DISABLED,
+          Reason.NO_DELTAS);
 
   private final KubernetesClient client;
   private final BackupClusters clusters;
@@ -125,8 +138,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
             cluster.source(),
             cluster.revision(),
             runs(schedule),
-            rival(schedule, settings));
-    ScheduleDecision decision = perform(schedule, settings, observed);
+            rival(schedule, settings).orElse(null));
+    ScheduleDecision decision = perform(schedule, settings, observed, cluster.inherited());
     Duration poll = observed.source().obstacle() == null ? POLL_INTERVAL : WHILE_CLUSTER_IS_AWAY;
     return Stream.concat(
             Stream.of(poll, settings.deltaInterval()),
@@ -135,9 +148,23 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   }
 
   private ScheduleDecision perform(
-      StoreBackupSchedule schedule, ScheduleSettings settings, ObservedSchedule observed) {
+      StoreBackupSchedule schedule,
+      ScheduleSettings settings,
+      ObservedSchedule observed,
+      MetadataSpec inherited) {
     StoreBackupScheduleStatus before = schedule.getStatus();
-    ScheduleDecision decision = SchedulePlanner.next(settings, ScheduleMemory.of(before), observed);
+    StoreState state = state(schedule);
+    Optional<ScheduleMemory> memory = ScheduleMemory.of(state, schedule);
+    ScheduleDecision decision = SchedulePlanner.next(settings, memory, observed);
+    if (state == null
+        || !memory.equals(Optional.of(decision.memory()))
+        || !Labels.inherit(state.getMetadata(), inherited).equals(state.getMetadata())) {
+      StoreStates.write(
+          client,
+          state,
+          metadata(schedule, ScheduleMemory.stateName(schedule), inherited),
+          decision.memory());
+    }
     StoreBackupScheduleStatus status =
         ScheduleStatusBuilder.of(settings, observed, decision, before);
     schedule.setStatus(status);
@@ -147,7 +174,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     tell(saved, before == null ? null : before.conditions(), status.conditions());
     decision.delete().forEach(name -> backups(schedule).withName(name).delete());
     Optional<ObservedSchedule.Run> refused =
-        decision.create().flatMap(run -> create(saved, settings, run));
+        decision.create().flatMap(run -> create(saved, settings, run, inherited));
     if (refused.isEmpty()) {
       return decision;
     }
@@ -158,7 +185,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         saved,
         settings,
         new ObservedSchedule(
-            observed.now(), observed.source(), observed.revision(), runs, observed.rival()));
+            observed.now(), observed.source(), observed.revision(), runs, observed.rival()),
+        inherited);
   }
 
   /// Records an Event for each condition whose reason has changed, in the condition's words.
@@ -166,37 +194,48 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       StoreBackupSchedule schedule,
       @Nullable List<Condition> before,
       @Nullable List<Condition> after) {
-    var told = new HashSet<String>(Set.of("NotYetVerified", "NoBackup", "NoGap"));
-    for (String type : List.of("Ready", "Verified", "Continuous")) {
-      Finding finding = BackupConditions.finding(after, type);
-      if (!finding.reason().equals(BackupConditions.finding(before, type).reason())
-          && told.add(finding.reason())) {
-        boolean warning =
-            !BackupConditions.holds(after, type)
-                && !Set.of(
-                        "FirstBackup",
-                        "ClusterForming",
-                        "ClusterHibernated",
-                        "NoVerification",
-                        "NoDeltas")
-                    .contains(finding.reason());
-        events.record(schedule, warning, finding.reason(), finding.message());
-      }
+    var told = new HashSet<>(Set.of(Reason.NOT_YET_VERIFIED, Reason.NO_BACKUP, Reason.NO_GAP));
+    for (ConditionType type :
+        List.of(ConditionType.READY, ConditionType.VERIFIED, ConditionType.CONTINUOUS)) {
+      ConditionList.finding(after, type)
+          .filter(finding ->
+              !ConditionList.hasReason(before, type, finding.reason())
+                  && told.add(finding.reason()))
+          .ifPresent(finding ->
+              events.record(
+                  schedule,
+                  !ConditionList.holds(after, type) && !HARMLESS.contains(finding.reason()),
+                  finding.reason(),
+                  finding.message()));
     }
+  }
+
+  private static ObjectMeta metadata(
+      StoreBackupSchedule schedule, String name, MetadataSpec inherited) {
+    return Labels.inherit(
+        new ObjectMetaBuilder()
+            .withName(name)
+            .withNamespace(schedule.getMetadata().getNamespace())
+            .addToLabels(Labels.SCHEDULE, schedule.getMetadata().getName())
+            .withOwnerReferences(CtlJob.reference(schedule))
+            .build(),
+        inherited);
+  }
+
+  private @Nullable StoreState state(StoreBackupSchedule schedule) {
+    return StoreStates.get(
+        client, schedule.getMetadata().getNamespace(), ScheduleMemory.stateName(schedule));
   }
 
   /// Creates a run. If Kubernetes refuses it, returns it as a run that failed.
   private Optional<ObservedSchedule.Run> create(
-      StoreBackupSchedule schedule, ScheduleSettings settings, ScheduleMemory.Current run) {
+      StoreBackupSchedule schedule,
+      ScheduleSettings settings,
+      ScheduleMemory.Current run,
+      MetadataSpec inherited) {
     var backup = new StoreBackup();
     backup.setSpec(settings.run(run.type()));
-    backup.setMetadata(
-        new ObjectMetaBuilder()
-            .withName(run.name())
-            .withNamespace(schedule.getMetadata().getNamespace())
-            .addToLabels(Labels.SCHEDULE, schedule.getMetadata().getName())
-            .withOwnerReferences(CtlJob.reference(schedule))
-            .build());
+    backup.setMetadata(metadata(schedule, run.name(), inherited));
     try {
       client.resource(backup).create();
       return Optional.empty();
@@ -205,7 +244,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       String why = taken ? ApiRejection.message(e) : ApiRejection.messageOf(e).orElseThrow(() -> e);
       var failure =
           new BackupStep.Fail(
-              new Finding("BackupRefused", "Kubernetes refuses the StoreBackup: " + why));
+              new Finding(Reason.BACKUP_REFUSED, "Kubernetes refuses the StoreBackup: " + why));
       return Optional.of(
           new ObservedSchedule.Run(
               run.name(), backup.getSpec(), BackupRules.status(backup, failure, run.startedAt())));
@@ -222,20 +261,19 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         .sorted(BackupObjects.OLDEST_FIRST)
         .map(each ->
             new ObservedSchedule.Run(
-                each.getMetadata().getName(), each.getSpec(), BackupRules.status(each)))
+                each.getMetadata().getName(), each.getSpec(), SavedStatus.of(each)))
         .toList();
   }
 
   /// Of the schedules with one cluster and destination, the one that has backups there goes on, or
   /// else the oldest.
-  private String rival(StoreBackupSchedule schedule, ScheduleSettings settings) {
+  private Optional<String> rival(StoreBackupSchedule schedule, ScheduleSettings settings) {
     return alike(schedule, settings).stream()
         .min(
             Comparator.comparing((StoreBackupSchedule each) -> covered(each, settings).isEmpty())
                 .thenComparing(BackupObjects.OLDEST_FIRST))
         .map(each -> each.getMetadata().getName())
-        .filter(name -> !name.equals(schedule.getMetadata().getName()))
-        .orElse("");
+        .filter(name -> !name.equals(schedule.getMetadata().getName()));
   }
 
   private List<StoreBackupSchedule> alike(StoreBackupSchedule schedule, ScheduleSettings settings) {
@@ -247,32 +285,36 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         .stream()
         .filter(
             each -> Objects.equals(each.getSpec().clusterRef(), schedule.getSpec().clusterRef()))
-        .filter(each ->
-            CtlJob.location(Objects.requireNonNull(each.getSpec().destination()))
-                .equals(settings.location()))
+        .filter(each -> CtlJob.location(each.getSpec().destination()).equals(settings.location()))
         .toList();
   }
 
-  /// The backups that a schedule has made in the destination of `settings`.
-  private static Optional<ArchiveCoverage> covered(
-      StoreBackupSchedule schedule, ScheduleSettings settings) {
-    return ScheduleMemory.of(schedule.getStatus())
-        .map(ScheduleMemory::coverage)
-        .filter(each -> each.isAt(settings.location()));
+  /// The ID of the cluster whose backups a schedule has made in the destination of `settings`. Once
+  /// the schedule is deleted, its StoreState may be gone, and only its status tells.
+  private Optional<String> covered(StoreBackupSchedule schedule, ScheduleSettings settings) {
+    Optional<ScheduleMemory> memory = ScheduleMemory.of(state(schedule), schedule);
+    return memory.isPresent()
+        ? memory
+            .map(ScheduleMemory::coverage)
+            .filter(each -> each.isAt(settings.location()))
+            .map(ArchiveCoverage::clusterId)
+        : Optional.ofNullable(schedule.getStatus())
+            .filter(status -> status.lastBackup() != null)
+            .map(StoreBackupScheduleStatus::clusterID);
   }
 
   /// Deletes the data if the spec asks for it, once the last run has stopped.
   private Optional<Duration> finish(StoreBackupSchedule deleted) {
     var settings = new ScheduleSettings(deleted);
-    Optional<ArchiveCoverage> covered = covered(deleted, settings);
+    Optional<String> covered = covered(deleted, settings);
     if (deleted.hasFinalizer(BackupObjects.FINALIZER)
         && deletesData(deleted)
         && covered.isPresent()) {
       Instant now = clock.instant();
       boolean busy =
-          runs(deleted).stream().anyMatch(run -> !BackupPhase.of(run.status()).isFinal())
+          runs(deleted).stream().anyMatch(run -> !BackupRules.phase(run.status()).isFinal())
               && !BackupObjects.isOverdue(deleted, now);
-      CtlJob command = cluster(deleted).commands().deleteAll(settings, covered.get().clusterId());
+      CtlJob command = cluster(deleted).commands().deleteAll(settings, covered.get());
       if (busy || !objects.deleteData(deleted, command, now)) {
         return Optional.of(BackupObjects.JOB_POLL_INTERVAL);
       }
@@ -296,13 +338,12 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   }
 
   private static boolean deletesData(StoreBackupSchedule schedule) {
-    return "Delete".equals(schedule.getSpec().onDelete());
+    return schedule.getSpec().whenDeleted() == DataPolicy.DELETE;
   }
 
   private BackupClusters.Found cluster(StoreBackupSchedule schedule) {
     return clusters.find(
-        schedule.getMetadata().getNamespace(),
-        Objects.requireNonNull(Objects.requireNonNull(schedule.getSpec().clusterRef()).name()));
+        schedule.getMetadata().getNamespace(), schedule.getSpec().clusterRef().name());
   }
 
   private NonNamespaceOperation<

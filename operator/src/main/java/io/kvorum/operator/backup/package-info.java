@@ -1,7 +1,7 @@
 /// Runs StoreBackups and StoreBackupSchedules. Nothing here changes a cluster's members.
 ///
-/// [ScheduleReconciler] creates StoreBackups as the package `schedule` decides. [BackupReconciler]
-/// runs one Job for each, as [BackupRules] decides. [BackupJobs] builds the Jobs.
+/// [ScheduleReconciler] creates StoreBackups as [SchedulePlanner] decides. [BackupReconciler] runs
+/// one Job for each, as [BackupRules] decides. [BackupJobs] builds the Jobs.
 @NullMarked
 package io.kvorum.operator.backup;
 

@@ -1,14 +1,13 @@
 package io.kvorum.operator.jobs;
 
-import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
-import io.fabric8.kubernetes.api.model.PodSpec;
-import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
@@ -16,19 +15,21 @@ import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
 import io.kvorum.crds.BackupDestination;
-import io.kvorum.crds.BackupJobSpec;
-import io.kvorum.crds.TlsPlaneSpec;
-import io.kvorum.operator.plan.Naming;
-import io.kvorum.operator.plan.Scheme;
-import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.pods.JobPod;
-import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.Plane;
+import io.kvorum.crds.JobSpec;
+import io.kvorum.crds.ObjectRef;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodPatch;
+import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.MemberEndpoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +58,7 @@ public final class CtlJob {
   private static final int UID_LENGTH = 8;
 
   private final ClusterSettings settings;
-  private final BackupJobSpec options;
+  private final JobPod pod;
   private final List<String> command = new ArrayList<>();
   private final List<String> flags = new ArrayList<>();
   private final List<EnvVar> variables = new ArrayList<>();
@@ -66,12 +67,12 @@ public final class CtlJob {
   private boolean mountsUsersClaim;
 
   /// Starts a Job for a cluster. `command` is what follows `ctl`, such as `backup` and a URI.
-  public CtlJob(ClusterSettings settings, @Nullable BackupJobSpec options, List<String> command) {
+  public CtlJob(ClusterSettings settings, @Nullable JobSpec options, List<String> command) {
     this.settings = settings;
-    this.options = Objects.requireNonNullElse(options, BackupJobSpec.DEFAULT);
+    this.pod = new JobPod(settings, options);
     this.command.addAll(command);
     mount(new VolumeBuilder().withName("tmp").withNewEmptyDir().endEmptyDir(), "/tmp", false);
-    mount(workVolume(this.options.workVolume()), WORK_DIR, false);
+    mount(workVolume(pod.setting(JobSpec::workVolume).orElse(null)), WORK_DIR, false);
   }
 
   /// A name that differs for each owner, even for two owners that had the same name.
@@ -104,10 +105,11 @@ public final class CtlJob {
     return (top + "/" + Objects.requireNonNullElse(path, "")).replaceFirst("/$", "");
   }
 
-  /// How long a Job with these options may take.
-  public static Duration deadline(@Nullable BackupJobSpec options) {
-    Long seconds = options == null ? null : options.activeDeadlineSeconds();
-    return seconds == null ? DEFAULT_DEADLINE : Duration.ofSeconds(seconds);
+  /// How long the Job may take.
+  public Duration deadline() {
+    return pod.setting(JobSpec::activeDeadlineSeconds)
+        .map(Duration::ofSeconds)
+        .orElse(DEFAULT_DEADLINE);
   }
 
   /// Adds `--name=value`, unless the value is null. As one argument, no value can become a flag.
@@ -122,13 +124,15 @@ public final class CtlJob {
     BackupDestination.S3 s3 = destination.s3();
     if (s3 == null) {
       String claim = Objects.requireNonNull(destination.volume()).claimName();
-      mountClaim(Objects.requireNonNull(claim), CLAIMS + claim, false);
+      mountClaim("destination", claim, CLAIMS + claim, false);
       mountsUsersClaim = true;
       return;
     }
     flag("s3-endpoint", s3.endpoint());
     flag("s3-region", s3.region());
-    flag("s3-path-style", s3.pathStyle());
+    flag(
+        "s3-path-style",
+        s3.addressingStyle() == BackupDestination.AddressingStyle.PATH ? true : null);
     flag("s3-kms-key", s3.kmsKeyID());
     for (String key : List.of("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")) {
       variable(key, s3.credentialsSecretRef(), key);
@@ -140,9 +144,9 @@ public final class CtlJob {
   }
 
   /// Adds the endpoints of these members, and the certificate and password that they ask for.
-  public void connect(List<String> members, TlsPlaneSpec.@Nullable SecretRef login) {
+  public void connect(List<String> members, @Nullable ObjectRef login) {
     Naming naming = settings.naming();
-    Scheme scheme = ClusterSettings.scheme(settings.tls(Plane.CLIENT));
+    Scheme scheme = settings.scheme(Plane.CLIENT);
     flag(
         "endpoints",
         members.stream()
@@ -163,31 +167,42 @@ public final class CtlJob {
   }
 
   /// Mounts a claim that the operator chose, such as a member's.
-  public void mountClaim(String claim, String path, boolean readOnly) {
+  public void mountClaim(String volume, String claim, String path, boolean readOnly) {
     mount(
         new VolumeBuilder()
-            .withName("claim-" + volumes.size())
+            .withName(volume)
             .withNewPersistentVolumeClaim(claim, readOnly ? true : null),
         path,
         readOnly);
   }
 
-  /// The reason why the operator's limits forbid the Job; empty if they allow it.
-  public String refusal() {
-    return new JobPod(settings, options).refusal(mountsUsersClaim);
+  /// Why the operator's limits forbid the Job, or its template cannot be used.
+  public Optional<String> refusal() {
+    PodPolicy policy = settings.policy();
+    PodPatch patched = podSpec();
+    return policy
+        .refusalOfOverrides(
+            Stream.concat(
+                    pod.overrides(), Stream.of("destination.volume").filter(_ -> mountsUsersClaim))
+                .toList())
+        .or(() -> Optional.ofNullable(patched.fault()))
+        .or(() -> policy.refusalOfImages(patched.spec()));
+  }
+
+  private PodPatch podSpec() {
+    return pod.spec(
+        new ContainerBuilder()
+            .withArgs(arguments())
+            .withEnv(variables)
+            .withVolumeMounts(mounts)
+            .build(),
+        volumes);
   }
 
   /// Builds the Job. Kubernetes deletes it with its owner.
   public Job build(HasMetadata owner, String name) {
-    var pod = new JobPod(settings, options);
-    PodSpec spec = pod.spec();
-    spec.setVolumes(List.copyOf(volumes));
-    Container container = spec.getContainers().getFirst();
-    container.setArgs(arguments());
-    container.setEnv(List.copyOf(variables));
-    container.setVolumeMounts(List.copyOf(mounts));
     return new JobBuilder()
-        .withNewMetadata()
+        .withNewMetadataLike(inherited())
         .withName(name)
         .withNamespace(settings.naming().namespace())
         .addToLabels(Labels.JOB_OF, settings.naming().cluster())
@@ -196,7 +211,7 @@ public final class CtlJob {
         .endMetadata()
         .withNewSpec()
         .withBackoffLimit(BACKOFF_LIMIT)
-        .withActiveDeadlineSeconds(deadline(options).toSeconds())
+        .withActiveDeadlineSeconds(deadline().toSeconds())
         .withNewPodFailurePolicy()
         .addNewRule()
         .withAction("FailJob")
@@ -208,7 +223,7 @@ public final class CtlJob {
         .endPodFailurePolicy()
         .withNewTemplate()
         .withMetadata(pod.metadata())
-        .withSpec(spec)
+        .withSpec(podSpec().spec())
         .endTemplate()
         .endSpec()
         .build();
@@ -234,7 +249,7 @@ public final class CtlJob {
         .toList();
   }
 
-  private void variable(String name, TlsPlaneSpec.@Nullable SecretRef secret, String key) {
+  private void variable(String name, @Nullable ObjectRef secret, String key) {
     if (secret != null) {
       variables.add(
           new EnvVarBuilder()
@@ -268,7 +283,11 @@ public final class CtlJob {
             .build());
   }
 
-  private static VolumeBuilder workVolume(BackupJobSpec.@Nullable WorkVolume asked) {
+  private ObjectMeta inherited() {
+    return Labels.inherit(new ObjectMeta(), settings.inheritedMetadata());
+  }
+
+  private VolumeBuilder workVolume(JobSpec.@Nullable WorkVolume asked) {
     VolumeBuilder volume = new VolumeBuilder().withName("work");
     if (asked == null) {
       return volume.withNewEmptyDir().endEmptyDir();
@@ -276,11 +295,12 @@ public final class CtlJob {
     return volume
         .withNewEphemeral()
         .withNewVolumeClaimTemplate()
+        .withMetadata(inherited())
         .withNewSpec()
         .withAccessModes("ReadWriteOnce")
         .withStorageClassName(asked.storageClassName())
         .withNewResources()
-        .addToRequests("storage", new Quantity(asked.size()))
+        .addToRequests("storage", asked.size())
         .endResources()
         .endSpec()
         .endVolumeClaimTemplate()

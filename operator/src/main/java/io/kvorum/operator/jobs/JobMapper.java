@@ -13,7 +13,8 @@ import io.fabric8.kubernetes.api.model.PodCondition;
 import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
-import io.kvorum.operator.pods.JobPod;
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.objects.PodTemplate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -22,7 +23,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Converts a Job and its Pods to a [JobState].
@@ -33,7 +33,6 @@ final class JobMapper {
 
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Set<String> STARTING = Set.of("ContainerCreating", "PodInitializing");
-  private static final Pattern REASON = Pattern.compile("[A-Z][A-Za-z]{0,63}");
 
   /// A deletion that is this late waits for a node that does not answer.
   private static final Duration DELETION_LIMIT = Duration.ofMinutes(2);
@@ -46,9 +45,9 @@ final class JobMapper {
     return due != null && now.isAfter(Instant.parse(due).plus(DELETION_LIMIT));
   }
 
-  /// Finds the state. `warning` gives the newest Warning about an object, or an empty text.
+  /// Finds the state. `warning` gives the newest Warning about an object.
   static JobState state(
-      Job job, List<Pod> pods, Instant now, Function<HasMetadata, String> warning) {
+      Job job, List<Pod> pods, Instant now, Function<HasMetadata, Optional<String>> warning) {
     List<Pod> newestFirst =
         pods.stream()
             .sorted(
@@ -63,7 +62,9 @@ final class JobMapper {
     String name = job.getMetadata().getName();
     if (condition(job, "Complete").isPresent()) {
       return new JobState.Failed(
-          "ResultLost", "the Pod of Job " + name + " was deleted before its result was read", true);
+          Reason.RESULT_LOST,
+          "the Pod of Job " + name + " was deleted before its result was read",
+          true);
     }
     // Kubernetes sets Failed only when all Pods have ended, which one on a lost node never does.
     Optional<JobCondition> failed =
@@ -91,13 +92,14 @@ final class JobMapper {
     if (end.getExitCode() == 0 && result.isObject() && error.isMissingNode()) {
       return new JobState.Succeeded(result);
     }
-    String reason = error.path("reason").asText();
-    if (REASON.matcher(reason).matches()) {
+    if (error.hasNonNull("reason")) {
       return new JobState.Failed(
-          reason, error.path("message").asText(), error.path("retry").asBoolean());
+          Reason.of(error.path("reason").asText()).orElse(Reason.JOB_FAILED),
+          error.path("message").asText(),
+          error.path("retry").asBoolean());
     }
     return new JobState.Failed(
-        "NoResult",
+        Reason.NO_RESULT,
         ("ctl ended with exit code %d and no result; see kubectl logs %s."
                 + " If its image is too old for the command, set job.image")
             .formatted(end.getExitCode(), pod),
@@ -116,7 +118,7 @@ final class JobMapper {
     String name = job.getMetadata().getName();
     if ("DeadlineExceeded".equals(failed.getReason())) {
       return new JobState.Failed(
-          "DeadlineExceeded",
+          Reason.DEADLINE_EXCEEDED,
           "Job %s did not finish in %d seconds; see its Events, or raise job.activeDeadlineSeconds"
               .formatted(name, job.getSpec().getActiveDeadlineSeconds()),
           true);
@@ -125,7 +127,9 @@ final class JobMapper {
     Optional<ContainerStateTerminated> end = last.flatMap(JobMapper::end);
     if (end.filter(each -> "OOMKilled".equals(each.getReason())).isPresent()) {
       return new JobState.Failed(
-          "OutOfMemory", "Job " + name + " ran out of memory; raise it in job.resources", false);
+          Reason.OUT_OF_MEMORY,
+          "Job " + name + " ran out of memory; raise it in job.resources",
+          false);
     }
     String why =
         last.map(pod -> status(pod).getMessage())
@@ -133,19 +137,22 @@ final class JobMapper {
             .or(() -> end.map(each -> "exit code " + each.getExitCode()))
             .orElseGet(failed::getMessage);
     return new JobState.Failed(
-        "JobFailed", "Job %s failed: %s; see kubectl describe job %1$s".formatted(name, why), true);
+        Reason.JOB_FAILED,
+        "Job %s failed: %s; see kubectl describe job %1$s".formatted(name, why),
+        true);
   }
 
   /// A Job with a `podFailurePolicy` does not replace a Pod that is still terminating.
   private static JobState lost(Pod pod) {
     return new JobState.Failed(
-        JobState.POD_LOST,
+        Reason.POD_LOST,
         "Pod %s was deleted but does not end; check its node"
             .formatted(pod.getMetadata().getName()),
         true);
   }
 
-  private static JobState unfinished(String job, Pod pod, Function<HasMetadata, String> warning) {
+  private static JobState unfinished(
+      String job, Pod pod, Function<HasMetadata, Optional<String>> warning) {
     if (container(pod).map(ContainerState::getRunning).isPresent()) {
       return new JobState.Running();
     }
@@ -163,13 +170,16 @@ final class JobMapper {
             .map(ContainerState::getWaiting)
             .filter(each -> each.getReason() != null && !STARTING.contains(each.getReason()))
             .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getReason()));
-    return waiting(job, unscheduled.or(() -> refused).orElseGet(() -> warning.apply(pod)));
+    return waiting(job, unscheduled.or(() -> refused).or(() -> warning.apply(pod)));
   }
 
-  private static JobState waiting(String job, String obstacle) {
-    return obstacle.isEmpty()
-        ? new JobState.Waiting("JobStarting", "Job " + job + " is starting", false)
-        : new JobState.Waiting("JobCannotStart", "Job " + job + " cannot start: " + obstacle, true);
+  private static JobState waiting(String job, Optional<String> obstacle) {
+    return obstacle
+        .map(why ->
+            new JobState.Waiting(
+                Reason.JOB_CANNOT_START, "Job " + job + " cannot start: " + why, true))
+        .orElseGet(
+            () -> new JobState.Waiting(Reason.JOB_STARTING, "Job " + job + " is starting", false));
   }
 
   private static Optional<JobCondition> condition(Job job, String type) {
@@ -185,7 +195,7 @@ final class JobMapper {
 
   private static Optional<ContainerState> container(Pod pod) {
     return status(pod).getContainerStatuses().stream()
-        .filter(each -> JobPod.CONTAINER.equals(each.getName()))
+        .filter(each -> PodTemplate.CONTAINER.equals(each.getName()))
         .findFirst()
         .map(ContainerStatus::getState);
   }

@@ -1,5 +1,6 @@
 package io.kvorum.operator.jobs;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.DeletionPropagation;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -7,13 +8,15 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.kvorum.operator.pods.Labels;
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.objects.Labels;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Creates, reads and deletes the Jobs of one owner. It uses no cache: Jobs are few and short, and
@@ -41,19 +44,19 @@ public final class Jobs {
     }
     if (!isOwn(job)) {
       return new JobState.Failed(
-          "NameTaken",
+          Reason.NAME_TAKEN,
           "Job %s exists and was not made for this %s; delete it".formatted(name, owner.getKind()),
           true);
     }
     if (JobMapper.lingers(job, now)) {
       return new JobState.Waiting(
-          "JobCannotStart",
+          Reason.JOB_CANNOT_START,
           "the previous Job " + name + " was deleted but does not end; check the node of its Pod",
           true);
     }
     if (job.isMarkedForDeletion()) {
       return new JobState.Waiting(
-          "JobStarting", "the previous Job " + name + " is being deleted", false);
+          Reason.JOB_STARTING, "the previous Job " + name + " is being deleted", false);
     }
     List<Pod> pods =
         client.pods().inNamespace(namespace).withLabel("job-name", name).list().getItems().stream()
@@ -97,10 +100,10 @@ public final class Jobs {
     return owner.getMetadata().getUid().equals(job.getMetadata().getLabels().get(Labels.OWNER_UID));
   }
 
-  private String warning(HasMetadata object, Instant now) {
+  private Optional<String> warning(HasMetadata object, Instant now) {
     Instant created = Instant.parse(object.getMetadata().getCreationTimestamp());
     if (Duration.between(created, now).abs().compareTo(SLOW_TO_START) < 0) {
-      return "";
+      return Optional.empty();
     }
     return client
         .v1()
@@ -110,15 +113,25 @@ public final class Jobs {
         .list()
         .getItems()
         .stream()
-        .max(Comparator.comparing(Jobs::time))
+        .max(Comparator.comparing(Jobs::lastSeen))
         .filter(event -> "Warning".equals(event.getType()))
-        .map(Event::getMessage)
-        .orElse("");
+        .map(Event::getMessage);
   }
 
   /// The scheduler's Events have no `lastTimestamp`.
-  private static String time(Event event) {
+  private static String lastSeen(Event event) {
     return Objects.requireNonNullElse(
         event.getLastTimestamp(), event.getMetadata().getCreationTimestamp());
+  }
+
+  /// The result of a restore or of a verification has the time that it took in seconds.
+  public static String restoreDuration(JsonNode result) {
+    return Math.round(result.path("restoreSeconds").asDouble() * 1000) + "ms";
+  }
+
+  /// A time in a result; null if it has none.
+  public static @Nullable Instant time(JsonNode result, String field) {
+    String text = result.path(field).asText();
+    return text.isEmpty() ? null : Instant.parse(text);
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.operator.store;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -12,6 +13,7 @@ import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -25,24 +27,30 @@ import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
+import io.kvorum.operator.model.MemberDetails;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.security.GeneralSecurityException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
-/// Calls the etcd API of individual members, each call with a deadline.
+/// Calls the etcd API of one cluster's members, each call with a deadline.
 ///
 /// It keeps one connection per member. A connection that fails is closed, so that the next call
 /// reconnects without inheriting a backoff.
@@ -65,10 +73,22 @@ public final class AdminClient implements AutoCloseable {
   private static final Metadata.Key<String> FEATURE_LEVEL =
       Metadata.Key.of("kvorum-feature-level", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+  /// The messages with which etcd's API refuses a caller that is not root. Their codes say less.
+  private static final Set<String> NOT_ROOT =
+      Set.of(
+          "etcdserver: user name is empty",
+          "etcdserver: user name not found",
+          "etcdserver: permission denied");
+
+  /// One thread serves all clusters.
+  private static final EventLoopGroup LOOP =
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("members", true), NioIoHandler.newFactory());
+
   private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-  private final SeenRevisions revisions = new SeenRevisions();
+  private final SeenRevisions revisions;
+  private @Nullable String accessDenied;
 
   /// The result of a Status call: a reply, or the reason why there is none.
   public sealed interface StatusOutcome {
@@ -77,9 +97,16 @@ public final class AdminClient implements AutoCloseable {
     record Silent(String why) implements StatusOutcome {}
   }
 
-  /// The revisions in the replies to [#statuses].
-  public SeenRevisions revisions() {
-    return revisions;
+  /// `revisions` receives the revisions in the replies to [#statuses].
+  public AdminClient(SeenRevisions revisions) {
+    this.revisions = revisions;
+  }
+
+  /// The store's message, if it has refused the operator as not root since the last call of this.
+  public Optional<String> takeAccessDenied() {
+    Optional<String> message = Optional.ofNullable(accessDenied);
+    accessDenied = null;
+    return message;
   }
 
   /// Calls all members in parallel, so it takes no longer than the slowest call.
@@ -126,7 +153,7 @@ public final class AdminClient implements AutoCloseable {
       return new StatusOutcome.Replied(call.get(2 * DEADLINE_MILLIS, TimeUnit.MILLISECONDS));
     } catch (ExecutionException e) {
       Status status = Status.fromThrowable(e);
-      dropIfBroken(endpoint, status);
+      noteFailure(endpoint, status);
       return new StatusOutcome.Silent(why(status));
     } catch (TimeoutException e) {
       return new StatusOutcome.Silent("request timed out");
@@ -145,8 +172,21 @@ public final class AdminClient implements AutoCloseable {
         Objects.requireNonNullElse(trailers.get(PRODUCT_VERSION), response.getVersion()),
         featureLevel(trailers),
         response.getDbSize(),
-        List.copyOf(response.getErrorsList()),
+        response.getErrorsList().stream().flatMap(error -> alarm(error).stream()).toList(),
         response.getHeader().getRevision());
+  }
+
+  /// Status gives each alarm in protobuf's text format.
+  private static Optional<MemberDetails.Alarm> alarm(String error) {
+    try {
+      AlarmMember alarm = TextFormat.parse(error, AlarmMember.class);
+      return Stream.of(MemberDetails.Alarm.Type.values())
+          .filter(type -> type.name().equals(alarm.getAlarm().name()))
+          .findFirst()
+          .map(type -> new MemberDetails.Alarm(type, hex(alarm.getMemberID())));
+    } catch (TextFormat.ParseException _) {
+      return Optional.empty();
+    }
   }
 
   private static int featureLevel(Metadata trailers) {
@@ -234,7 +274,7 @@ public final class AdminClient implements AutoCloseable {
     try {
       return call.apply(channel(endpoint));
     } catch (StatusRuntimeException e) {
-      dropIfBroken(endpoint, e.getStatus());
+      noteFailure(endpoint, e.getStatus());
       throw new StoreException(operation, endpoint, why(e.getStatus()));
     }
   }
@@ -256,7 +296,7 @@ public final class AdminClient implements AutoCloseable {
   private ManagedChannel dial(MemberEndpoint endpoint) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(Hosts.target(endpoint.address(), endpoint.port()))
-            .eventLoopGroup(loop)
+            .eventLoopGroup(LOOP)
             .channelType(NioSocketChannel.class)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
@@ -288,7 +328,10 @@ public final class AdminClient implements AutoCloseable {
         "TLS", endpoint, "Secret %s cannot be used: %s".formatted(tls.secret(), why));
   }
 
-  private void dropIfBroken(MemberEndpoint endpoint, Status status) {
+  private void noteFailure(MemberEndpoint endpoint, Status status) {
+    if (NOT_ROOT.contains(String.valueOf(status.getDescription()))) {
+      accessDenied = status.getDescription();
+    }
     if (status.getCode() == Status.Code.UNAVAILABLE) {
       drop(endpoint);
     }
@@ -301,10 +344,10 @@ public final class AdminClient implements AutoCloseable {
     }
   }
 
-  /// Closes the connections to a cluster's members that are no longer in `endpoints`.
-  public void keepOnly(String hostSuffix, List<MemberEndpoint> endpoints) {
+  /// Closes the connections to members that are no longer in `endpoints`.
+  public void keepOnly(List<MemberEndpoint> endpoints) {
     for (MemberEndpoint known : List.copyOf(channels.keySet())) {
-      if (known.host().endsWith(hostSuffix) && !endpoints.contains(known)) {
+      if (!endpoints.contains(known)) {
         drop(known);
       }
     }
@@ -321,6 +364,5 @@ public final class AdminClient implements AutoCloseable {
   @Override
   public void close() {
     List.copyOf(channels.keySet()).forEach(this::drop);
-    var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 }

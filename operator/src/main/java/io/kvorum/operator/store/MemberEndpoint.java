@@ -1,7 +1,7 @@
 package io.kvorum.operator.store;
 
 import io.kvorum.node.net.tls.Pem;
-import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.model.Scheme;
 import java.security.InvalidKeyException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
@@ -25,6 +25,11 @@ public record MemberEndpoint(String address, int port, String host, @Nullable Ce
       var changed = new TreeMap<>(pems);
       changed.put(key, pem);
       return new Certificates(secret, changed);
+    }
+
+    /// The same content in another Secret.
+    public Certificates in(String other) {
+      return new Certificates(other, pems);
     }
 
     public String pem(String key) {

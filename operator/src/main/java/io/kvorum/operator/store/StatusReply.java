@@ -1,5 +1,6 @@
 package io.kvorum.operator.store;
 
+import io.kvorum.operator.model.MemberDetails;
 import java.util.List;
 
 /// A member's response to Status. IDs are hexadecimal. `leader` is empty if it has no leader, and
@@ -12,5 +13,5 @@ public record StatusReply(
     String version,
     int featureLevel,
     long dbSize,
-    List<String> errors,
+    List<MemberDetails.Alarm> alarms,
     long revision) {}

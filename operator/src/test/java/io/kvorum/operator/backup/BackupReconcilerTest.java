@@ -6,10 +6,13 @@ import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
+import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreCluster;
-import io.kvorum.operator.pods.PodPolicy;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,14 +39,15 @@ final class BackupReconcilerTest {
   @Test
   void job_hasWhatClusterAndDestinationAskFor() {
     world.cluster(
-        "tls: {}, image: {pullSecrets: [registry]}, podTemplate: {nodeSelector: {pool: stores}}");
+        Demo.CLIENT_TLS
+            + ", image: {pullSecrets: [{name: registry}]}, podTemplate: {spec: {nodeSelector: {pool: stores}}}");
     StoreBackup backup =
         world.backup(
             "once",
             """
-            type: Verify, authSecretRef: {name: login},
-              job: {serviceAccountName: saver, workVolume: {size: 5Gi}, labels: {team: a, kvorum.io/cluster: demo}},
-              destination: {s3: {bucket: safe, prefix: $(AWS_SECRET_ACCESS_KEY)/, endpoint: 'https://s3', pathStyle: true,
+            type: Verified, authSecretRef: {name: login},
+              job: {workVolume: {size: 5Gi}, podTemplate: {metadata: {labels: {team: a}}, spec: {serviceAccountName: saver}}},
+              destination: {s3: {bucket: safe, prefix: $(AWS_SECRET_ACCESS_KEY)/, endpoint: 'https://s3', addressingStyle: Path,
                 credentialsSecretRef: {name: keys}, caSecretRef: {name: ca}}}
             """
                 .strip());
@@ -82,11 +86,11 @@ final class BackupReconcilerTest {
       delimiter = '|',
       textBlock =
           """
-          Full   | 1 | {"error":{"reason":"AccessDenied","message":"bad key."}}  | AccessDenied: bad key; check Secret keys
-          Full   | 0 | {"clusterID":"c1"}                                        | NoResult
-          Full   | 0 | {"clusterID":"c1","revision":"many"}                      | NoResult
-          Verify | 0 | {"clusterID":"c1","revision":7}                           | NoResult
-          Verify | 0 | {"clusterID":"c1","revision":7,"verified":{"time":"now"}} | NoResult
+          Full     | 1 | {"error":{"reason":"AccessDenied","message":"bad key."}}  | AccessDenied: bad key; check Secret keys
+          Full     | 0 | {"clusterID":"c1"}                                        | NoResult
+          Full     | 0 | {"clusterID":"c1","revision":"many"}                      | NoResult
+          Verified | 0 | {"clusterID":"c1","revision":7}                           | NoResult
+          Verified | 0 | {"clusterID":"c1","revision":7,"verified":{"time":"now"}} | NoResult
           """)
   void failure_isAConditionAndAnEvent(String type, int exitCode, String result, String expected) {
     world.cluster("");
@@ -123,12 +127,12 @@ final class BackupReconcilerTest {
       delimiter = '|',
       textBlock =
           """
-          destination: {volume: {claimName: demo-1}}                       | remove destination.volume
-          destination: {s3: {bucket: b}}, job: {serviceAccountName: admin} | remove job.serviceAccountName
-          destination: {s3: {bucket: b}}, job: {image: evil}               | the image evil is not among
+          destination: {volume: {claimName: demo-1}}                                  | remove destination.volume
+          destination: {s3: {bucket: b}}, job: {podTemplate: {spec: {hostPID: true}}} | remove job.podTemplate.spec.hostPID
+          destination: {s3: {bucket: b}}, job: {image: evil}                          | the image evil is not among
           """)
   void limitsOfTheOperator_apply(String spec, String expected) {
-    world.policy = new PodPolicy("good", List.of("good"), false);
+    world.policy = new PodPolicy("good", List.of("good"), false, false, "local");
     world.cluster("");
     StoreBackup backup = world.backup("once", spec);
     world.reconcile();
@@ -148,7 +152,7 @@ final class BackupReconcilerTest {
 
     world.later = Duration.ofHours(3);
     world.reconcile();
-    assertThat(world.client.resource(backup).get().getStatus().phase()).isEqualTo("Failed");
+    assertThat(world.client.resource(backup).get().getStatus().phase()).isEqualTo(RunPhase.FAILED);
   }
 
   @Test
@@ -157,7 +161,7 @@ final class BackupReconcilerTest {
     world.reconcile();
     assertThat(world.ready(backup)).startsWith("NoSuchCluster");
 
-    StoreCluster cluster = world.cluster("image: {repository: quay.io/coreos/etcd}");
+    StoreCluster cluster = world.cluster("engine: Etcd, image: {repository: quay.io/coreos/etcd}");
     world.reconcile();
     assertThat(world.job().getSpec().getTemplate().getSpec().getContainers().getFirst().getImage())
         .startsWith("ghcr.io/kvorum/store:");
@@ -183,7 +187,7 @@ final class BackupReconcilerTest {
 
   @Test
   void stalledBackup_holdsUpNoOther() {
-    world.policy = new PodPolicy("good", List.of("good"), false);
+    world.policy = new PodPolicy("good", List.of("good"), false, false, "local");
     world.cluster("");
     world.backup("a", BUCKET + ", job: {image: mistyped}");
     world.backup("b", BUCKET);
@@ -194,9 +198,9 @@ final class BackupReconcilerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"deleted", "deleted late", "forbidden", "stuck"})
-  void onDelete_deletesTheData_orGivesUp(String outcome) {
+  void whenDeleted_deletesTheData_orGivesUp(String outcome) {
     StoreCluster cluster = world.cluster("");
-    StoreBackup backup = world.backup("once", BUCKET + ", onDelete: Delete");
+    StoreBackup backup = world.backup("once", BUCKET + ", whenDeleted: Delete");
     world.reconcile();
     world.end(0, BackupWorld.RESULT);
     world.client.resource(cluster).delete();
@@ -219,5 +223,36 @@ final class BackupReconcilerTest {
 
     assertThat(world.list(StoreBackup.class)).isEmpty();
     assertThat(world.warnings()).hasSize(outcome.startsWith("deleted") ? 0 : 1);
+  }
+
+  @Test
+  void finishedBackup_neverRunsAgain_butACopyOfItDoes() {
+    world.cluster("");
+    Resource<StoreBackup> backup = world.client.resource(world.backup("once", BUCKET));
+    world.reconcile();
+    world.end(0, BackupWorld.RESULT);
+    StoreBackup finished = backup.get();
+
+    world
+        .client
+        .resource(backup.get())
+        .editStatus(each -> {
+          each.setStatus(null);
+          return each;
+        });
+    assertThat(backup.get().getStatus()).isNull();
+    world.reconcile();
+    assertThat(backup.get().getStatus()).isEqualTo(finished.getStatus());
+
+    backup.delete();
+    world.client.resource(Demo.restored(finished, "once")).create();
+    world.reconcile();
+    assertThat(backup.get().getStatus()).isEqualTo(finished.getStatus());
+    assertThat(world.list(Job.class)).isEmpty();
+    assertThat(world.list(Event.class)).hasSize(1);
+
+    world.client.resource(Demo.restored(finished, "copy")).create();
+    world.reconcile();
+    assertThat(world.job().getMetadata().getName()).startsWith("copy-");
   }
 }

@@ -18,15 +18,16 @@ import io.fabric8.mockwebserver.Context;
 import io.fabric8.mockwebserver.MockWebServer;
 import io.fabric8.mockwebserver.http.MockResponse;
 import io.fabric8.mockwebserver.http.RecordedRequest;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
-import io.kvorum.operator.act.EventRecorder;
+import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.jobs.CtlJob;
-import io.kvorum.operator.metrics.OperatorMetrics;
-import io.kvorum.operator.pods.PodPolicy;
-import io.kvorum.operator.schedule.BackupConditions;
-import io.kvorum.operator.schedule.Finding;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.SeenRevisions;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,6 +55,7 @@ final class BackupWorld implements AutoCloseable {
 
   private final InstantSource clock = () -> Instant.now().plus(later);
   final OperatorMetrics metrics = new OperatorMetrics(clock);
+  private final BackupMetrics backupMetrics = new BackupMetrics(metrics.registry());
   private final KubernetesMockServer server =
       new KubernetesMockServer(
           new Context(), new MockWebServer(), new HashMap<>(), new Forbidding(), false);
@@ -90,7 +92,7 @@ final class BackupWorld implements AutoCloseable {
         spec: {version: '1', %s}
         status:
           clusterID: c1
-          conditions: [{type: QuorumHealthy, status: 'True'}]
+          failuresTolerated: 0
           members:
             - {name: demo-1, role: Leader, healthy: true}
             - {name: demo-2, role: Voter, healthy: true}
@@ -109,7 +111,7 @@ final class BackupWorld implements AutoCloseable {
   StoreBackupSchedule schedule(String name, String spec) {
     return create(
         StoreBackupSchedule.class,
-        "metadata: {name: %s}\nspec: {clusterRef: {name: demo}, schedule: '0 0 29 2 *', immediate: true, %s}"
+        "metadata: {name: %s}\nspec: {clusterRef: {name: demo}, schedule: '0 0 29 2 *', firstBackup: Immediate, %s}"
             .formatted(name, spec));
   }
 
@@ -137,7 +139,7 @@ final class BackupWorld implements AutoCloseable {
         client,
         new BackupClusters(client, policy, revisions),
         new EventRecorder(client, "test"),
-        metrics.backups(),
+        backupMetrics,
         clock);
   }
 
@@ -179,7 +181,7 @@ final class BackupWorld implements AutoCloseable {
                 .endMetadata()
                 .withNewStatus()
                 .addNewContainerStatus()
-                .withName("ctl")
+                .withName("store")
                 .withState(state)
                 .endContainerStatus()
                 .endStatus()
@@ -198,8 +200,8 @@ final class BackupWorld implements AutoCloseable {
   }
 
   private static String text(@Nullable List<Condition> conditions) {
-    Finding ready = BackupConditions.finding(conditions, "Ready");
-    return ready.reason() + ": " + ready.message();
+    Finding ready = ConditionList.finding(conditions, ConditionType.READY).orElseThrow();
+    return ready.reason().text() + ": " + ready.message();
   }
 
   List<String> warnings() {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /// A schedule and the objects that it makes.
 final class ScheduleReconcilerTest {
 
-  private static final String UNVERIFIED = BUCKET + ", verification: {enabled: false}";
+  private static final String UNVERIFIED = BUCKET + ", verification: {mode: Disabled}";
 
   private final BackupWorld world = new BackupWorld();
 
@@ -52,9 +52,9 @@ final class ScheduleReconcilerTest {
 
   @Test
   void runs_getOwnerAndRetention_andAreCounted() throws IOException {
-    world.revisions.note("demo-2.demo-peer.test.svc", "c1", 12);
+
     StoreBackupSchedule schedule =
-        afterFirstBackup(BUCKET + ", retention: {maxAge: 2d, keep: {weekly: 4}}");
+        afterFirstBackup(BUCKET + ", retention: {maxAge: 48h, keep: {weekly: 4}}");
 
     assertThat(world.ready(schedule)).isEqualTo("BackedUp: revision 7 is saved in s3://safe");
     assertThat(world.arguments())
@@ -65,6 +65,7 @@ final class ScheduleReconcilerTest {
             "--keep-weekly=4",
             "--hold-bytes=1073741824");
 
+    world.revisions.note("demo-2.demo-peer.test.svc", "c1", 12);
     world.end(1, "{\"error\": {\"reason\": \"HashMismatch\", \"message\": \"1 is not 2\"}}");
     String labels = "name=\"demo\",namespace=\"test\",";
     assertThat(metrics())
@@ -72,7 +73,7 @@ final class ScheduleReconcilerTest {
             "kvorum_backup_unarchived_revisions{" + labels + "schedule=\"nightly\"} 5.0",
             "kvorum_backup_failures_total{"
                 + labels
-                + "reason=\"HashMismatch\",schedule=\"nightly\",type=\"Verify\"} 1.0");
+                + "reason=\"HashMismatch\",schedule=\"nightly\",type=\"Verified\"} 1.0");
     String docs = Files.readString(ProjectRoot.find().resolve("docs/run/metrics.md"));
     assertThat(metrics())
         .filteredOn(line -> line.startsWith("# TYPE "))
@@ -137,7 +138,7 @@ final class ScheduleReconcilerTest {
   @Test
   void secondSchedule_namesTheFirst_andTouchesNothing() {
     StoreBackupSchedule first = afterFirstBackup(UNVERIFIED);
-    StoreBackupSchedule second = world.schedule("another", BUCKET + ", onDelete: Delete");
+    StoreBackupSchedule second = world.schedule("another", BUCKET + ", whenDeleted: Delete");
     world.reconcile();
     assertThat(world.ready(second))
         .startsWith("DestinationInUse: StoreBackupSchedule nightly also saves");
@@ -164,8 +165,8 @@ final class ScheduleReconcilerTest {
   }
 
   @Test
-  void onDelete_stopsTheRun_andThenDeletesTheData() {
-    StoreBackupSchedule schedule = afterFirstBackup(BUCKET + ", onDelete: Delete");
+  void whenDeleted_stopsTheRun_andThenDeletesTheData() {
+    StoreBackupSchedule schedule = afterFirstBackup(BUCKET + ", whenDeleted: Delete");
     world.client.resource(schedule).delete();
     world.reconcile();
     assertThat(world.list(Job.class)).isEmpty();

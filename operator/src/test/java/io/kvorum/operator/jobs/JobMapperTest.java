@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,21 +21,21 @@ final class JobMapperTest {
       quoteCharacter = '`',
       textBlock =
           """
-          ``       | ``                                                           | ``         | JobStarting
+          ``       | ``                                                           | ``         | JOB_STARTING
           ``       | ``                                                           | no quota   | cannot start: no quota
           ``       | waiting: {reason: ContainerCreating}                         | no Secret  | cannot start: no Secret
           ``       | waiting: {reason: CreateContainerConfigError, message: keys} | ``         | cannot start: keys
           ``       | running: {}                                                  | old news   | Running[]
           ``       | terminated: {exitCode: 0, message: '{"revision":7}'}         | ``         | Succeeded[result={"revision":7}]
-          ``       | terminated: {exitCode: 0, message: '{"revision":'}           | ``         | NoResult
-          ``       | terminated: {exitCode: 0}                                    | ``         | NoResult
-          ``       | terminated: {exitCode: 1, message: '{"revision":7}'}         | ``         | NoResult
-          ``       | terminated: {exitCode: 1, message: '{"error":{"reason":"Damaged","message":"x.db"}}'} | `` | reason=Damaged, message=x.db, retry=false
-          ``       | terminated: {exitCode: 137}                                  | ``         | JobStarting
+          ``       | terminated: {exitCode: 0, message: '{"revision":'}           | ``         | NO_RESULT
+          ``       | terminated: {exitCode: 0}                                    | ``         | NO_RESULT
+          ``       | terminated: {exitCode: 1, message: '{"revision":7}'}         | ``         | NO_RESULT
+          ``       | terminated: {exitCode: 1, message: '{"error":{"reason":"Damaged","message":"x.db"}}'} | `` | reason=DAMAGED, message=x.db, retry=false
+          ``       | terminated: {exitCode: 137}                                  | ``         | JOB_STARTING
           Failed   | terminated: {exitCode: 137}                                  | ``         | exit code 137
-          Failed   | terminated: {exitCode: 137, reason: OOMKilled}               | ``         | OutOfMemory
-          FailureTarget | running: {}                                             | ``         | JobFailed
-          Complete | ``                                                           | ``         | ResultLost
+          Failed   | terminated: {exitCode: 137, reason: OOMKilled}               | ``         | OUT_OF_MEMORY
+          FailureTarget | running: {}                                             | ``         | JOB_FAILED
+          Complete | ``                                                           | ``         | RESULT_LOST
           """)
   void state(String condition, String container, String warning, String expected) {
     Job job =
@@ -44,7 +45,7 @@ final class JobMapperTest {
             Job.class);
     Pod pod =
         Serialization.unmarshal(
-            "metadata: {name: p}\nstatus: {containerStatuses: [{name: ctl, state: {%s}}]}"
+            "metadata: {name: p}\nstatus: {containerStatuses: [{name: store, state: {%s}}]}"
                 .formatted(container),
             Pod.class);
 
@@ -53,7 +54,7 @@ final class JobMapperTest {
                     job,
                     container.isEmpty() ? List.of() : List.of(pod),
                     Instant.EPOCH,
-                    _ -> warning)
+                    _ -> Optional.of(warning).filter(text -> !text.isEmpty()))
                 .toString())
         .contains(expected);
   }
@@ -67,13 +68,14 @@ final class JobMapperTest {
             Serialization.unmarshal(
                 """
                 metadata: {name: p, deletionTimestamp: '%s'}
-                status: {containerStatuses: [{name: ctl, state: {running: {}}}]}
+                status: {containerStatuses: [{name: store, state: {running: {}}}]}
                 """
                     .formatted(due),
                 Pod.class));
 
-    assertThat(JobMapper.state(job, pods, due, _ -> "")).isEqualTo(new JobState.Running());
-    assertThat(JobMapper.state(job, pods, due.plusSeconds(600), _ -> "").toString())
-        .contains("PodLost");
+    assertThat(JobMapper.state(job, pods, due, _ -> Optional.empty()))
+        .isEqualTo(new JobState.Running());
+    assertThat(JobMapper.state(job, pods, due.plusSeconds(600), _ -> Optional.empty()).toString())
+        .contains("POD_LOST");
   }
 }

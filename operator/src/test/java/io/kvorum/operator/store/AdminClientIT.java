@@ -4,7 +4,9 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Attributes;
 import io.grpc.Server;
+import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
@@ -31,6 +33,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,15 +41,23 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("kubernetes")
 final class AdminClientIT {
+  private final AtomicBoolean disconnected = new AtomicBoolean();
 
-  private static Server member() throws IOException {
+  private Server member() throws IOException {
     return member(null);
   }
 
   /// A member that leads, and refuses changes.
-  private static Server member(@Nullable SslContext tls) throws IOException {
+  private Server member(@Nullable SslContext tls) throws IOException {
     return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
         .sslContext(tls)
+        .addTransportFilter(
+            new ServerTransportFilter() {
+              @Override
+              public void transportTerminated(Attributes transport) {
+                disconnected.set(true);
+              }
+            })
         .addService(
             new MaintenanceGrpc.MaintenanceImplBase() {
               @Override
@@ -66,7 +77,10 @@ final class AdminClientIT {
                   MemberAddRequest request, StreamObserver<MemberAddResponse> answer) {
                 answer.onError(
                     Status.UNAVAILABLE
-                        .withDescription("etcdserver: unhealthy cluster")
+                        .withDescription(
+                            request.getPeerURLs(0).contains("secret")
+                                ? "etcdserver: user name is empty"
+                                : "etcdserver: unhealthy cluster")
                         .asRuntimeException());
               }
             })
@@ -81,7 +95,7 @@ final class AdminClientIT {
   @Test
   void oneMemberThatHangs_keepsNobodyFromAnswering() throws IOException {
     Server member = member();
-    try (var stores = new AdminClient();
+    try (var stores = new AdminClient(new SeenRevisions());
         var hangs = new ServerSocket(0)) {
       Map<String, StatusOutcome> outcomes =
           stores.statuses(Map.of("well", at(member.getPort()), "hangs", at(hangs.getLocalPort())));
@@ -98,7 +112,7 @@ final class AdminClientIT {
   /// A member that the operator did not create may advertise such a name.
   @Test
   void hostWithAnUnderscore_isLookedUp() {
-    try (var stores = new AdminClient()) {
+    try (var stores = new AdminClient(new SeenRevisions())) {
       var endpoint = new MemberEndpoint("etcd_1.invalid", 2379, "etcd_1.invalid", null);
       assertThat(stores.statuses(Map.of("other", endpoint)).get("other"))
           .isInstanceOf(StatusOutcome.Silent.class);
@@ -108,10 +122,14 @@ final class AdminClientIT {
   @Test
   void refusal_isToldInTheStoresWords() throws IOException {
     Server member = member();
-    try (var stores = new AdminClient()) {
+    try (var stores = new AdminClient(new SeenRevisions())) {
       assertThatThrownBy(() -> stores.addLearner(at(member.getPort()), "http://x:2380"))
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("etcdserver: unhealthy cluster");
+      assertThat(stores.takeAccessDenied()).isEmpty();
+      assertThatThrownBy(() -> stores.addLearner(at(member.getPort()), "http://secret:2380"))
+          .isInstanceOf(StoreException.class);
+      assertThat(stores.takeAccessDenied()).get().asString().contains("user name is empty");
     } finally {
       member.shutdownNow();
     }
@@ -134,7 +152,7 @@ final class AdminClientIT {
                 .trustManager(own.chain("ca.crt"))
                 .clientAuth(ClientAuth.REQUIRE)
                 .build());
-    try (var stores = new AdminClient()) {
+    try (var stores = new AdminClient(new SeenRevisions())) {
       for (String form : List.of("sec1", "pkcs1", "pkcs8")) {
         var endpoint =
             new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", secret(folder, form));
@@ -163,13 +181,32 @@ final class AdminClientIT {
   void secretWithoutItsAuthority_isNamed() {
     var tls =
         new MemberEndpoint.Certificates("demo-client", Map.of("tls.crt", "x", "tls.key", "x"));
-    try (var stores = new AdminClient()) {
+    try (var stores = new AdminClient(new SeenRevisions())) {
       assertThat(
               stores.statuses(Map.of("demo-1", new MemberEndpoint("127.0.0.1", 1, "demo-1", tls))))
           .containsEntry(
               "demo-1",
               new StatusOutcome.Silent(
                   "TLS at 127.0.0.1:1: Secret demo-client cannot be used: it has no ca.crt"));
+    }
+  }
+
+  @Test
+  void close_endsTheConnections() throws IOException {
+    Server member = member();
+    try {
+      try (var stores = new AdminClient(new SeenRevisions())) {
+        Await.until(
+            "an answer",
+            Duration.ofMinutes(2),
+            () ->
+                stores.statuses(Map.of("a", at(member.getPort()))).get("a")
+                    instanceof StatusOutcome.Replied);
+        disconnected.set(false);
+      }
+      Await.until("the member sees it", Duration.ofMinutes(2), disconnected::get);
+    } finally {
+      member.shutdownNow();
     }
   }
 }

@@ -27,7 +27,7 @@ record Distribution(Path root) {
           "ctl", "node/ctl",
           "sim", "node/sim",
           "operator", "operator",
-          "kubectl", "operator",
+          "kubectl", "operator/plugin",
           "localkube", "e2e/localkube",
           "bench", "e2e/bench",
           "images", "packaging/images",

@@ -28,7 +28,7 @@ final class Tour {
   private static final int WRITERS = 8;
   private static final int CLIENT_PORT = 2379;
   private static final String CLUSTER =
-      "/apis/kvorum.io/v1alpha1/namespaces/default/storeclusters/demo";
+      "/apis/kvorum.io/v1beta1/namespaces/default/storeclusters/demo";
   private static final String NAMESPACE = "default";
 
   /// A step that takes longer than this has failed.

@@ -48,8 +48,12 @@ public final class ImageCatalogue {
     this.launcher = launcher;
   }
 
-  /// The program for an image, or empty if the image is not supported.
+  /// The program for an image, or empty if the image is not supported. Tags are ignored, except
+  /// that 9.9.9 stands for a version that no registry has.
   public Optional<Image> find(String image) {
+    if (image.endsWith(":9.9.9")) {
+      return Optional.empty();
+    }
     String name = image.replaceFirst("@.*$", "").replaceFirst(":[^/:]*$", "");
     String last = name.substring(name.lastIndexOf('/') + 1);
     List<String> ctl = List.of(launcher.toString(), "ctl");

@@ -60,7 +60,7 @@ public final class Installation {
 
   /// All StoreClusters, or none if the CRD is not installed.
   public List<ObjectNode> clusters() {
-    return kubernetes.api().list("/apis/kvorum.io/v1alpha1/storeclusters");
+    return kubernetes.api().list("/apis/kvorum.io/v1beta1/storeclusters");
   }
 
   /// The Pods of a cluster.
@@ -98,7 +98,7 @@ public final class Installation {
         && Json.number(cluster, 0, "status", "observedGeneration")
             == Json.number(cluster, -1, "metadata", "generation")
         && Json.number(cluster, 0, "status", "readyReplicas") == wanted
-        && Json.number(cluster, 0, "status", "votingMembers") == wanted
+        && Json.number(cluster, 0, "status", "votingReplicas") == wanted
         && Json.items(cluster, "status", "members").size() == wanted;
   }
 }

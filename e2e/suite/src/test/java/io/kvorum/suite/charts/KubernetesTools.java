@@ -29,7 +29,7 @@ public final class KubernetesTools {
     return Program.command(folder().resolve("kubectl").toString()).with(arguments);
   }
 
-  static Program.Launch helm(String... arguments) {
+  public static Program.Launch helm(String... arguments) {
     return Program.command(folder().resolve("helm").toString()).with(arguments);
   }
 }

@@ -108,8 +108,8 @@ final class FireIT {
         endpoint -> new StoreClient(endpoint, PATIENCE));
   }
 
-  /// The judge is no ornament: a client of a member that is cut off is made to believe that its
-  /// serializable reads are linearizable, which nothing but the history tells.
+  /// The checker must detect stale reads. A client reads serializably from a member that is cut
+  /// off, and records those reads as linearizable.
   @Test
   void staleReads_ofAMemberThatIsCutOff_areRefusedByTheJudge() throws Exception {
     try (var cluster = new FaultyCluster(folder, 3).start()) {

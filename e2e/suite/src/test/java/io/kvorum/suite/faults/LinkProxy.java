@@ -39,7 +39,7 @@ final class LinkProxy implements AutoCloseable {
     reset();
   }
 
-  /// Breaks all connections; whoever connects from now on never hears a word.
+  /// Breaks all connections; new connections get no data.
   void swallow() {
     swallowing = true;
     reset();

@@ -91,14 +91,14 @@ final class BackupMishapsIT {
     kubernetes.apply(
         "StoreBackupSchedule",
         name,
-        "clusterRef: {name: saved}, schedule: '0 0 29 2 *', immediate: true, deltas: {interval: 10s}, verification: {enabled: false}, "
+        "clusterRef: {name: saved}, schedule: '0 0 29 2 *', firstBackup: Immediate, deltas: {interval: 10s}, verification: {mode: Disabled}, "
             + BackupTrial.bucket(s3, bucket));
   }
 
   @Test
   void clusterWithTlsAndUsers_isSavedToAClaim_andRestoredFromIt(@TempDir Path folder)
       throws IOException {
-    trial.applyCluster("secure", "tls: {}");
+    trial.applyCluster("secure", "tls: {client: {source: Operator}}");
     for (String command :
         List.of(
             "put key value",
@@ -121,18 +121,21 @@ final class BackupMishapsIT {
         trial.await(
             "storebackups/once",
             "it has ended",
-            object -> object.path("status").has("completedAt"));
+            object -> object.path("status").has("completionTime"));
     assertThat(backup.at("/status/phase").asText())
         .as(backup.toPrettyString())
         .isEqualTo("Succeeded");
     kubernetes.kubectl("delete", "kvc", "secure");
 
-    trial.applyCluster("copy", "tls: {}", "bootstrap: {restore: {backupRef: {name: once}}}");
+    trial.applyCluster(
+        "copy",
+        "tls: {client: {source: Operator}}",
+        "bootstrap: {restore: {backupRef: {name: once}}}");
     assertThat(Kubernetes.mustSucceed(asApplication("copy", folder, "get key")))
         .isEqualTo("key\nvalue\n");
     assertThat(asApplication("copy", folder, "put key other").run(BOUND).errors())
         .contains("permission denied");
-    assertThat(kubernetes.storeCluster("copy").at("/status/restore/data/revision").asLong())
+    assertThat(kubernetes.storeCluster("copy").at("/status/restoredFrom/revision").asLong())
         .isPositive()
         .isEqualTo(backup.at("/status/revision").asLong());
   }

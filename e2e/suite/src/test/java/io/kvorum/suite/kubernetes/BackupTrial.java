@@ -31,8 +31,7 @@ final class BackupTrial {
   void applyCluster(String name, String... fields) {
     var spec =
         new StringJoiner(", ")
-            .add(
-                "version: 0.1.0, replicas: 1, storage: {size: 1Gi, retention: {onClusterDelete: Delete}}");
+            .add("replicas: 1, storage: {size: 1Gi, retention: {whenDeleted: Delete}}");
     List.of(fields).forEach(spec::add);
     kubernetes.applyCluster(name, spec.toString());
   }
@@ -59,7 +58,7 @@ final class BackupTrial {
 
   /// The field `destination` for a bucket.
   static String bucket(S3Server s3, String bucket) {
-    return "destination: {s3: {bucket: %s, prefix: prod, endpoint: '%s', pathStyle: true, credentialsSecretRef: {name: s3}}}"
+    return "destination: {s3: {bucket: %s, prefix: prod, endpoint: '%s', addressingStyle: Path, credentialsSecretRef: {name: s3}}}"
         .formatted(bucket, s3.endpoint());
   }
 

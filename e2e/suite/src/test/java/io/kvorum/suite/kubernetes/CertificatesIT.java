@@ -92,7 +92,7 @@ final class CertificatesIT {
 
   private static void apply(String name, String spec) {
     kubernetes.applyCluster(
-        name, "storage: {size: 1Gi, retention: {onClusterDelete: Delete}}, " + spec);
+        name, "storage: {size: 1Gi, retention: {whenDeleted: Delete}}, " + spec);
   }
 
   private static void form(String name, String spec) {
@@ -102,7 +102,7 @@ final class CertificatesIT {
 
   @Test
   void membersBeginToEncrypt_andKeepWhatWorks() throws Exception {
-    form("plain", "version: 0.1.0, tls: {peer: {source: None}}");
+    form("plain", "tls: {peer: {source: None}}");
     try (var client = new StoreClient(kubernetes.endpoints("plain").getFirst())) {
       client.put("kept", "plain");
     }
@@ -129,9 +129,7 @@ final class CertificatesIT {
     String hosts = hosts("own");
     certificates.issue("own", hosts);
     secret("own", Map.of("tls.crt", "own.crt", "tls.key", "own.key"));
-    apply(
-        "own",
-        "version: 0.1.0, replicas: 1, tls: {client: {source: Secret, secretRef: {name: own}}}");
+    apply("own", "replicas: 1, tls: {client: {source: Secret, secretRef: {name: own}}}");
     kubernetes.awaitCondition("own", "Stalled", "Secret own has no ca.crt");
     secret("own", "own", "ca");
     kubernetes.awaitCondition("own", "Ready", "");
@@ -160,15 +158,15 @@ final class CertificatesIT {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "version: 0.1.0",
-        "version: v3.4.23, image: {repository: quay.io/coreos/etcd, command: [etcd]}"
+        "engine: Kvorum",
+        "engine: Etcd, version: v3.4.23, image: {repository: quay.io/coreos/etcd, command: [etcd]}"
       })
-  void emptyTls_encryptsClients_byAnAuthorityThatCanBeReplaced(String image, @TempDir Path folder)
-      throws IOException {
+  void operatorAsSource_encryptsClients_byAnAuthorityThatCanBeReplaced(
+      String image, @TempDir Path folder) throws IOException {
     if (image.contains("etcd")) {
       kubernetes.needsUpstreamEtcd();
     }
-    form("secure", image + ", replicas: 1, tls: {}");
+    form("secure", image + ", replicas: 1, tls: {client: {source: Operator}}");
     assertThat(version(application(folder)))
         .contains('"' + kubernetes.storeCluster("secure").at("/status/version").asText() + '"');
     String authority = field("secure-client-app", "ca.crt");

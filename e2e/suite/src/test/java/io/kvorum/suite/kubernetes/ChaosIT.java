@@ -33,10 +33,10 @@ final class ChaosIT {
 
   private static final String MANIFEST =
       """
-      apiVersion: kvorum.io/v1alpha1
+      apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata: {name: chaos}
-      spec: {replicas: 3, version: "0.1.0", failurePolicy: {replaceAfter: 10s}}
+      spec: {replicas: 3, failurePolicy: {replaceAfter: 10s}}
       """;
 
   private enum Fault {
@@ -58,8 +58,8 @@ final class ChaosIT {
     NONE("{}"),
     GROW("{'replicas':5}"),
     LABEL("{'podTemplate':{'metadata':{'labels':{'team':'a'}}}}"),
-    INVALID_LABEL("{'podTemplate':{'metadata':{'labels':{'team':'not valid!'}}}}"),
-    NO_NODE("{'podTemplate':{'nodeSelector':{'disk':'none'}}}"),
+    INVALID_LABEL("{'podTemplate':{'spec':{'nodeSelector':{'team':'not valid!'}}}}"),
+    NO_NODE("{'podTemplate':{'spec':{'nodeSelector':{'disk':'none'}}}}"),
     NO_IMAGE("{'image':{'repository':'example.org/stroe'}}"),
     NO_SECRET("{'tls':{'peer':{'source':'Secret','secretRef':{'name':'none'}}}}"),
     PAUSED("{'paused':true}"),
@@ -110,7 +110,7 @@ final class ChaosIT {
                   () ->
                       kubernetes
                           .storeCluster("chaos")
-                          .at("/status/verdict")
+                          .at("/status/health")
                           .asText()
                           .equals("Healthy"));
             });

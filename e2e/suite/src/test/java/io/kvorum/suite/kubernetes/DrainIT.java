@@ -18,13 +18,14 @@ final class DrainIT {
   @Test
   void nodeOfAMemberThatCannotBeSpared_isDrained(Kubernetes kubernetes) {
     for (int replicas = 1; replicas <= 2; replicas++) {
-      kubernetes.applyCluster("drained", "version: 0.1.0, replicas: " + replicas);
+      kubernetes.applyCluster("drained", "replicas: " + replicas);
       String value = "with " + replicas;
       try (var client =
           new StoreClient(kubernetes.awaitEndpoints("drained", replicas).getFirst(), BOUND)) {
         client.put("kept", value);
       }
-      assertThat(kubernetes.kubectl("get", "kvc", "drained")).containsPattern("drained +\\w+ +0 ");
+      assertThat(kubernetes.kubectl("get", "kvc", "drained"))
+          .containsPattern("drained +Healthy +\\d +\\d +0 ");
       String node = kubernetes.container("drained-1").node();
       kubernetes.kubectl(
           "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=50s");

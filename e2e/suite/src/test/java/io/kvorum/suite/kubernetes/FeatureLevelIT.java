@@ -16,8 +16,7 @@ final class FeatureLevelIT {
   @Test
   void heldLevel_isInTheStatus(Kubernetes kubernetes) {
     try {
-      kubernetes.applyCluster(
-          NAME, "replicas: 1, version: 0.1.0, config: {maxFeatureLevel: %d}".formatted(HELD));
+      kubernetes.applyCluster(NAME, "replicas: 1, config: {maxFeatureLevel: %d}".formatted(HELD));
       Kubernetes.await("the level is held", TrialCluster.SETTLES, () -> level(kubernetes) == HELD);
     } finally {
       kubernetes.kubectl("delete", "kvc", NAME, "--ignore-not-found");

@@ -46,13 +46,13 @@ final class InstallationIT {
     assertThat(Chart.OPERATOR.install(kubeconfig, LEAST, "--wait"))
         .contains("no permission to read Nodes");
     Chart.CLUSTER.install(kubeconfig, "spec: {replicas: 1}");
-    kubernetes.awaitCondition("demo", "Stalled", "grant the operator this permission");
+    kubernetes.awaitCondition("demo", "Stalled", "grant it (see the chart's rbac values)");
     Chart.CLUSTER.install(kubeconfig, PLAINTEXT, "--wait");
     try (StoreClient client = whenReady(kubernetes)) {
       client.put("kept", "yes");
     }
-    assertThat(Kubernetes.condition(kubernetes.storeCluster("demo"), "SurvivesZoneLoss").toString())
-        .contains("the operator has no permission to read Nodes");
+    assertThat(kubernetes.kubectl("logs", "deployment/kvorum-operator", SYSTEM))
+        .contains("no permission to watch Nodes");
     assertCannotStart(
         ofOperator(kubernetes), "the operator's service account cannot list storeclusters, ");
     forbidItsImage(kubernetes, kubeconfig);

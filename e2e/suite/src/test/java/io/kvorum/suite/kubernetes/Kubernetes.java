@@ -106,7 +106,7 @@ abstract class Kubernetes implements AutoCloseable {
   void apply(String kind, String name, String spec) {
     apply(
         """
-        apiVersion: kvorum.io/v1alpha1
+        apiVersion: kvorum.io/v1beta1
         kind: %s
         metadata: {name: %s}
         spec: {%s}
@@ -169,7 +169,7 @@ abstract class Kubernetes implements AutoCloseable {
     return Container.of(podOfOperator()).node();
   }
 
-  private JsonNode podOfOperator() {
+  JsonNode podOfOperator() {
     return get("/api/v1/namespaces/" + OPERATOR_NAMESPACE + "/pods")
         .path("items")
         .valueStream()
@@ -185,7 +185,7 @@ abstract class Kubernetes implements AutoCloseable {
 
   /// What the API has below Kvorum's group in this namespace, such as `storebackups/first`.
   JsonNode custom(String path) {
-    return get("/apis/kvorum.io/v1alpha1/namespaces/%s/%s".formatted(namespace(), path));
+    return get("/apis/kvorum.io/v1beta1/namespaces/%s/%s".formatted(namespace(), path));
   }
 
   /// The Pod of this name; a missing node when there is none.
@@ -198,7 +198,7 @@ abstract class Kubernetes implements AutoCloseable {
   }
 
   private String clusters() {
-    return "/apis/kvorum.io/v1alpha1/namespaces/%s/storeclusters".formatted(namespace());
+    return "/apis/kvorum.io/v1beta1/namespaces/%s/storeclusters".formatted(namespace());
   }
 
   /// What the API has at a path; a missing node when there is nothing.
@@ -337,11 +337,10 @@ abstract class Kubernetes implements AutoCloseable {
             JsonNode status = kvc.path("status");
             return status.path("observedGeneration").asLong()
                     == kvc.path("metadata").path("generation").asLong()
-                && status.path("votingMembers").asInt() == replicas
+                && status.path("votingReplicas").asInt() == replicas
                 && status.path("readyReplicas").asInt() == replicas
                 && status.path("members").size() == replicas
-                && status.path("phase").asText().equals("Running")
-                && !status.hasNonNull("operation");
+                && status.path("health").asText().equals("Healthy");
           });
     } catch (AssertionError e) {
       throw explain(cluster, e);

@@ -17,13 +17,12 @@ final class LifecycleIT {
 
   private static final String MANIFEST =
       """
-      apiVersion: kvorum.io/v1alpha1
+      apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata:
         name: demo
       spec:
         replicas: 1
-        version: "0.1.0"
         storage:
           size: 1Gi
       """;
@@ -84,14 +83,14 @@ final class LifecycleIT {
   private static void replace(Kubernetes kubernetes, String member) {
     kubernetes.apply(
         """
-        apiVersion: kvorum.io/v1alpha1
+        apiVersion: kvorum.io/v1beta1
         kind: StoreOperation
         metadata: {name: replace}
         spec: {clusterRef: {name: demo}, type: ReplaceMember, replaceMember: {member: %s}}
         """
             .formatted(member));
     String path =
-        "/apis/kvorum.io/v1alpha1/namespaces/%s/storeoperations/replace"
+        "/apis/kvorum.io/v1beta1/namespaces/%s/storeoperations/replace"
             .formatted(kubernetes.namespace());
     Kubernetes.await("it is begun", TrialCluster.SETTLES, () -> kubernetes.get(path).has("status"));
     kubernetes.killOperator();

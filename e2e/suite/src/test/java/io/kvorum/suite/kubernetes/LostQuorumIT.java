@@ -31,8 +31,7 @@ final class LostQuorumIT {
 
   @Test
   void recovery_isRefusedWhileAQuorumAnswers_andElseKeepsWhatItSays() {
-    kubernetes.applyCluster(
-        "lost", "version: 0.1.0, replicas: 3, failurePolicy: {replaceAfter: 1h}");
+    kubernetes.applyCluster("lost", "replicas: 3, failurePolicy: {replaceAfter: 1h}");
     kubernetes.awaitSettled("lost", 3, BOUND);
     String id = kubernetes.storeCluster("lost").at("/status/clusterID").asText();
     // The operator must outlive the loss, so a member on its node is the survivor.
@@ -54,7 +53,7 @@ final class LostQuorumIT {
     long highest = writeWithout(survivor, others.getFirst());
     others.stream().map(this::nodeOf).forEach(kubernetes::powerOff);
     others.forEach(kubernetes::loseVolume);
-    plugin("release", survivor);
+    plugin("resume", survivor);
     awaitMissing(others);
     String volume = claim(survivor).at("/spec/volumeName").asText();
 
@@ -63,7 +62,7 @@ final class LostQuorumIT {
         .containsPattern(survivor + " .*\\b" + kept + "\\b")
         .contains("--survivor", "--confirm-cluster-id", id);
     plugin("recover", "lost", "--survivor", survivor, "--confirm-cluster-id", id);
-    trial.await(CLUSTER, "it is recovered", cluster -> cluster.path("status").has("lastRecovery"));
+    trial.await(CLUSTER, "it is recovered", cluster -> cluster.path("status").has("restoredFrom"));
     kubernetes.awaitSettled("lost", 3, BOUND);
 
     assertThat(kubernetes.members("lost")).doesNotContainAnyElementsOf(members);
@@ -84,7 +83,7 @@ final class LostQuorumIT {
     nodes.forEach(kubernetes::powerOff);
     awaitMissing(others);
     kubernetes.powerOn(nodes.getFirst());
-    kubernetes.awaitCondition("lost", "QuorumHealthy", "");
+    kubernetes.awaitCondition("lost", "Available", "");
 
     kubernetes.apply(
         "StoreOperation",
@@ -97,7 +96,7 @@ final class LostQuorumIT {
             "it has failed",
             operation -> operation.at("/status/phase").asText().equals("Failed"));
     assertThat(refused.path("status").findValuesAsText("reason"))
-        .containsAnyOf("QuorumAnswers", "QuorumAlive");
+        .containsAnyOf("QuorumAvailable", "MembersReady");
 
     kubernetes.powerOn(nodes.getLast());
     kubernetes.awaitSettled("lost", 3, BOUND);
@@ -105,21 +104,21 @@ final class LostQuorumIT {
     assertThat(kubernetes.storeCluster("lost").at("/status/clusterID").asText()).isEqualTo(id);
   }
 
-  /// Holds a member, and makes writes that it will never have. Returns the last revision.
-  private long writeWithout(String held, String other) {
+  /// Suspends a member, and makes writes that it will never have. Returns the last revision.
+  private long writeWithout(String suspended, String other) {
     // The plugin refuses while the status shows another member as busy with the test's data.
     kubernetes.awaitSettled("lost", 3, BOUND);
-    plugin("hold", held);
-    trial.awaitReason(CLUSTER, "Held");
+    plugin("suspend", suspended);
+    trial.awaitReason(CLUSTER, "Suspended");
     Kubernetes.await(
-        held + " runs without the store",
+        suspended + " runs without the store",
         BOUND,
         () -> {
-          JsonNode pod = kubernetes.pod(held);
-          return pod.at("/spec/containers/0/args/0").asText().equals("hold")
+          JsonNode pod = kubernetes.pod(suspended);
+          return pod.at("/spec/containers/0/args/0").asText().equals("suspend")
               && pod.at("/status/containerStatuses/0/state").has("running");
         });
-    assertThat(kubernetes.endpointsByName("lost")).doesNotContainKey(held);
+    assertThat(kubernetes.endpointsByName("lost")).doesNotContainKey(suspended);
     try (var store = new StoreContents(endpoint(other))) {
       Kubernetes.await("the other two serve", BOUND, () -> store.put("unlucky", "1", 0) > 0);
       return store.put("unlucky", "2", 0);
@@ -129,9 +128,9 @@ final class LostQuorumIT {
   private void awaitMissing(List<String> members) {
     trial.await(
         CLUSTER,
-        "QuorumHealthy names " + members,
+        "Available names " + members,
         cluster -> {
-          JsonNode condition = Kubernetes.condition(cluster, "QuorumHealthy");
+          JsonNode condition = Kubernetes.condition(cluster, "Available");
           return condition.path("status").asText().equals("False")
               && members.stream().allMatch(condition.path("message").asText()::contains);
         });
@@ -140,15 +139,15 @@ final class LostQuorumIT {
   /// The operator may not have seen the last writes, but it claims none that were not made.
   private void requireLossIsTold(String formerId, long kept, long highest) {
     JsonNode cluster = kubernetes.storeCluster("lost");
-    JsonNode recovery = cluster.at("/status/lastRecovery");
-    assertThat(recovery.path("formerClusterID").asText()).isEqualTo(formerId);
-    assertThat(recovery.at("/data/revision").asLong()).isEqualTo(kept);
-    assertThat(recovery.path("highestRevision").asLong()).isLessThanOrEqualTo(highest);
+    JsonNode recovery = kubernetes.custom("storestates/lost").at("/spec/data");
+    assertThat(recovery.findPath("formerClusterId").asText()).isEqualTo(formerId);
+    assertThat(cluster.at("/status/restoredFrom/revision").asLong()).isEqualTo(kept);
+    assertThat(recovery.findPath("highestRevision").asLong(-1)).isBetween(0L, highest);
     kubernetes.awaitCondition("lost", "DataLossPossible", "up to revision " + kept);
 
     String id = cluster.at("/status/clusterID").asText();
     assertThat(id).isNotEmpty().isNotEqualTo(formerId);
-    kubernetes.kubectl("annotate", "kvc", "lost", "kvorum.io/data-loss-acknowledged=" + id);
+    kubernetes.patch("lost", "{\"dataLossAcknowledgedFor\":\"%s\"}".formatted(id));
     trial.await(
         CLUSTER,
         "the loss is acknowledged",

@@ -31,6 +31,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class MistakesIT {
 
   private static final Duration BOUND = TrialCluster.SETTLES;
+
+  /// The CRD accepts it, and only the Pod is refused.
+  private static final String INVALID_POD =
+      "{\"podTemplate\":{\"spec\":{\"nodeSelector\":{\"team\":\"not valid!\"}}}}";
+
   private static final String IS_DEFAULT_CLASS =
       "/metadata/annotations/storageclass.kubernetes.io~1is-default-class";
 
@@ -51,7 +56,7 @@ final class MistakesIT {
 
   private static void apply(String name, int replicas, String storage) {
     kubernetes.applyCluster(
-        name, "replicas: %d, version: 0.1.0, storage: {size: 1Gi%s}".formatted(replicas, storage));
+        name, "replicas: %d, storage: {size: 1Gi%s}".formatted(replicas, storage));
   }
 
   /// A cluster with a key in it.
@@ -94,6 +99,17 @@ final class MistakesIT {
     kubernetes.awaitCondition(name, type, words);
   }
 
+  private static void awaitChange(String name, String words) {
+    try {
+      Kubernetes.await(
+          "the change of %s says: %s".formatted(name, words),
+          BOUND,
+          () -> kubernetes.storeCluster(name).at("/status/change").toString().contains(words));
+    } catch (AssertionError e) {
+      throw kubernetes.explain(name, e);
+    }
+  }
+
   private static void awaitReady(String name) {
     awaitCondition(name, "Ready", "");
   }
@@ -131,8 +147,8 @@ final class MistakesIT {
 
   @Test
   void cluster_isDeletedAndAppliedAgain() {
-    form("again", 1, ", retention: {onClusterDelete: Delete}");
-    kubernetes.patch("again", "{\"storage\":{\"retention\":{\"onClusterDelete\":\"Retain\"}}}");
+    form("again", 1, ", retention: {whenDeleted: Delete}");
+    kubernetes.patch("again", "{\"storage\":{\"retention\":{\"whenDeleted\":\"Retain\"}}}");
     kubernetes.kubectl("delete", "kvc", "again");
     apply("again", 1, "");
     awaitCondition("again", "Stalled", "again-1");
@@ -141,8 +157,7 @@ final class MistakesIT {
     assertHoldsItsData("again", 1);
 
     // As if the deletion came before the operator's next look.
-    String unheeded =
-        "{\"paused\":true,\"storage\":{\"retention\":{\"onClusterDelete\":\"Delete\"}}}";
+    String unheeded = "{\"paused\":true,\"storage\":{\"retention\":{\"whenDeleted\":\"Delete\"}}}";
     kubernetes.patch("again", unheeded);
     kubernetes.kubectl("delete", "kvc", "again", "--cascade=orphan");
     apply("again", 1, "");
@@ -166,8 +181,7 @@ final class MistakesIT {
     awaitReady("edited");
 
     String uid = kubernetes.pod("edited-1").at("/metadata/uid").asText();
-    kubernetes.patch(
-        "edited", "{\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"not valid!\"}}}}");
+    kubernetes.patch("edited", INVALID_POD);
     awaitCondition("edited", "Stalled", "a valid label must be");
     kubernetes.patch("edited", "{\"podTemplate\":null}");
     awaitReady("edited");
@@ -179,7 +193,7 @@ final class MistakesIT {
   void podThatIsLost_whileTheWantedOneCannotRun_isMadeAsBefore() {
     form("lost", 1, "");
     Map.of(
-            "{\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"not valid!\"}}}}",
+            INVALID_POD,
             "a valid label must be",
             "{\"tls\":{\"client\":{\"source\":\"Secret\",\"secretRef\":{\"name\":\"none\"}}}}",
             "Secret none does not exist")
@@ -191,7 +205,8 @@ final class MistakesIT {
               "the Pod is made anew", BOUND, () -> kubernetes.endpoints("lost").size() == 1);
           awaitCondition("lost", "Available", "");
           awaitCondition("lost", "Stalled", words);
-          assertThat(kubernetes.storeCluster("lost").toString()).contains("OlderTemplate");
+          assertThat(Kubernetes.condition(kubernetes.storeCluster("lost"), "Ready").toString())
+              .contains("False", words);
           String uid = kubernetes.pod("lost-1").at("/metadata/uid").asText();
 
           kubernetes.patch("lost", "{\"podTemplate\":null,\"tls\":null}");
@@ -206,7 +221,7 @@ final class MistakesIT {
   void labelsThatAreTakenOff_comeBack() {
     form("bare", 1, "");
     String uid = kubernetes.pod("bare-1").at("/metadata/uid").asText();
-    String kinds = "storemembers,pods,pvc,svc,cm,pdb";
+    String kinds = "storemembers,storestates,pods,pvc,svc,cm,pdb";
     String ours = "kvorum.io/cluster=bare,kvorum.io/cluster-uid";
     String all = kubernetes.kubectl("get", kinds, "-l", ours, "-o", "name");
 
@@ -229,11 +244,11 @@ final class MistakesIT {
 
   @Test
   void volumes_outliveAForegroundDeletion_asThePolicySaysByThen() {
-    form("argo", 1, ", retention: {onClusterDelete: Delete}");
+    form("argo", 1, ", retention: {whenDeleted: Delete}");
     kubernetes.patch(
-        "argo", "{\"paused\":true,\"storage\":{\"retention\":{\"onClusterDelete\":\"Retain\"}}}");
+        "argo", "{\"paused\":true,\"storage\":{\"retention\":{\"whenDeleted\":\"Retain\"}}}");
     kubernetes.kubectl("delete", "kvc", "argo", "--cascade=foreground");
-    apply("argo", 1, ", existingVolumes: Adopt, retention: {onClusterDelete: Delete}");
+    apply("argo", 1, ", existingVolumes: Adopt, retention: {whenDeleted: Delete}");
     assertHoldsItsData("argo", 1);
 
     kubernetes.kubectl("delete", "kvc", "argo", "--cascade=foreground");
@@ -290,10 +305,10 @@ final class MistakesIT {
   void storeThatIsFull_isNotReady() {
     kubernetes.apply(
         """
-        apiVersion: kvorum.io/v1alpha1
+        apiVersion: kvorum.io/v1beta1
         kind: StoreCluster
         metadata: {name: full}
-        spec: {replicas: 1, version: "0.1.0", config: {quotaBackendBytes: 1Mi}}
+        spec: {replicas: 1, config: {quotaBackendBytes: 1Mi}}
         """);
     awaitReady("full");
 
@@ -317,8 +332,9 @@ final class MistakesIT {
     awaitCondition("sidecar", "Stalled", "evn");
     kubernetes.patch("sidecar", containers.formatted("agent", "\"image\":\"bysubox\""));
     awaitCondition("sidecar", "Stalled", "container agent is not ready");
-    awaitCondition("sidecar", "Progressing", "the Pod of sidecar-");
-    assertThat(kubernetes.kubectl("get", "kvc", "sidecar")).containsPattern("sidecar +Stalled +0 ");
+    awaitChange("sidecar", "the Pod of sidecar-");
+    assertThat(kubernetes.kubectl("get", "kvc", "sidecar"))
+        .containsPattern("sidecar +Stalled +\\d +2 +0 ");
 
     kubernetes.patch(
         "sidecar",
@@ -348,7 +364,7 @@ final class MistakesIT {
         "shop",
         "Stalled",
         "Service shop-client already exists and does not belong to this cluster");
-    kubernetes.awaitSettled("shop", 1, BOUND);
+    awaitCondition("shop", "Available", "");
     assertThat(kubernetes.members("shop")).as("shop-1 was taken").containsExactly("shop-2");
     assertThat(kubernetes.kubectl("get", "svc", "shop-client", "-o", "jsonpath={.spec.selector}"))
         .isEqualTo("{\"app\":\"shop\"}");
@@ -395,10 +411,10 @@ final class MistakesIT {
   void firstMemberThatCannotStart_isToldWithItsReason() {
     kubernetes.apply(
         """
-        apiVersion: kvorum.io/v1alpha1
+        apiVersion: kvorum.io/v1beta1
         kind: StoreCluster
         metadata: {name: typo}
-        spec: {replicas: 1, version: "0.1.0", image: {repository: example.org/stroe}}
+        spec: {replicas: 1, image: {repository: example.org/stroe}}
         """);
     awaitCondition("typo", "Stalled", "example.org/stroe");
     awaitCondition("typo", "Degraded", "example.org/stroe");
@@ -429,8 +445,8 @@ final class MistakesIT {
     kubernetes.patch(
         "picky",
         "{\"failurePolicy\":{\"replaceAfter\":\"1s\"},"
-            + "\"podTemplate\":{\"nodeSelector\":{\"disk\":\"none\"}}}");
-    awaitCondition("picky", "Progressing", "must start before the failed member is removed");
+            + "\"podTemplate\":{\"spec\":{\"nodeSelector\":{\"disk\":\"none\"}}}}");
+    awaitChange("picky", "must start before the failed member is removed");
     awaitCondition("picky", "Stalled", "node");
     assertThat(claims("picky"))
         .contains(

@@ -32,16 +32,16 @@ final class MonitoringIT {
   private static final String OURS = "{namespace='monitoring', name='monitored'}";
   private static final String MANIFEST =
       """
-      apiVersion: kvorum.io/v1alpha1
+      apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata: {name: monitored}
-      spec: {replicas: 3, version: 0.1.0, %s}
+      spec: {replicas: 3, %s}
       """;
 
   /// A schedule has its series before its first run, which is on a leap day.
   private static final String SCHEDULE =
       """
-      apiVersion: kvorum.io/v1alpha1
+      apiVersion: kvorum.io/v1beta1
       kind: StoreBackupSchedule
       metadata: {name: monitored}
       spec: {clusterRef: {name: monitored}, schedule: '0 0 29 2 *', destination: {s3: {bucket: none}}}
@@ -58,10 +58,13 @@ final class MonitoringIT {
       Kubernetes kubernetes, @TempDir Path folder) throws Exception {
     try (var prometheus = new Prometheus(folder, operator(kubernetes))) {
       // The cluster is held twice, so that no scrape can miss what it does on its way.
-      kubernetes.apply(MANIFEST.formatted("paused: true"));
+      kubernetes.apply(
+          MANIFEST.formatted(
+              "paused: true, maintenanceWindows: [{start: '02:00', duration: 1h, timeZone: Nowhere}]"));
+      awaitSeries(prometheus, "kvorum_cluster_warning" + OURS);
       awaitSeries(prometheus, "ALERTS{alertname='KvorumClusterPaused', name='monitored'}");
       kubernetes.apply(MANIFEST.formatted("podTemplate: {spec: {nodeSelector: {node: none}}}"));
-      awaitSeries(prometheus, "kvorum_cluster_operation_seconds" + OURS);
+      awaitSeries(prometheus, "kvorum_cluster_change_seconds" + OURS);
       assertThat(prometheus.sinceStart("sum(kvorum_cluster_in_service" + OURS + ")"))
           .containsExactly("{} 0.000");
 

@@ -19,10 +19,10 @@ final class NetworkVolumeIT {
       provisioner: kvorum.io/folders
       volumeBindingMode: Immediate
       ---
-      apiVersion: kvorum.io/v1alpha1
+      apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata: {name: cloud}
-      spec: {replicas: 3, version: "0.1.0", storage: {storageClassName: network}}
+      spec: {replicas: 3, storage: {storageClassName: network}}
       """;
 
   @Test

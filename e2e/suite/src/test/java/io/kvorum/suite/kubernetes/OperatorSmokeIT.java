@@ -17,7 +17,7 @@ final class OperatorSmokeIT {
 
   @Test
   void cluster_growsToThree_losesAVolume_andKeepsItsData(LocalKubernetes kubernetes) {
-    kubernetes.applyCluster("demo", "version: 0.1.0, replicas: 1");
+    kubernetes.applyCluster("demo", " replicas: 1");
     kubernetes.awaitEndpoints("demo", 1);
     try (var client = new StoreClient(kubernetes.service("demo"), BOUND)) {
       client.put("kept", "yes");

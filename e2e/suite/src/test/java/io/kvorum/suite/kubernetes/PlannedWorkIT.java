@@ -46,7 +46,7 @@ final class PlannedWorkIT {
   void cluster_isFormedRenewedScaledAndWoken_withoutTrouble() throws IOException {
     assertThat(calmly(PlannedWorkIT::form))
         .filteredOn(state -> is(state, "Ready"))
-        .extracting(state -> state.at("/status/votingMembers").asInt())
+        .extracting(state -> state.at("/status/votingReplicas").asInt())
         .containsOnly(3);
 
     List<String> addresses = kubernetes.endpoints("planned");
@@ -66,7 +66,7 @@ final class PlannedWorkIT {
           () ->
               kubernetes
                   .storeCluster("planned")
-                  .at("/status/verdict")
+                  .at("/status/health")
                   .asText()
                   .equals("Hibernated"));
     });
@@ -74,7 +74,7 @@ final class PlannedWorkIT {
   }
 
   private static void form() {
-    kubernetes.applyCluster("planned", "replicas: 3, version: 0.1.0");
+    kubernetes.applyCluster("planned", "replicas: 3");
     try (Program wait =
         kubernetes.start("wait", "kvc/planned", "--for=condition=Ready", "--timeout=1h")) {
       assertThat(wait.awaitExit(BOUND)).isZero();
@@ -106,7 +106,7 @@ final class PlannedWorkIT {
   @Test
   void clustersEditedAtOnce_takeTurns() throws IOException {
     List<String> both = List.of("left", "right");
-    both.forEach(name -> kubernetes.applyCluster(name, "replicas: 1, version: 0.1.0"));
+    both.forEach(name -> kubernetes.applyCluster(name, "replicas: 1"));
     both.forEach(name -> kubernetes.awaitCondition(name, "Ready", ""));
     Runnable edit =
         () -> {
@@ -130,7 +130,7 @@ final class PlannedWorkIT {
   }
 
   private static boolean isRenewed(JsonNode state) {
-    return state.at("/status/operation/kind").asText().equals("UpdateMember");
+    return state.at("/status/change/type").asText().equals("UpdateMember");
   }
 
   private static boolean is(JsonNode state, String type) {

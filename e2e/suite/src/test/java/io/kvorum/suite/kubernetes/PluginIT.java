@@ -41,12 +41,12 @@ final class PluginIT {
   @Test
   void cluster_isPlannedShownAndActedOn(@TempDir Path folder) throws IOException {
     requirePlanComesTrue("replicas: 1", "1 of 1");
-    String labelled = "replicas: 2, podTemplate: {metadata: {labels: {team: %s}}}";
-    requirePlanComesTrue(labelled.formatted("a"), "2 of 2");
-    assertThat(plan(labelled.formatted("a")).output()).contains("would do nothing");
+    String labelled = "replicas: 2, podTemplate: {metadata: {labels: {team: a}}}";
+    requirePlanComesTrue(labelled, "2 of 2");
+    assertThat(plan(labelled).output()).contains("would do nothing");
     assertThat(plan("replicas: 2, tls: {peer: {source: None}}").output())
         .contains("cannot be turned off");
-    assertThat(plan(labelled.formatted("'not valid'")))
+    assertThat(plan("replicas: 2, podTemplate: {spec: {nodeSelector: {team: 'not valid'}}}"))
         .returns(1, Program.Result::exitCode)
         .matches(result -> result.output().contains("refuse to create the new Pods"));
     assertThat(plan("replicaz: 3").errors()).contains("replicaz").hasLineCount(1);
@@ -79,13 +79,13 @@ final class PluginIT {
   void operation_cannotBeChanged_andSaysWhyItFailed() {
     String operation =
         """
-        apiVersion: kvorum.io/v1alpha1
+        apiVersion: kvorum.io/v1beta1
         kind: StoreOperation
         metadata: {name: astray}
         spec: {clusterRef: {name: nowhere}, type: %s}
         """;
     assertThat(kubernetes.tryKubectl(operation.formatted("ReplaceMember"), "apply", "-f-").errors())
-        .contains("spec.replaceMember: required");
+        .contains("replaceMember is required");
     kubernetes.apply(operation.formatted("MoveLeader"));
     String edited = operation.formatted("MoveLeader, moveLeader: {to: nowhere-1}");
     assertThat(kubernetes.tryKubectl(edited, "apply", "-f-").errors())
@@ -97,7 +97,8 @@ final class PluginIT {
   }
 
   /// The operator's Events are the plan's steps. An election may add or save a move of the lead,
-  /// and a call to the store that is answered too late leaves no Event.
+  /// and a call to the store that is answered too late leaves no Event. The plan reads no Secrets,
+  /// so it omits the certificates.
   private void requirePlanComesTrue(String spec, String ready) throws IOException {
     List<String> planned =
         new ObjectMapper()
@@ -111,7 +112,10 @@ final class PluginIT {
     kubernetes.awaitCondition("plugged", "Ready", ready);
 
     List<String> done =
-        events().stream().skip(before).filter(each -> !each.startsWith("MoveLeader")).toList();
+        events().stream()
+            .skip(before)
+            .filter(each -> !each.matches("(MoveLeader|UpdateCertificates) .*"))
+            .toList();
     assertThat(planned).containsSubsequence(done);
     assertThat(done).containsSubsequence(planned.stream().filter(s -> s.contains("Pod ")).toList());
   }
@@ -135,10 +139,10 @@ final class PluginIT {
 
   private static String manifest(String spec) {
     return """
-    apiVersion: kvorum.io/v1alpha1
+    apiVersion: kvorum.io/v1beta1
     kind: StoreCluster
     metadata: {name: plugged}
-    spec: {version: 0.1.0, %s}
+    spec: {%s}
     """
         .formatted(spec);
   }

@@ -86,7 +86,7 @@ final class RealKubernetes extends Kubernetes {
   /// The tests replace the operator and drain nodes.
   private void refuseIfInUse() {
     List<String> others =
-        get("/apis/kvorum.io/v1alpha1/storeclusters")
+        get("/apis/kvorum.io/v1beta1/storeclusters")
             .path("items")
             .valueStream()
             .map(each -> each.at("/metadata/namespace").asText())

@@ -55,7 +55,7 @@ final class RightsIT {
     // The operator looks for Events only when a Pod has been starting for a while.
     kubernetes.applyCluster(
         "stuck",
-        "version: 0.1.0, replicas: 1, podTemplate: {spec: {initContainers:"
+        "replicas: 1, podTemplate: {spec: {initContainers:"
             + " [{name: slow, image: busybox, command: [sleep, 1h]}]}}");
     askCertManager();
     liveALife();
@@ -69,7 +69,7 @@ final class RightsIT {
     kubernetes.apply(Chart.openDefinition("cert-manager.io", "Certificate"));
     kubernetes.kubectl("wait", "--for=condition=Established", "crd/certificates.cert-manager.io");
     String issuer = "{\"peer\": {\"source\": \"CertManager\", \"issuerRef\": {\"name\": \"%s\"}}}";
-    kubernetes.applyCluster("issued", "version: 0.1.0, tls: " + issuer.formatted("first"));
+    kubernetes.applyCluster("issued", "tls: " + issuer.formatted("first"));
     LocalKubernetes.await(
         "the Certificate is there",
         BOUND,
@@ -80,12 +80,11 @@ final class RightsIT {
 
   private void liveALife() {
     kubernetes.applyCluster(
-        "demo",
-        "version: 0.1.0, replicas: 2, storage: {size: 1Gi, retention: {onClusterDelete: Delete}}");
+        "demo", "replicas: 2, storage: {size: 1Gi, retention: {whenDeleted: Delete}}");
     kubernetes.awaitSettled("demo", 2, BOUND);
     kubernetes.apply(
         """
-        apiVersion: kvorum.io/v1alpha1
+        apiVersion: kvorum.io/v1beta1
         kind: StoreOperation
         metadata: {name: move}
         spec: {clusterRef: {name: demo}, type: MoveLeader, ttlSecondsAfterFinished: 0}
@@ -93,6 +92,10 @@ final class RightsIT {
     awaitAsked("delete kvorum.io:storeoperations");
     kubernetes.kubectl("label", "kvm", "demo-1", "kvorum.io/cluster-uid-");
     awaitAsked("patch kvorum.io:storemembers");
+    kubernetes.kubectl("label", "storestate", "demo", "kvorum.io/cluster-uid-");
+    awaitAsked("patch kvorum.io:storestates");
+    kubernetes.patch("demo", "{\"service\": {\"name\": \"store\"}}");
+    awaitAsked("delete :services");
     kubernetes.patch("demo", "{\"replicas\": 1, \"storage\": {\"size\": \"2Gi\"}}");
     kubernetes.awaitSettled("demo", 1, BOUND);
     awaitAsked("patch :persistentvolumeclaims");
@@ -105,13 +108,14 @@ final class RightsIT {
 
   private void backUp() {
     String spec =
-        "clusterRef: {name: demo}, onDelete: Delete, " + BackupTrial.claim(kubernetes, "archive");
+        "clusterRef: {name: demo}, whenDeleted: Delete, "
+            + BackupTrial.claim(kubernetes, "archive");
     kubernetes.apply("StoreBackup", "once", spec + ", ttlSecondsAfterFinished: 0");
     awaitAsked("delete kvorum.io:storebackups");
     kubernetes.apply(
         "StoreBackupSchedule",
         "daily",
-        spec + ", schedule: '0 0 * * *', immediate: true, verification: {enabled: false}");
+        spec + ", schedule: '0 0 * * *', firstBackup: Immediate, verification: {mode: Disabled}");
     awaitAsked("create kvorum.io:storebackups");
     kubernetes.kubectl("delete", "kvbs", "daily");
     awaitAsked("delete batch:jobs");

@@ -27,13 +27,12 @@ final class ScalingUnderGoClientIT {
 
   private static final String MANIFEST =
       """
-      apiVersion: kvorum.io/v1alpha1
+      apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata:
         name: demo
       spec:
         replicas: 5
-        version: "0.1.0"
         storage:
           size: 1Gi
       """;

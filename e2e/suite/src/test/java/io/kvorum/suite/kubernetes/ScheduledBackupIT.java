@@ -106,7 +106,7 @@ final class ScheduledBackupIT {
       kubernetes.apply(
           "StoreBackupSchedule",
           "minutely",
-          "clusterRef: {name: origin}, schedule: '* * * * *', immediate: true, deltas: {interval: 30s}, retention: {keepLast: %d}, %s"
+          "clusterRef: {name: origin}, schedule: '* * * * *', firstBackup: Immediate, deltas: {interval: 30s}, retention: {keepLast: %d}, %s"
               .formatted(KEPT, BackupTrial.bucket(s3, "backups")));
       JsonNode newest = writeDuringRuns(store);
       requireEtcdServes(newest, store);
@@ -157,7 +157,7 @@ final class ScheduledBackupIT {
             .await(SCHEDULE, "it is verified", schedule -> schedule.path("status").has("verified"))
             .at("/status/verified");
     assertThat(proof.path("revision").asLong()).isGreaterThanOrEqualTo(runs.firstKey());
-    assertThat(proof.path("restoreSeconds").asDouble()).isPositive();
+    assertThat(proof.path("restoreDuration").asText()).containsPattern("[1-9]");
 
     // The verified backup stays beside the newest three, and the next run may be uploading.
     Kubernetes.await(
@@ -197,7 +197,7 @@ final class ScheduledBackupIT {
   /// endpoint.
   private String requireState(String cluster, Past past, long revision) {
     String endpoint = trial.awaitEndpoint(cluster);
-    assertThat(kubernetes.storeCluster(cluster).at("/status/restore/data/revision").asLong())
+    assertThat(kubernetes.storeCluster(cluster).at("/status/restoredFrom/revision").asLong())
         .isEqualTo(revision);
     try (var store = new StoreContents(endpoint)) {
       assertThat(store.revision()).isEqualTo(revision);

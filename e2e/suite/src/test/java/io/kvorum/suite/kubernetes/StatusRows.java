@@ -3,6 +3,7 @@ package io.kvorum.suite.kubernetes;
 import io.kvorum.testkit.Program;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /// The rows that `kubectl get kvc -w` prints for a cluster, from the time it is formed.
@@ -10,8 +11,8 @@ final class StatusRows implements AutoCloseable {
 
   private static final String COLUMNS =
       "custom-columns=G:.metadata.generation,O:.status.observedGeneration,D:.spec.replicas,"
-          + "V:.status.votingMembers,R:.status.readyReplicas,P:.status.phase,"
-          + "A:.status.conditions[?(@.type==\"Available\")].status,Q:.status.quorum";
+          + "V:.status.votingReplicas,R:.status.readyReplicas,H:.status.health,"
+          + "A:.status.conditions[?(@.type==\"Available\")].status,T:.status.failuresTolerated";
 
   /// One row. A status speaks of the spec only when it has seen it.
   record Row(
@@ -20,9 +21,9 @@ final class StatusRows implements AutoCloseable {
       int desired,
       int voters,
       int ready,
-      String phase,
+      String health,
       boolean available,
-      int quorum) {
+      OptionalInt tolerated) {
 
     static Row of(String line) {
       String[] cells = line.trim().split(" +", -1);
@@ -34,21 +35,25 @@ final class StatusRows implements AutoCloseable {
           Integer.parseInt(cells[4]),
           cells[5],
           cells[6].equals("True"),
-          Integer.parseInt(cells[7]));
+          cells[7].equals("<none>")
+              ? OptionalInt.empty()
+              : OptionalInt.of(Integer.parseInt(cells[7])));
     }
 
     /// Whether it shows that a voter is missed.
     boolean tellsOfALoss() {
-      return ready < voters && phase.equals("Repairing");
+      return ready < voters && health.equals("Degraded");
     }
 
     /// Whether it says what cannot be: all is well while something is missing, or the store answers
     /// without a quorum.
     boolean lies() {
+      int spare = ready - (voters / 2 + 1);
       boolean whole = ready == voters && voters == desired;
-      return (generation == observed && phase.equals("Running") && !whole)
-          || (available && ready < quorum)
-          || quorum != voters / 2 + 1;
+      return (generation == observed && health.equals("Healthy") && !whole)
+          || (available && spare < 0)
+          || tolerated.orElse(spare) != spare
+          || (available && tolerated.isEmpty());
     }
   }
 

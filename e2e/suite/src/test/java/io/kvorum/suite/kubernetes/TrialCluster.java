@@ -174,9 +174,7 @@ final class TrialCluster implements AutoCloseable {
   void beginToScale(int replicas) {
     scale(replicas);
     Kubernetes.await(
-        name + " adds a member",
-        SETTLES,
-        () -> field("/status/operation/kind").equals("AddMember"));
+        name + " adds a member", SETTLES, () -> field("/status/change/type").equals("AddMember"));
   }
 
   private String field(String pointer) {

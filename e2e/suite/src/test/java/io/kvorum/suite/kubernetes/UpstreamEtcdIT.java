@@ -15,12 +15,13 @@ final class UpstreamEtcdIT {
 
   private static final String MANIFEST =
       """
-      apiVersion: kvorum.io/v1alpha1
+      apiVersion: kvorum.io/v1beta1
       kind: StoreCluster
       metadata:
         name: stock
       spec:
         replicas: 1
+        engine: Etcd
         version: v3.4.23
         image:
           repository: quay.io/coreos/etcd

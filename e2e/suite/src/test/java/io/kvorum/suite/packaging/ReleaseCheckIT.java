@@ -50,7 +50,7 @@ final class ReleaseCheckIT {
     "manifests/charts/kvorum/Chart.yaml, ^version:",
     "manifests/charts/kvorum-cluster/Chart.yaml, ^appVersion:",
     "manifests/operator.yaml, kvorum.operator:",
-    "manifests/samples/production.yaml, ^  version:",
+    "manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml, default: [0-9]*[.]",
     "CHANGELOG.md, ^##"
   })
   void anotherVersion_isNamedWithItsFile(String file, String line) {

@@ -97,8 +97,8 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
     }
   }
 
-  /// The owner of a delta that nobody asked for. One without an owner would keep a schedule from
-  /// ever deleting the backups before it.
+  /// The owner of a delta that a verification or a full backup creates. One without an owner would
+  /// keep a schedule from ever deleting the backups before it.
   String deltaOwner() {
     String own = request.labels().owner();
     return !own.isEmpty()

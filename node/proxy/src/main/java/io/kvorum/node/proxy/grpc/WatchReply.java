@@ -10,8 +10,8 @@ import java.io.UncheckedIOException;
 /// A member's watch response, both parsed and as bytes. Each client gets the same bytes, with its
 /// own watch id inserted after the header.
 ///
-/// @param cut the end of the header
-/// @param rest the end of the id behind it
+/// @param cut the offset after the header
+/// @param rest the offset after the watch ID
 @SuppressWarnings("ArrayRecordComponent") // shared, and never modified
 record WatchReply(WatchResponse message, byte[] bytes, int cut, int rest) {
 

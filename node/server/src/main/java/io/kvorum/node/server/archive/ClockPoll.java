@@ -8,7 +8,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the time by the voters' clocks: the earliest that a majority of them has not passed.
+/// Finds the median of the voters' clocks. A voter that does not answer counts as the latest.
 ///
 /// A minority of wrong clocks cannot make it too early. They make it too late only while sound
 /// members do not answer.

@@ -41,8 +41,8 @@ final class ClusterInquiry {
 
   /// How long to wait for other members.
   ///
-  /// @param silence while nothing is known
-  /// @param objections once the others agree
+  /// @param silence how long to wait while no answer decides anything
+  /// @param objections how long to wait for a veto after the others agree
   record Timeouts(Duration silence, Duration objections) {
     /// Longer than a slow machine's first call, and than any later call to a live member.
     static final Timeouts USUAL = new Timeouts(Duration.ofSeconds(10), Duration.ofSeconds(2));

@@ -21,19 +21,19 @@ public final class OfflineCommands {
   /// Whether the first word names an offline command.
   public static boolean handles(List<String> words) {
     return !words.isEmpty()
-        && (words.getFirst().equals(MemberHold.NAME) || find(words.getFirst()).isPresent());
+        && (words.getFirst().equals(SuspendedMember.NAME) || find(words.getFirst()).isPresent());
   }
 
   /// Runs a command line that this class [#handles].
   public static ExitCode run(List<String> words, PrintStream out, PrintStream errors) {
     Optional<OfflineCommand> command = find(words.getFirst());
     if (words.stream().anyMatch(word -> word.matches("--?h(elp)?"))) {
-      out.print(command.map(OfflineCommand::help).orElse(MemberHold.HELP));
+      out.print(command.map(OfflineCommand::help).orElse(SuspendedMember.HELP));
       return ExitCode.GRACEFUL;
     }
     return command.isPresent()
         ? run(command.get(), words.subList(1, words.size()), out, errors)
-        : MemberHold.run(out);
+        : SuspendedMember.run(out);
   }
 
   private static Optional<OfflineCommand> find(String name) {

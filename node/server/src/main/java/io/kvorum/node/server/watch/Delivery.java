@@ -67,7 +67,8 @@ final class Delivery {
     (queue.getFirst().hasHistory() ? history : live).add(queue);
   }
 
-  /// Parcels that arrive one by one get a turn each, so the limit of a turn does not bound them.
+  /// Queues the turn in [LoopRounds]. `TURN_BYTES` bounds only one turn, and parcels that arrive
+  /// one by one get a turn each.
   private void askForTurn() {
     if (home instanceof EventLoop) {
       LoopRounds.ofResponses(home).take(this::takeTurn);

@@ -65,7 +65,7 @@ final class OfflineProcessesIT {
   @Test
   void hold_ignoresItsFlags_andEndsWithSigterm() {
     try (Program held =
-        node("hold", "--data-dir=" + folder.resolve("data"), "--unknown")
+        node("suspend", "--data-dir=" + folder.resolve("data"), "--unknown")
             .environment("ETCD_HEARTBEAT_INTERVAL", "nonsense")
             .start()) {
       held.awaitLine("kubectl kvorum release", BOUND);

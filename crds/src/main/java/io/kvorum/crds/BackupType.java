@@ -1,0 +1,8 @@
+package io.kvorum.crds;
+
+/// How a backup is made.
+public enum BackupType implements ApiName {
+  FULL,
+  DELTA,
+  VERIFIED
+}

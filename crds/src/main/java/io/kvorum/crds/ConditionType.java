@@ -1,0 +1,15 @@
+package io.kvorum.crds;
+
+/// The conditions of all kinds. Every kind that users create has the first three, which kstatus
+/// reads.
+public enum ConditionType implements ApiName {
+  READY,
+  RECONCILING,
+  STALLED,
+  AVAILABLE,
+  DEGRADED,
+  CERTIFICATES_READY,
+  DATA_LOSS_POSSIBLE,
+  VERIFIED,
+  CONTINUOUS
+}

@@ -1,0 +1,40 @@
+package io.kvorum.crds;
+
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Max;
+import io.fabric8.generator.annotation.Min;
+import io.fabric8.generator.annotation.Pattern;
+import io.fabric8.generator.annotation.Required;
+import io.fabric8.generator.annotation.Size;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.ResourceRequirements;
+import org.jspecify.annotations.Nullable;
+
+/// Customizes a Job. Its Pod starts from the members' image, resources and `podTemplate`.
+@ApiType
+public record JobSpec(
+    @Size(max = 512)
+        @Pattern("^[a-z0-9][A-Za-z0-9._:/@-]*$")
+        @JsonPropertyDescription(
+            "Kvorum's store image, with tag or digest. Default: the members' image; with the engine Etcd, the store image of the operator's version.")
+        @Nullable String image,
+    @JsonPropertyDescription("CPU and memory of the Pod. Default: the members'.")
+        @Nullable ResourceRequirements resources,
+    @JsonPropertyDescription(
+            "Customizes the Pod, on top of the members' podTemplate. The members' sidecars, anti-affinity and spread constraints are left out.")
+        @Nullable PodTemplateSpec podTemplate,
+    @JsonPropertyDescription(
+            "A temporary volume for the Job's files. It needs three times the size of the database. Default: an emptyDir on the node.")
+        @Nullable WorkVolume workVolume,
+    @Min(1)
+        @Max(604_800)
+        @JsonPropertyDescription("Seconds after which an unfinished Job fails. Default: 7200.")
+        @Nullable Long activeDeadlineSeconds) {
+  /// A volume that is deleted with the Job's Pod.
+  @ApiType
+  public record WorkVolume(
+      @Required @JsonPropertyDescription("Size of the volume, such as 20Gi.") Quantity size,
+      @Size(max = 253)
+          @JsonPropertyDescription("StorageClass of the volume. Default: the default StorageClass.")
+          @Nullable String storageClassName) {}
+}

@@ -1,0 +1,155 @@
+package io.kvorum.crds;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The reasons of all conditions and warnings, and of the Events about them.
+public enum Reason implements ApiName {
+  // The cluster as a whole.
+  AS_EXPECTED,
+  QUORUM_AVAILABLE,
+  FORMING,
+  PROGRESSING,
+  HIBERNATED,
+  PAUSED,
+  NO_QUORUM,
+  UNREACHABLE,
+  ALARM_ACTIVE,
+  POD_NOT_READY,
+  ROLLOUT_PENDING,
+  AWAITING_MAINTENANCE_WINDOW,
+  VOLUME_EXPANDING,
+  CERTIFICATES_ROTATING,
+  TLS_DISABLED,
+  RECOVERED,
+  ACKNOWLEDGED,
+
+  // The change in progress.
+  ADOPTING_VOLUMES,
+  RECOVERING,
+  ADDING_MEMBER,
+  REMOVING_MEMBER,
+  REPLACING_MEMBER,
+  UPDATING_MEMBER,
+
+  // Somebody has to act.
+  POD_REFUSED,
+  STEP_REFUSED,
+  INVALID_CERTIFICATES,
+  VOLUMES_EXIST,
+  NO_SPACE,
+  CORRUPT,
+  AUTHENTICATION_FAILED,
+  MEMBER_DOWN,
+  FOREIGN_MEMBER,
+  DATA_LOST,
+  STATE_LOST,
+  RESTORE_FAILED,
+  RESTORE_REMOVED,
+  RESTORE_UNSUPPORTED,
+  RECOVERY_BLOCKED,
+  NO_PROGRESS,
+  RECONCILE_ERROR,
+
+  // One member.
+  NOT_RESPONDING,
+  RESTARTING,
+  NO_LEADER,
+  POD_MISSING,
+  EVICTED,
+  TERMINATING,
+  UNSCHEDULABLE,
+  IMAGE_PULL_FAILED,
+  CONTAINER_CONFIG_ERROR,
+  CANNOT_START,
+  OUT_OF_MEMORY,
+  CONTAINER_NOT_READY,
+  VOLUME_DELETED,
+  VOLUME_LOST,
+  SUSPENDED,
+
+  // Warnings.
+  VOLUME_CANNOT_SHRINK,
+  UNKNOWN_TIME_ZONE,
+  SUSPENSION_REFUSED,
+  CLUSTER_ID_MISMATCH,
+  QUORUM_IN_ONE_ZONE,
+  RESTORED_WITH_WARNING,
+
+  // StoreOperations.
+  QUEUED,
+  RUNNING,
+  SUCCEEDED,
+  TIMED_OUT,
+  CANCELLED,
+  SUPERSEDED,
+  UNSUPPORTED,
+  NO_SUCH_CLUSTER,
+  NO_SUCH_MEMBER,
+  NO_OTHER_VOTER,
+  LEARNER,
+  MEMBER_UNHEALTHY,
+  MEMBERS_STARTING,
+  MEMBERS_READY,
+  NODES_RETURNED,
+  MEMBER_RETURNED,
+  NO_VOLUME,
+  NEW_VOLUME_LOST,
+
+  // Backups and schedules.
+  BACKED_UP,
+  HASHES_EQUAL,
+  SCHEDULED,
+  FIRST_BACKUP,
+  INVALID_SCHEDULE,
+  BACKUP_REFUSED,
+  CLUSTER_DELETED,
+  SCHEDULE_DELETED,
+  DATA_KEPT,
+  NOT_YET_VERIFIED,
+  VERIFICATION_DISABLED,
+  NO_DELTAS,
+  NO_GAP,
+  GAP,
+
+  // Jobs.
+  JOB_STARTING,
+  JOB_RUNNING,
+  JOB_CANNOT_START,
+  JOB_REFUSED,
+  JOB_FAILED,
+  NAME_TAKEN,
+  POD_LOST,
+  DEADLINE_EXCEEDED,
+  NO_RESULT,
+  RESULT_LOST,
+
+  // What `ctl` reports from within a Job.
+  ACCESS_DENIED,
+  NO_SUCH_BUCKET,
+  DESTINATION_FULL,
+  DESTINATION_UNAVAILABLE,
+  DESTINATION_IN_USE,
+  DAMAGED,
+  NO_BACKUP,
+  AMBIGUOUS_CLUSTER,
+  OUT_OF_RANGE,
+  HASH_MISMATCH,
+  STORE_UNAVAILABLE,
+  STORE_REFUSED,
+  DISK_FULL,
+  DATA_DIR_NOT_EMPTY,
+  NO_DATA,
+  INVALID_ARGUMENT,
+  INTERNAL;
+
+  private static final Map<String, Reason> BY_TEXT =
+      Stream.of(values()).collect(Collectors.toUnmodifiableMap(Reason::text, reason -> reason));
+
+  /// Empty for a reason that only another version knows.
+  public static Optional<Reason> of(String text) {
+    return Optional.ofNullable(BY_TEXT.get(text));
+  }
+}

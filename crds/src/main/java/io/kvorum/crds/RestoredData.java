@@ -1,0 +1,19 @@
+package io.kvorum.crds;
+
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Required;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/// What a Job has put on a new member's volume.
+@ApiType
+public record RestoredData(
+    @Required @JsonPropertyDescription("Where the data came from.") String source,
+    @Required @JsonPropertyDescription("Revision of the data, before bumpRevision was added.")
+        long revision,
+    @JsonPropertyDescription("Time at which the store had that revision, if it is known.")
+        @Nullable Instant time,
+    @Required @JsonPropertyDescription("ID of the new cluster, in hexadecimal.") String clusterID,
+    @Required @JsonPropertyDescription("How long the restore took.") String restoreDuration,
+    @JsonPropertyDescription("Why the data may not be what was expected.")
+        @Nullable String warning) {}

@@ -1,0 +1,7 @@
+apiVersion: kvorum.io/v1beta1
+kind: StoreBackupSchedule
+metadata: {name: demo, generation: 1}
+status:
+  conditions:
+    - {type: Ready, status: "True", observedGeneration: 1, reason: Paused, message: spec.paused is true}
+    - {type: Stalled, status: "False", observedGeneration: 1, reason: Paused, message: spec.paused is true}

@@ -1,0 +1,40 @@
+package io.kvorum.node.server.offline;
+
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.process.Signals;
+import java.io.PrintStream;
+import java.util.concurrent.Semaphore;
+
+/// `kvorum node suspend`: keeps a container alive without its member. The image has no shell and no
+/// `sleep` that could do it.
+final class SuspendedMember {
+  static final String NAME = "suspend";
+
+  static final String HELP =
+      """
+      Usage:
+
+        kvorum node suspend
+
+      Waits for SIGTERM instead of running a member, so that you can look at the member's volume.
+      It opens no file and no port, and ignores all other flags and variables.
+      """;
+
+  private static final String GREETING =
+      """
+      This member is suspended: the store does not run, and its data directory is not open.
+      To see what the directory holds, run in this container: ctl inspect --data-dir DIRECTORY
+      To start it again on Kubernetes, run: kubectl kvorum resume MEMBER
+      """;
+
+  private SuspendedMember() {}
+
+  static ExitCode run(PrintStream out) {
+    var stop = new Semaphore(0);
+    Signals.listen(_ -> stop.release());
+    out.print(GREETING);
+    out.flush();
+    stop.acquireUninterruptibly();
+    return ExitCode.GRACEFUL;
+  }
+}

@@ -1,0 +1,154 @@
+package io.kvorum.plugin;
+
+import io.kvorum.crds.ApiName;
+import io.kvorum.operator.cluster.Planner;
+import io.kvorum.operator.cluster.status.Stall;
+import io.kvorum.operator.members.RolloutRules;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
+
+/// The steps that the operator would take if every step succeeded and nothing else failed. The real
+/// planner chooses each step, against a [ClusterModel].
+///
+/// @param why the reason for the planner's wait or refusal; for `DONE`, why nothing is left to do
+public record Forecast(List<Entry> entries, End end, String why) {
+
+  /// How far the clock advances while the planner waits. An outage is tracked only if it is
+  /// observed often enough.
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
+
+  /// A longer wait counts as endless.
+  private static final Duration LONGEST_WAIT = Duration.ofHours(24);
+
+  private static final Duration WEEK = Duration.ofDays(7);
+
+  /// Far more iterations than the longest change of nine members and the longest wait need.
+  private static final int MOST_PASSES = 50_000;
+
+  /// One step, and the cluster's state right after it.
+  ///
+  /// @param leader the name of the leader; empty if there is none
+  /// @param failuresTolerated how many more voters may fail. It is negative during an outage, and
+  ///   empty before the cluster is bootstrapped.
+  /// @param at the earliest time of the step, given the waits before it
+  public record Entry(Step step, String leader, OptionalInt failuresTolerated, Instant at) {}
+
+  /// How the forecast ends.
+  public enum End implements ApiName {
+    DONE,
+    /// The planner waits for something that it cannot cause itself.
+    WAITS,
+    /// The desired Pod would be rejected, so the members keep their current Pods.
+    REFUSED,
+    /// What follows depends on data that only members can read.
+    UNKNOWN
+  }
+
+  public static Forecast of(DesiredState desired, ObservedState observed) {
+    var cluster = new ClusterModel(desired, observed);
+    var entries = new ArrayList<Entry>();
+    for (int pass = 0; pass < MOST_PASSES; pass++) {
+      ObservedState state = cluster.observe();
+      if (state.clusterRecord().origin().recovery() != null) {
+        return new Forecast(entries, End.UNKNOWN, "the cluster is being recovered");
+      }
+      Step step = Planner.next(desired, state).step();
+      if (takesOverData(step)) {
+        return new Forecast(entries, End.UNKNOWN, step.reason());
+      }
+      if (step instanceof Step.Done) {
+        Optional<Instant> opens = nextWindow(desired, cluster.observe());
+        if (opens.isEmpty()) {
+          return done(entries, desired, cluster.observe(), step);
+        }
+        cluster.moveClockTo(opens.get());
+        entries.add(cluster.entry(new Step.Wait("a maintenance window opens at " + opens.get())));
+      } else if (!(step instanceof Step.Wait)) {
+        cluster.perform(step);
+        entries.add(cluster.entry(step));
+      } else if (!cluster.completeStartsAndEnds() && !waitOut(desired, cluster, step, entries)) {
+        return waits(entries, desired, cluster.observe(), step);
+      }
+    }
+    return new Forecast(entries, End.UNKNOWN, "the plan has too many steps");
+  }
+
+  private static boolean takesOverData(Step step) {
+    return step instanceof Step.AdoptMembers
+        || step instanceof Step.CreateJob
+        || step instanceof Step.DeleteJob
+        || step instanceof Step.RetireVolume
+        || (step instanceof Step.CreateStoreMember create
+            && create.origin() == Step.Origin.EXISTING_VOLUME);
+  }
+
+  /// The start of the next maintenance window, if a rolling restart is waiting for one.
+  private static Optional<Instant> nextWindow(DesiredState desired, ObservedState observed) {
+    var s = new Situation(desired, observed);
+    if (desired.paused()
+        || s.hibernates()
+        || RolloutRules.behind(s).isEmpty()
+        || MaintenanceWindow.isOpen(desired.maintenanceWindows(), observed.now())) {
+      return Optional.empty();
+    }
+    Instant minute = observed.now().truncatedTo(ChronoUnit.MINUTES);
+    return Stream.iterate(minute.plusSeconds(60), time -> time.plusSeconds(60))
+        .limit(WEEK.toMinutes())
+        .filter(time -> MaintenanceWindow.isOpen(desired.maintenanceWindows(), time))
+        .findFirst();
+  }
+
+  /// Advances the clock until the planner does more than record that members are still down.
+  /// Returns false if it never does.
+  private static boolean waitOut(
+      DesiredState desired, ClusterModel cluster, Step wait, List<Entry> entries) {
+    Instant limit = cluster.observe().now().plus(LONGEST_WAIT);
+    for (int pass = 0; pass < MOST_PASSES && cluster.observe().now().isBefore(limit); pass++) {
+      Step step = Planner.next(desired, cluster.observe()).step();
+      if (step instanceof Step.Wait) {
+        cluster.moveClockTo(cluster.observe().now().plus(POLL_INTERVAL));
+      } else if (step instanceof Step.UpdateMemberState) {
+        cluster.perform(step);
+      } else {
+        entries.add(cluster.entry(wait));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static Forecast done(
+      List<Entry> entries, DesiredState desired, ObservedState last, Step done) {
+    String refusal = last.refused().pod();
+    if (desired.paused()) {
+      return new Forecast(entries, End.WAITS, done.reason());
+    }
+    return refusal == null
+        ? new Forecast(entries, End.DONE, done.reason())
+        : new Forecast(entries, End.REFUSED, refusal);
+  }
+
+  private static Forecast waits(
+      List<Entry> entries, DesiredState desired, ObservedState last, Step wait) {
+    String refusal = last.refused().pod();
+    if (refusal != null && !last.clusterRecord().bootstrapped()) {
+      return new Forecast(entries, End.REFUSED, refusal);
+    }
+    String why =
+        Stall.of(desired, last)
+            .map(stall -> stall.member().map(m -> m.name() + ": ").orElse("") + stall.why())
+            .orElse(wait.reason());
+    return new Forecast(entries, End.WAITS, why);
+  }
+}

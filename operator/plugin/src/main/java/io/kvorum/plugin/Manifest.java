@@ -1,0 +1,104 @@
+package io.kvorum.plugin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.FieldValidateable.Validation;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
+import io.kvorum.crds.StoreCluster;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// A StoreCluster as read from a file. Unknown fields are kept, so that the API server can reject
+/// them.
+record Manifest(ObjectNode object) {
+
+  static final String LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+
+  private static final YAMLMapper YAML = new YAMLMapper();
+
+  /// Reads the StoreClusters in a YAML file. `-` means standard input.
+  static List<Manifest> read(String file) {
+    try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
+      List<Manifest> found =
+          YAML.readerFor(JsonNode.class).<JsonNode>readValues(in).readAll().stream()
+              .filter(each -> each != null && each.path("kind").asText().equals("StoreCluster"))
+              .map(each -> new Manifest((ObjectNode) each))
+              .toList();
+      if (found.isEmpty()) {
+        throw new PluginException(file + " contains no StoreCluster");
+      }
+      if (found.stream().anyMatch(each -> each.name().isEmpty())) {
+        throw new PluginException(file + " contains a StoreCluster without metadata.name");
+      }
+      return found;
+    } catch (NoSuchFileException e) {
+      throw new PluginException("there is no file " + file, e);
+    } catch (IOException e) {
+      throw new PluginException("cannot read %s: %s".formatted(file, e.getMessage()), e);
+    }
+  }
+
+  String name() {
+    return object.at("/metadata/name").asText();
+  }
+
+  Optional<String> namespace() {
+    return Optional.of(object.at("/metadata/namespace").asText()).filter(name -> !name.isEmpty());
+  }
+
+  /// The cluster as it would be after `kubectl apply`: the API server validates it and fills in
+  /// defaults, and stores nothing.
+  StoreCluster dryRun(KubernetesClient client, String namespace, @Nullable StoreCluster live) {
+    var json = client.getKubernetesSerialization();
+    if (live == null) {
+      GenericKubernetesResource made =
+          client
+              .genericKubernetesResources(
+                  ResourceDefinitionContext.fromResourceType(StoreCluster.class))
+              .inNamespace(namespace)
+              .resource(json.convertValue(object, GenericKubernetesResource.class))
+              .dryRun(true)
+              .fieldValidation(Validation.STRICT)
+              .create();
+      return json.convertValue(made, StoreCluster.class);
+    }
+    String last = live.getMetadata().getAnnotations().get(LAST_APPLIED);
+    // `kubectl apply` removes only the fields that it applied earlier.
+    JsonNode before = json.unmarshal(last == null ? "{}" : last, JsonNode.class);
+    ObjectNode patch = object.deepCopy().without(List.of("metadata", "status"));
+    removeDropped(patch.withObjectProperty("spec"), before.path("spec"));
+    return client
+        .resource(live)
+        .patch(
+            new PatchContext.Builder()
+                .withPatchType(PatchType.JSON_MERGE)
+                .withDryRun(List.of("All"))
+                .withFieldValidation("Strict")
+                .build(),
+            patch.toString());
+  }
+
+  /// Sets fields to null in the merge patch if they were applied before and are now absent.
+  private static void removeDropped(ObjectNode patch, JsonNode before) {
+    before
+        .properties()
+        .forEach(field -> {
+          if (!patch.has(field.getKey())) {
+            patch.putNull(field.getKey());
+          } else if (patch.get(field.getKey()) instanceof ObjectNode inner) {
+            removeDropped(inner, field.getValue());
+          }
+        });
+  }
+}

@@ -1,0 +1,211 @@
+package io.kvorum.plugin;
+
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.ObjectRef;
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreOperationSpec;
+import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.operator.cluster.OperationMapper;
+import io.kvorum.operator.model.OperationRequest;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/// A command that creates a StoreOperation and follows it. The operator does the work, and
+/// continues if the command is interrupted.
+abstract class OperationCommand implements Callable<Integer> {
+
+  /// Keeps a finished operation long enough to inspect it the next day.
+  static final int TTL_SECONDS = 24 * 60 * 60;
+
+  @Mixin final OutputOption output = new OutputOption();
+  @Mixin final WaitOptions waiting = new WaitOptions();
+
+  final PluginClient api;
+  final PrintWriter out;
+
+  OperationCommand(PluginClient api, PrintWriter out) {
+    this.api = api;
+    this.out = out;
+  }
+
+  /// `kubectl kvorum move-leader`.
+  @Command(
+      name = "move-leader",
+      description = {
+        "Transfer leadership to another voting member.",
+        "The command creates a StoreOperation."
+      })
+  static final class MoveLeader extends OperationCommand {
+
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "CLUSTER",
+        description = "Name of the StoreCluster. Optional if the namespace has only one.")
+    @Nullable String cluster;
+
+    @Option(
+        names = "--to",
+        paramLabel = "MEMBER",
+        description =
+            "Member that should become the leader. Default: the healthy follower that was added last.")
+    @Nullable String to;
+
+    MoveLeader(PluginClient api, PrintWriter out) {
+      super(api, out);
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+      String name = cluster == null && to != null ? clusterOf(to) : cluster;
+      StoreCluster found = api.cluster(name);
+      return ask(
+          found,
+          "move-leader",
+          new StoreOperationSpec(
+              reference(found, to),
+              OperationType.MOVE_LEADER,
+              new StoreOperationSpec.MoveLeader(to),
+              null,
+              null,
+              TTL_SECONDS));
+    }
+  }
+
+  /// `kubectl kvorum replace`.
+  @Command(
+      name = "replace",
+      description = {
+        "Replace a voting member with a new member on a new volume.",
+        "The command creates a StoreOperation. A healthy member is removed only after"
+            + " the new one has become a voter. Its volume is then deleted, unless"
+            + " spec.storage.retention.whenReplaced is Retain."
+      })
+  static final class Replace extends OperationCommand {
+
+    @Parameters(paramLabel = "MEMBER", description = "Name of the member, such as demo-2.")
+    String member = "";
+
+    Replace(PluginClient api, PrintWriter out) {
+      super(api, out);
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+      StoreCluster found = api.cluster(clusterOf(member));
+      return ask(
+          found,
+          "replace",
+          new StoreOperationSpec(
+              reference(found, member),
+              OperationType.REPLACE_MEMBER,
+              null,
+              new StoreOperationSpec.ReplaceMember(member),
+              null,
+              TTL_SECONDS));
+    }
+  }
+
+  /// Parses a duration in kubectl's syntax.
+  static final class Span implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      try {
+        return GoDuration.parseSaturating(text);
+      } catch (IllegalArgumentException _) {
+        throw new TypeConversionException(
+            "'%s' is not a duration such as 90s or 1h30m".formatted(text));
+      }
+    }
+  }
+
+  static String clusterOf(String member) {
+    if (!member.matches(".+-[0-9]+")) {
+      throw new PluginException(
+          member + " is not the name of a member; kubectl kvorum members lists them");
+    }
+    return member.substring(0, member.lastIndexOf('-'));
+  }
+
+  /// Checks the member's name first, so that a typo does not leave a failed operation behind.
+  static ObjectRef reference(StoreCluster cluster, @Nullable String member) {
+    if (member != null) {
+      requireMember(cluster, member);
+    }
+    return new ObjectRef(PluginClient.name(cluster));
+  }
+
+  static void requireMember(StoreCluster cluster, String member) {
+    List<String> members =
+        StatusView.members(cluster.getStatus()).stream().map(MemberStatus::name).toList();
+
+    if (!members.contains(member)) {
+      throw new PluginException(
+          "StoreCluster %s has no member %s%s"
+              .formatted(
+                  PluginClient.name(cluster),
+                  member,
+                  members.isEmpty() ? "" : "; its members are " + String.join(", ", members)));
+    }
+  }
+
+  int ask(StoreCluster cluster, String verb, StoreOperationSpec spec) throws InterruptedException {
+    var wanted = new StoreOperation();
+    wanted.setSpec(spec);
+    wanted.setMetadata(PluginClient.metadata(cluster, verb));
+    StoreOperation operation = api.client().resource(wanted).create();
+    say("storeoperation.kvorum.io/%s created".formatted(PluginClient.name(operation)));
+    if (waiting.waitForEnd) {
+      operation = follow(operation);
+    }
+    output.print(out, operation, "");
+    OperationRequest.Progress end = OperationMapper.progress(operation);
+    if (end.phase() == OperationRequest.Phase.FAILED) {
+      throw new PluginException(
+          "StoreOperation %s failed: %s".formatted(PluginClient.name(operation), end.message()));
+    }
+    return 0;
+  }
+
+  private StoreOperation follow(StoreOperation created) throws InterruptedException {
+    Instant limit = waiting.limit();
+    OperationRequest.Progress shown = OperationRequest.Progress.NONE;
+    while (Instant.now().isBefore(limit)) {
+      StoreOperation operation = api.client().resource(created).get();
+      if (operation == null) {
+        throw new PluginException(
+            "StoreOperation %s was deleted".formatted(PluginClient.name(created)));
+      }
+      OperationRequest.Progress progress = OperationMapper.progress(operation);
+      if (!progress.equals(shown) && progress.phase() != OperationRequest.Phase.FAILED) {
+        say(progress.phase().shown().text() + ": " + progress.message());
+        shown = progress;
+      }
+      if (progress.phase().isFinal()) {
+        return operation;
+      }
+      Polling.pause();
+    }
+    throw new PluginException(
+        ("timed out waiting for StoreOperation %s, which is still in progress; check"
+                + " it with kubectl kvorum status, or cancel it with kubectl delete kvo %1$s")
+            .formatted(PluginClient.name(created)));
+  }
+
+  private void say(String line) {
+    if (output.format == null) {
+      out.println(line);
+    }
+  }
+}

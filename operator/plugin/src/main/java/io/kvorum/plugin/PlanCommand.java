@@ -1,0 +1,116 @@
+package io.kvorum.plugin;
+
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.objects.ClusterSettings;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// `kubectl kvorum plan`.
+@Command(
+    name = "plan",
+    description = {
+      "Show what the operator would do after kubectl apply -f FILE.",
+      "Nothing is changed. The plan assumes that every step succeeds. The exit code is 1 if"
+          + " Kubernetes or the operator would refuse the edit."
+    })
+final class PlanCommand implements Callable<Integer> {
+
+  @Option(
+      names = {"-f", "--filename"},
+      required = true,
+      paramLabel = "FILE",
+      description =
+          "File with the edited StoreCluster, or - for standard input. Other objects are ignored.")
+  String file = "";
+
+  @Mixin private final OutputOption output = new OutputOption();
+
+  private final PluginClient api;
+  private final PrintWriter out;
+
+  PlanCommand(PluginClient api, PrintWriter out) {
+    this.api = api;
+    this.out = out;
+  }
+
+  @Override
+  public Integer call() {
+    List<PlanView> plans = Manifest.read(file).stream().map(this::plan).toList();
+    output.print(
+        out,
+        Map.of("items", plans),
+        plans.stream().map(PlanView::text).collect(Collectors.joining("\n")));
+    return plans.stream().anyMatch(plan -> plan.outcome() == Forecast.End.REFUSED) ? 1 : 0;
+  }
+
+  private PlanView plan(Manifest manifest) {
+    String namespace = manifest.namespace().orElseGet(api::namespace);
+    if (api.namespace != null && !api.namespace.equals(namespace)) {
+      throw new PluginException(
+          "%s specifies namespace %s, but -n specifies %s"
+              .formatted(file, namespace, api.namespace));
+    }
+    StoreCluster live =
+        api.client()
+            .resources(StoreCluster.class)
+            .inNamespace(namespace)
+            .withName(manifest.name())
+            .get();
+    if (live != null && live.isMarkedForDeletion()) {
+      throw new PluginException("StoreCluster %s is being deleted".formatted(manifest.name()));
+    }
+    StoreCluster edited = manifest.dryRun(api.client(), namespace, live);
+    var snapshot = new ApiSnapshot(api, Objects.requireNonNullElse(live, edited));
+    ClusterSettings settings = snapshot.settings(edited);
+    ObservedState observed = snapshot.observe(edited);
+    var notes = new ArrayList<>(snapshot.notes());
+    if (live != null) {
+      notes.addAll(notes(live.getStatus(), snapshot.settings(live), settings, observed));
+    }
+    return PlanView.of(live, edited, observed, Forecast.of(settings.desired(), observed), notes);
+  }
+
+  /// Notes on where the operator's actions may differ from the plan.
+  private static List<String> notes(
+      @Nullable StoreClusterStatus status,
+      ClusterSettings stored,
+      ClusterSettings edited,
+      ObservedState observed) {
+    var notes = new ArrayList<String>();
+    if (Stream.of(Plane.values()).anyMatch(p -> !Objects.equals(stored.tls(p), edited.tls(p)))) {
+      notes.add(
+          "Certificates are rotated first. The plan omits those steps because it does"
+              + " not read Secrets.");
+    }
+    if (observed.members().stream()
+        .anyMatch(member ->
+            member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
+                && claim.bytes() > edited.desired().volumeBytes())) {
+      notes.add("Volumes cannot shrink. They will stay larger than spec.storage.size.");
+    }
+    if (status != null
+        && Objects.requireNonNullElse(status.votingReplicas(), 0) > observed.members().size()) {
+      notes.add("The cluster has voters that the operator did not add. The plan ignores them.");
+    }
+    ConditionList.ifTrue(status == null ? null : status.conditions(), ConditionType.STALLED)
+        .ifPresent(stalled -> notes.add("The cluster is currently stalled: " + stalled.message()));
+    return notes;
+  }
+}

@@ -1,0 +1,100 @@
+package io.kvorum.plugin;
+
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreOperationSpec;
+import io.kvorum.operator.recovery.VolumeJobs;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `kubectl kvorum recover`.
+@Command(
+    name = "recover",
+    description = {
+      "Show what is left after a lost quorum, or recover from a survivor.",
+      "Without --survivor it changes no data: short Jobs read each volume, for at most 2m"
+          + " unless --timeout is set. With it, the command creates a StoreOperation that stops"
+          + " all members and starts a new cluster from the survivor's data. All old volumes are kept."
+    })
+final class RecoverCommand extends OperationCommand {
+
+  private static final Duration INSPECTION_LIMIT = Duration.ofMinutes(2);
+
+  /// The flags that turn the look into a recovery.
+  static final class Choice {
+
+    @Option(
+        names = "--survivor",
+        required = true,
+        paramLabel = "MEMBER",
+        description = "Member whose data the cluster continues with.")
+    String survivor = "";
+
+    @Option(
+        names = "--confirm-cluster-id",
+        required = true,
+        paramLabel = "ID",
+        description = "The cluster's ID, to confirm that writes the survivor lacks may be lost.")
+    String clusterId = "";
+
+    @Option(
+        names = "--bump-revision",
+        paramLabel = "N",
+        description = "Raise the revision by N, so that none is used twice. Default: 1000000000.")
+    long bumpRevision = VolumeJobs.DEFAULT_BUMP;
+
+    @Option(
+        names = "--skip-save",
+        description = "Do not save the survivor's data to the destination of the backup schedule.")
+    boolean skipSave;
+  }
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "CLUSTER",
+      description = "Name of the StoreCluster. Optional if the namespace has only one.")
+  @Nullable String cluster;
+
+  @ArgGroup(exclusive = false)
+  @Nullable Choice choice;
+
+  RecoverCommand(PluginClient api, PrintWriter out) {
+    super(api, out);
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    StoreCluster found = api.cluster(cluster);
+    if (choice == null) {
+      RecoveryView view =
+          new SurvivorSurvey(api, found)
+              .take(Objects.requireNonNullElse(waiting.timeout, INSPECTION_LIMIT));
+      output.print(out, view, view.text());
+      return 0;
+    }
+    return ask(
+        found,
+        "recover",
+        new StoreOperationSpec(
+            reference(found, choice.survivor),
+            OperationType.RECOVER_QUORUM,
+            null,
+            null,
+            new StoreOperationSpec.RecoverQuorum(
+                choice.survivor,
+                choice.clusterId,
+                choice.bumpRevision,
+                choice.skipSave
+                    ? StoreOperationSpec.SavePolicy.NEVER
+                    : StoreOperationSpec.SavePolicy.IF_CONFIGURED,
+                null,
+                null),
+            TTL_SECONDS));
+  }
+}

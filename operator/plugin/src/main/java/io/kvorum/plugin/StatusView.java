@@ -1,0 +1,258 @@
+package io.kvorum.plugin;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.FailurePolicySpec;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Health;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodPolicy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The output of `status`: the cluster's status, and what to do next.
+///
+/// @param details the reasons for its health, and other useful facts
+public record StatusView(
+    String namespace,
+    String name,
+    Health health,
+    String summary,
+    String next,
+    List<String> details,
+    List<MemberStatus> members) {
+
+  /// The labels of the operator's Pods.
+  static final String OPERATOR_LABELS =
+      "app.kubernetes.io/name=kvorum,app.kubernetes.io/component=operator";
+
+  public static StatusView of(StoreCluster cluster, List<OperationRequest> operations) {
+    StoreClusterStatus status =
+        Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
+    return new StatusView(
+        cluster.getMetadata().getNamespace(),
+        PluginClient.name(cluster),
+        Objects.requireNonNullElse(status.health(), Health.UNKNOWN),
+        summary(status),
+        next(cluster, status),
+        details(status, operations),
+        members(status));
+  }
+
+  /// A copy with a line for each schedule.
+  StatusView with(List<StoreBackupSchedule> schedules) {
+    List<String> lines =
+        Stream.concat(details.stream(), schedules.stream().map(BackupCommand::line)).toList();
+    return new StatusView(namespace, name, health, summary, next, lines, members);
+  }
+
+  static List<MemberStatus> members(@Nullable StoreClusterStatus status) {
+    return status == null || status.members() == null ? List.of() : status.members();
+  }
+
+  private static String summary(StoreClusterStatus status) {
+    return switch (status.health()) {
+      case null -> "the operator has not reported a status yet";
+      case HIBERNATED -> "all members are stopped, and their volumes are kept";
+      case UNKNOWN -> "the operator cannot tell whether it is available";
+      case UNAVAILABLE -> "no quorum" + membersDown(status);
+      default ->
+          status.failuresTolerated() == null
+              ? "it is not available yet"
+              : "%d of %d voters are healthy, and %s may fail"
+                  .formatted(
+                      status.readyReplicas(),
+                      status.votingReplicas(),
+                      status.failuresTolerated() == 0 ? "none" : status.failuresTolerated());
+    };
+  }
+
+  private static String membersDown(StoreClusterStatus status) {
+    String names = down(status).map(MemberStatus::name).collect(Collectors.joining(", "));
+    return names.isEmpty() ? "" : ", and no response from " + names;
+  }
+
+  /// The voters that are not responding. The status has a version only for a responding member.
+  private static Stream<MemberStatus> down(StoreClusterStatus status) {
+    return members(status).stream()
+        .filter(m -> m.role() == MemberStatus.Role.VOTER && m.version() == null);
+  }
+
+  private static String next(StoreCluster cluster, StoreClusterStatus status) {
+    if (status.health() == null
+        || !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration())) {
+      return "the operator has not seen the latest spec; if this persists, check that it"
+          + " is running: kubectl get pods -A -l "
+          + OPERATOR_LABELS;
+    }
+    if (Boolean.TRUE.equals(cluster.getSpec().paused())) {
+      return "set spec.paused to false; the operator makes no repairs while it is true";
+    }
+    Reason stall =
+        ConditionList.ifTrue(status.conditions(), ConditionType.STALLED)
+            .map(Finding::reason)
+            .orElse(null);
+    Optional<String> replace =
+        down(status)
+            .findFirst()
+            .map(m -> "kubectl kvorum replace %s%s".formatted(m.name(), inNamespace(cluster)));
+    return switch (status.health()) {
+      case HEALTHY -> "nothing to do";
+      case PROGRESSING -> "wait for the operator to finish";
+      case HIBERNATED ->
+          "to start it, run kubectl scale kvc/%s --replicas=%d%s"
+              .formatted(
+                  PluginClient.name(cluster),
+                  Math.max(1, members(status).size()),
+                  inNamespace(cluster));
+      case UNAVAILABLE -> nextWithoutQuorum(cluster, status, stall);
+      case DEGRADED ->
+          ConditionList.hasReason(status.conditions(), ConditionType.DEGRADED, Reason.SUSPENDED)
+              ? "resume the suspended member when you are done"
+              : "wait for the operator to repair it" + replace.map(", or run "::concat).orElse("");
+      default ->
+          "fix the problem below"
+              + replace.filter(_ -> isManual(cluster, stall)).map(", or run "::concat).orElse("");
+    };
+  }
+
+  private static String nextWithoutQuorum(
+      StoreCluster cluster, StoreClusterStatus status, @Nullable Reason stall) {
+    if (isRecovering(status)) {
+      return stall == null ? "wait for the recovery to finish" : "fix the problem below";
+    }
+    return stall == Reason.DATA_LOST
+        ? "run kubectl kvorum recover %s%s; do not delete the remaining volumes"
+            .formatted(PluginClient.name(cluster), inNamespace(cluster))
+        : "bring back the Pods or nodes of the members that are down; do not delete any volume";
+  }
+
+  /// Whether a member is down and the failure policy forbids replacing it automatically.
+  private static boolean isManual(StoreCluster cluster, @Nullable Reason stall) {
+    FailurePolicySpec policy =
+        ClusterSettings.of(cluster, PodPolicy.DEFAULT).spec().failurePolicy();
+    return stall != null
+        && List.of(Reason.MEMBER_DOWN, Reason.UNSCHEDULABLE, Reason.CANNOT_START).contains(stall)
+        && (policy.mode() == FailurePolicySpec.Mode.MANUAL
+            || policy.nodeLost() == FailurePolicySpec.NodeLost.WAIT);
+  }
+
+  private static String inNamespace(StoreCluster cluster) {
+    return " -n " + cluster.getMetadata().getNamespace();
+  }
+
+  private static boolean isRecovering(StoreClusterStatus status) {
+    return status.change() != null && status.change().type() == ChangeType.RECOVER_QUORUM;
+  }
+
+  private static List<String> details(
+      StoreClusterStatus status, List<OperationRequest> operations) {
+    List<Condition> all = status.conditions();
+    Optional<Finding> work =
+        ConditionList.ifTrue(all, ConditionType.RECONCILING).filter(_ -> status.change() != null);
+    Stream<Optional<Finding>> conditions =
+        Stream.of(
+            ConditionList.ifTrue(all, ConditionType.STALLED)
+                .or(() -> ConditionList.ifTrue(all, ConditionType.DEGRADED))
+                .or(() -> ifFalse(all, ConditionType.READY).filter(_ -> work.isEmpty())),
+            work,
+            ifFalse(all, ConditionType.AVAILABLE)
+                .filter(_ -> status.health() == Health.UNAVAILABLE && !isRecovering(status)),
+            ConditionList.ifTrue(all, ConditionType.DATA_LOSS_POSSIBLE),
+            ifFalse(all, ConditionType.CERTIFICATES_READY));
+    return Stream.concat(
+            Stream.concat(
+                    conditions.flatMap(Optional::stream),
+                    Optional.ofNullable(status.warnings()).stream().flatMap(List::stream))
+                .map(StatusView::line)
+                .distinct(),
+            operations.stream().map(StatusView::line))
+        .toList();
+  }
+
+  static String line(Finding finding) {
+    return finding.reason().text() + ": " + finding.message();
+  }
+
+  private static String line(OperationRequest operation) {
+    OperationRequest.Progress progress = operation.progress();
+    return "StoreOperation %s is %s%s"
+        .formatted(
+            operation.name(),
+            progress.phase().shown().text(),
+            progress.message().isEmpty() ? "" : ": " + progress.message());
+  }
+
+  private static Optional<Finding> ifFalse(
+      @Nullable List<Condition> conditions, ConditionType type) {
+    return ConditionList.finding(conditions, type)
+        .filter(_ -> !ConditionList.holds(conditions, type));
+  }
+
+  /// The first line has the health and the next step.
+  public String text(Instant now) {
+    var text =
+        new StringBuilder(
+            "%s/%s is %s: %s. Next: %s\n".formatted(namespace, name, health.text(), summary, next));
+    details.forEach(line -> text.append(line).append('\n'));
+    if (!members.isEmpty()) {
+      var rows = new ArrayList<List<String>>();
+      rows.add(List.of("MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "SIZE", "MESSAGE"));
+      for (MemberStatus member : members) {
+        rows.add(
+            List.of(
+                member.name(),
+                member.role().text(),
+                StatusView.health(member, now),
+                cell(member.nodeName()),
+                cell(member.version()),
+                cell(member.databaseSize()),
+                Objects.requireNonNullElse(member.message(), "")));
+      }
+      text.append('\n').append(OutputOption.table(rows));
+    }
+    return text.toString();
+  }
+
+  static String health(MemberStatus member, Instant now) {
+    if (member.healthy()) {
+      return "healthy";
+    }
+    if (member.version() != null) {
+      return "no leader";
+    }
+    return member.outageStartTime() == null
+        ? "no response"
+        : "down for " + age(Duration.between(member.outageStartTime(), now));
+  }
+
+  /// Formats a duration in a single unit, as kubectl shows ages.
+  static String age(Duration time) {
+    if (time.toMinutes() < 2) {
+      return Math.max(0, time.toSeconds()) + "s";
+    }
+    if (time.toHours() < 2) {
+      return time.toMinutes() + "m";
+    }
+    return time.toDays() < 2 ? time.toHours() + "h" : time.toDays() + "d";
+  }
+
+  static String cell(@Nullable Object value) {
+    return Objects.toString(value, "-");
+  }
+}

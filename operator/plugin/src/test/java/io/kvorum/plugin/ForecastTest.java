@@ -1,0 +1,118 @@
+package io.kvorum.plugin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.StorageSpec;
+import io.kvorum.operator.cluster.ClusterSimulation;
+import io.kvorum.operator.cluster.Planner;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Step;
+import io.kvorum.testkit.Seeds;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+
+/// A forecast names the steps that the operator then takes. They are taken in a
+/// [ClusterSimulation], which shares no code with the forecast's model: there Pods take time, and
+/// the store refuses steps.
+final class ForecastTest {
+
+  private static final int SEEDS = 80;
+  private static final int MOST_PASSES = 5_000;
+
+  @Test
+  void forecast_isWhatHappens() {
+    Seeds.forEach(
+        SEEDS,
+        random -> {
+          var world = new ClusterSimulation(random.nextInt(1, 6), random.nextBoolean());
+          requireForecastComesTrue(world);
+          for (int round = 2; round < 6; round++) {
+            edit(world, random, "t" + round);
+            edit(world, random, "t" + round);
+            requireForecastComesTrue(world);
+          }
+        });
+  }
+
+  private static void edit(ClusterSimulation world, RandomGenerator random, String template) {
+    var members = world.members();
+    String member = members.get(random.nextInt(members.size()));
+    var templates = new DesiredState.Templates(template, template + "s");
+    switch (random.nextInt(7)) {
+      case 0, 1 -> world.scale(random.nextInt(1, 6));
+      case 2 -> world.use(world.desired.peerScheme(), templates);
+      case 3 -> world.use(Scheme.HTTPS, templates);
+      case 4 -> world.grow(world.desired.volumeBytes() + 10);
+      case 5 -> world.ask(OperationType.MOVE_LEADER, member);
+      default -> world.ask(OperationType.REPLACE_MEMBER, member);
+    }
+  }
+
+  @Test
+  void forecast_withALostNode_isWhatHappens() {
+    var world = new ClusterSimulation(3, false);
+    carryOut(world);
+    world.loseNodeOf("demo-2");
+    world.tick(Duration.ofMinutes(1));
+    world.scale(4);
+    requireForecastComesTrue(world);
+  }
+
+  @Test
+  void forecast_ofSleepAndWaking_isWhatHappens() {
+    var world = new ClusterSimulation(3, false);
+    carryOut(world);
+    world.scale(0);
+    requireForecastComesTrue(world);
+    world.scale(5);
+    requireForecastComesTrue(world);
+  }
+
+  @Test
+  void forecast_endsWhereVolumesOfAnEarlierClusterAreTakenUp() {
+    var world = new ClusterSimulation(1, false);
+    carryOut(world);
+    world.startOver(false);
+    world.tick(Duration.ofSeconds(1));
+    assertThat(Forecast.of(world.desired, world.observe()).why()).contains("existingVolumes");
+    world.decide(StorageSpec.ExistingVolumes.ADOPT);
+    assertThat(Forecast.of(world.desired, world.observe()).end()).isEqualTo(Forecast.End.UNKNOWN);
+  }
+
+  private static void requireForecastComesTrue(ClusterSimulation world) {
+    Forecast forecast = Forecast.of(world.desired, world.observe());
+    assertThat(texts(forecast.entries().stream().map(Forecast.Entry::step).toList()))
+        .containsExactlyElementsOf(texts(carryOut(world)));
+    assertThat(forecast.end()).isEqualTo(Forecast.End.DONE);
+  }
+
+  private static List<String> texts(List<Step> steps) {
+    return steps.stream()
+        .filter(step -> step.action().hasEvent())
+        .map(step -> step.action() + " " + step.member() + ": " + step.reason())
+        .toList();
+  }
+
+  /// The steps that are made until the planner is done.
+  static List<Step> carryOut(ClusterSimulation world) {
+    var made = new ArrayList<Step>();
+    for (int pass = 0; pass < MOST_PASSES; pass++) {
+      Step step = Planner.next(world.desired, world.observe()).step();
+      if (step instanceof Step.Done) {
+        return made;
+      }
+      boolean performed = world.perform(step);
+      if (performed) {
+        made.add(step);
+      }
+      boolean waits = !performed || step instanceof Step.Wait;
+      world.tick(Duration.ofMillis(waits ? 1_000 : 10));
+    }
+    throw new AssertionError("the planner is not done after " + made.getLast());
+  }
+}

@@ -1,0 +1,169 @@
+package io.kvorum.plugin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.cluster.ClusterSimulation;
+import io.kvorum.operator.cluster.Planner;
+import io.kvorum.operator.cluster.status.StatusBuilder;
+import io.kvorum.operator.cluster.status.StepResult;
+import io.kvorum.operator.model.Decision;
+import io.kvorum.operator.model.MemberDetails;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.ProjectRoot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/// The texts in `docs/run/kubectl.md` are what the plugin prints for a simulated cluster, whose
+/// status the operator's own code writes.
+final class PluginPageTest {
+
+  private static final Pattern EXAMPLE =
+      Pattern.compile("(<!-- (?<name>[a-z -]+) -->\n```text\n\\$ .*\n)(?s:.*?)```");
+
+  private static final String THREE = "replicas: 3, version: 0.1.0";
+  private static final String MANUAL = THREE + ", failurePolicy: {mode: Manual}";
+
+  private static final Map<String, Supplier<String>> EXAMPLES =
+      Map.of(
+          "status healthy", () -> new Demo(THREE).status(),
+          "status working", () -> new Demo(THREE).replace("demo-2").after(1).status(),
+          "status degraded", () -> new Demo(THREE).loseNodeOf("demo-3").after(90).status(),
+          "status stalled", () -> new Demo(MANUAL).loseNodeOf("demo-3").after(300).status(),
+          "status down",
+              () -> new Demo(THREE).loseNodeOf("demo-2").loseNodeOf("demo-3").after(90).status(),
+          "plan grow", () -> new Demo(THREE).plan("replicas: 5, version: 0.1.0"),
+          "plan upgrade", () -> new Demo(THREE).plan("replicas: 3, version: 0.2.0"),
+          "plan shrink", () -> new Demo(THREE).plan("replicas: 1, version: 0.1.0"),
+          "plan repair first",
+              () ->
+                  new Demo(THREE)
+                      .loseNodeOf("demo-3")
+                      .after(60)
+                      .plan("replicas: 4, version: 0.1.0"),
+          "plan no quorum",
+              () ->
+                  new Demo(THREE)
+                      .loseNodeOf("demo-2")
+                      .loseNodeOf("demo-3")
+                      .after(90)
+                      .plan("replicas: 1, version: 0.1.0"));
+
+  @Test
+  void page_showsWhatThePluginPrints() throws IOException {
+    Path page = ProjectRoot.find().resolve("docs/run/kubectl.md");
+    String text = Files.readString(page);
+    assertThat(EXAMPLE.matcher(text).results().map(found -> found.group("name")))
+        .containsExactlyInAnyOrderElementsOf(EXAMPLES.keySet());
+    Golden.file(
+        page,
+        EXAMPLE
+            .matcher(text)
+            .replaceAll(found ->
+                Matcher.quoteReplacement(
+                    found.group(1)
+                        + Objects.requireNonNull(EXAMPLES.get(found.group("name"))).get()
+                        + "```")));
+  }
+
+  /// A formed cluster of three.
+  private static final class Demo {
+
+    private final ClusterSimulation world = new ClusterSimulation(3, false);
+    private final StoreCluster cluster;
+    private final ClusterSettings settings;
+
+    Demo(String spec) {
+      cluster = cluster(spec);
+      settings = ClusterSettings.of(cluster, PodPolicy.DEFAULT);
+      world.desired = settings.desired();
+      ForecastTest.carryOut(world);
+      after(10);
+    }
+
+    private static StoreCluster cluster(String spec) {
+      return Serialization.unmarshal(
+          """
+          metadata: {name: demo, namespace: default, generation: 1}
+          spec: {%s, storage: {size: "100"}}
+          """
+              .formatted(spec),
+          StoreCluster.class);
+    }
+
+    Demo replace(String member) {
+      world.ask(OperationType.REPLACE_MEMBER, member);
+      return this;
+    }
+
+    Demo loseNodeOf(String member) {
+      world.loseNodeOf(member);
+      return this;
+    }
+
+    Demo after(int seconds) {
+      for (Instant end = world.now.plusSeconds(seconds); world.now.isBefore(end); ) {
+        Step step = report();
+        world.perform(step);
+        boolean rests = step instanceof Step.Wait || step instanceof Step.Done;
+        world.tick(Duration.ofMillis(rests ? 1_000 : 10));
+      }
+      return this;
+    }
+
+    private Step report() {
+      ObservedState observed = world.observe();
+      Decision decision = Planner.next(world.desired, observed);
+      var details = new HashMap<String, MemberDetails>();
+      for (ObservedMember member : observed.members()) {
+        if (member.pod() instanceof PodState.Present) {
+          details.put(
+              member.name(),
+              new MemberDetails(
+                  "node-" + (world.nodeOf(member.name()) + 1),
+                  member.answers() ? settings.spec().version() : null,
+                  0,
+                  member.answers() ? 50_000_000 : 0,
+                  List.of(),
+                  null,
+                  member.createdAt()));
+        }
+      }
+      cluster.setStatus(
+          StatusBuilder.of(cluster, settings, observed, details, StepResult.of(decision)));
+      return decision.step();
+    }
+
+    String status() {
+
+      return StatusView.of(cluster, world.unfinishedRequests()).text(world.now);
+    }
+
+    String plan(String edit) {
+      StoreCluster edited = cluster(edit);
+      ObservedState observed = world.observe();
+      Forecast forecast =
+          Forecast.of(ClusterSettings.of(edited, PodPolicy.DEFAULT).desired(), observed);
+      return PlanView.of(cluster, edited, observed, forecast, List.of()).text();
+    }
+  }
+}

@@ -1,0 +1,173 @@
+package io.kvorum.operator;
+
+import io.fabric8.kubernetes.api.model.APIResource;
+import io.fabric8.kubernetes.api.model.APIResourceList;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.authorization.v1.ResourceAttributes;
+import io.fabric8.kubernetes.api.model.authorization.v1.ResourceAttributesBuilder;
+import io.fabric8.kubernetes.api.model.authorization.v1.SelfSubjectAccessReviewBuilder;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.Api;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.operator.cluster.Informers;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Checks that the Kubernetes API is reachable, the CRDs are installed, and the operator may watch,
+/// hold the Lease and write a status. Other missing permissions are reported in a cluster's status.
+public final class StartupChecks {
+
+  /// A prerequisite is missing. The one-line message names it and says what to do.
+  public static final class Missing extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    Missing(String message) {
+      super(message);
+    }
+  }
+
+  private static final String EVERYWHERE = "";
+
+  private final KubernetesClient client;
+  private final OperatorOptions options;
+
+  public StartupChecks(KubernetesClient client, OperatorOptions options) {
+    this.client = client;
+    this.options = options;
+  }
+
+  public void check() throws Missing {
+    try {
+      checkWatching(
+          Stream.concat(
+                  Informers.WATCHED.stream(),
+                  Stream.of(StoreBackup.class, StoreBackupSchedule.class, Job.class))
+              .toList());
+      if (options.electLeader()) {
+        checkRights(options.leaseNamespace(), toLead());
+      }
+    } catch (KubernetesClientException e) {
+      throw new Missing(
+          "the Kubernetes API at %s %s; check KUBECONFIG, or the Pod's service account and network"
+              .formatted(client.getMasterUrl(), trouble(e)));
+    }
+  }
+
+  /// Checks that the types can be watched, and that the status of the first can be written.
+  private void checkWatching(List<Class<? extends HasMetadata>> types) throws Missing {
+    checkDefinitions(types);
+    for (String namespace : namespaces()) {
+      checkRights(namespace, toWatch(types));
+    }
+  }
+
+  private Set<String> namespaces() {
+    return options.namespaces().isEmpty() ? Set.of(EVERYWHERE) : options.namespaces();
+  }
+
+  private static String trouble(KubernetesClientException e) {
+    if (e.getCode() > 0) {
+      return "returned an error: " + ApiRejection.message(e);
+    }
+    Throwable cause = e;
+    while (cause.getCause() != null && !(cause instanceof ConnectException)) {
+      cause = cause.getCause();
+    }
+    return "is unreachable (" + cause + ")";
+  }
+
+  private void checkDefinitions(List<Class<? extends HasMetadata>> types) throws Missing {
+    APIResourceList group = client.getApiResources(Api.GROUP + "/" + Api.VERSION);
+    List<String> served =
+        group == null
+            ? List.of()
+            : group.getResources().stream().map(APIResource::getName).toList();
+    String missing =
+        types.stream()
+            .filter(type -> Api.GROUP.equals(HasMetadata.getGroup(type)))
+            .filter(type -> !served.contains(HasMetadata.getPlural(type)))
+            .map(HasMetadata::getFullResourceName)
+            .collect(Collectors.joining(", "));
+    if (!missing.isEmpty()) {
+      throw new Missing(
+          ("these CRDs are not installed: %s; install the chart with crds.enabled=true,"
+                  + " or run kubectl apply -k manifests")
+              .formatted(missing));
+    }
+  }
+
+  private static List<ResourceAttributes> toWatch(List<Class<? extends HasMetadata>> types) {
+    var rights = new ArrayList<ResourceAttributes>();
+    for (Class<?> type : types) {
+      rights.add(right("list", type).build());
+      rights.add(right("watch", type).build());
+    }
+    rights.add(right("update", types.getFirst()).withSubresource("status").build());
+    return rights;
+  }
+
+  private static List<ResourceAttributes> toLead() {
+    return Stream.of("get", "create", "update", "patch")
+        .map(verb -> right(verb, Lease.class).withName(LeaderElection.LEASE).build())
+        .toList();
+  }
+
+  private static ResourceAttributesBuilder right(String verb, Class<?> type) {
+    return new ResourceAttributesBuilder()
+        .withVerb(verb)
+        .withGroup(HasMetadata.getGroup(type))
+        .withResource(HasMetadata.getPlural(type));
+  }
+
+  private void checkRights(String namespace, List<ResourceAttributes> rights) throws Missing {
+    String missing =
+        rights.stream()
+            .filter(right -> !isGranted(right.edit().withNamespace(namespace).build()))
+            .map(StartupChecks::text)
+            .collect(Collectors.joining(", "));
+    if (!missing.isEmpty()) {
+      String rest =
+          namespace.equals(EVERYWHERE)
+              ? "in all namespaces; bind the chart's ClusterRole to it, or restrict the"
+                  + " operator with --namespaces"
+              : "in the namespace " + namespace + "; bind the chart's Role to it there";
+      throw new Missing("the operator's service account cannot " + missing + " " + rest);
+    }
+  }
+
+  private static String text(ResourceAttributes right) {
+    String part = right.getSubresource() == null ? "" : "/" + right.getSubresource();
+    return right.getVerb() + " " + right.getResource() + part;
+  }
+
+  /// Whether the operator may watch Nodes. This is optional, and needs a ClusterRole.
+  public boolean mayWatchNodes() {
+    return Stream.of("list", "watch").allMatch(verb -> isGranted(right(verb, Node.class).build()));
+  }
+
+  private boolean isGranted(ResourceAttributes right) {
+    var review =
+        new SelfSubjectAccessReviewBuilder()
+            .withNewSpec()
+            .withResourceAttributes(right)
+            .endSpec()
+            .build();
+    return client
+        .authorization()
+        .v1()
+        .selfSubjectAccessReview()
+        .create(review)
+        .getStatus()
+        .getAllowed();
+  }
+}

@@ -1,0 +1,68 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.objects.ClusterSettings;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A cluster as a source of backups.
+///
+/// @param clusterId empty while it is unknown
+/// @param members the healthy voters
+/// @param hasDeltas false for upstream etcd
+/// @param obstacle why no backup can start; null if one can
+public record BackupSource(
+    String clusterId, List<String> members, boolean hasDeltas, @Nullable Finding obstacle) {
+
+  /// Reads a cluster's status. A cluster that refuses writes can still be saved.
+  public static BackupSource of(ClusterSettings settings, @Nullable StoreCluster cluster) {
+    if (cluster == null || cluster.isMarkedForDeletion()) {
+      String message =
+          "StoreCluster %s does not exist; create it, or correct spec.clusterRef"
+              .formatted(settings.naming().cluster());
+      return new BackupSource("", List.of(), true, new Finding(Reason.NO_SUCH_CLUSTER, message));
+    }
+    StoreClusterStatus status =
+        Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
+    List<String> members =
+        Objects.requireNonNullElse(status.members(), List.<MemberStatus>of()).stream()
+            .filter(MemberStatus::healthy)
+            .filter(each ->
+                each.role() == MemberStatus.Role.LEADER || each.role() == MemberStatus.Role.VOTER)
+            .map(MemberStatus::name)
+            .toList();
+
+    return new BackupSource(
+        Objects.requireNonNullElse(status.clusterID(), ""),
+        members,
+        !settings.runsEtcd(),
+        obstacle(settings, status, members));
+  }
+
+  private static @Nullable Finding obstacle(
+      ClusterSettings settings, StoreClusterStatus status, List<String> members) {
+    String cluster = "StoreCluster " + settings.naming().cluster();
+    if (settings.replicas() == 0) {
+      return new Finding(Reason.HIBERNATED, cluster + " has no members; scale it up");
+    }
+    boolean forming =
+        ConditionList.hasReason(status.conditions(), ConditionType.AVAILABLE, Reason.FORMING);
+    if (status.clusterID() == null || forming) {
+      return new Finding(Reason.FORMING, cluster + " has not formed yet");
+    }
+    if (members.isEmpty() || !status.hasQuorum()) {
+      return new Finding(
+          Reason.NO_QUORUM,
+          "%s has no quorum that the operator can see; run kubectl kvorum status %s"
+              .formatted(cluster, settings.naming().cluster()));
+    }
+    return null;
+  }
+}

@@ -1,0 +1,68 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.crds.BackupType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreState;
+import io.kvorum.operator.kubernetes.StoreStates;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// What a schedule must remember. It is saved in a StoreState before a run is created, so a
+/// restarted operator repeats no run. All times are by the operator's clock.
+///
+/// @param generation the spec that the retries count for
+/// @param fullOwedSince since when a full backup is needed, whatever the schedule says
+/// @param current the run that has not been counted yet
+public record ScheduleMemory(
+    long generation,
+    ArchiveCoverage coverage,
+    Map<BackupType, Turn> turns,
+    @Nullable Instant fullOwedSince,
+    @Nullable Current current) {
+
+  /// The history of one type of run.
+  ///
+  /// @param servedAt the start of the last run that did this type's work
+  public record Turn(Instant servedAt, @Nullable Failure failure) {}
+
+  /// The last of `count` failures in a row.
+  public record Failure(int count, Instant at, Finding finding) {}
+
+  /// A run, and the cluster and location that it was started for.
+  public record Current(
+      String name, BackupType type, Instant startedAt, String clusterId, String location) {}
+
+  /// Reads a StoreState. Unreadable state counts as absent: the schedule then starts anew.
+  static Optional<ScheduleMemory> of(@Nullable StoreState state, StoreBackupSchedule schedule) {
+    try {
+      return StoreStates.read(state, schedule.getMetadata().getUid(), ScheduleMemory.class);
+    } catch (IllegalArgumentException _) {
+      return Optional.empty();
+    }
+  }
+
+  /// The name of a schedule's StoreState. No cluster has a dot in its name.
+  static String stateName(StoreBackupSchedule schedule) {
+    return schedule.getMetadata().getName() + ".schedule";
+  }
+
+  public ScheduleMemory {
+    Objects.requireNonNull(coverage);
+    turns = Collections.unmodifiableMap(new EnumMap<>(turns));
+  }
+
+  Turn turn(BackupType type) {
+    return Objects.requireNonNull(turns.get(type));
+  }
+
+  /// When the last run that succeeded began; empty if the destination has no backup.
+  public Optional<Instant> savedAt() {
+    return Optional.of(turn(BackupType.DELTA).servedAt()).filter(_ -> coverage.newest() != null);
+  }
+}

@@ -1,0 +1,355 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.crds.BackupType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RunPhase;
+import io.kvorum.crds.StoreBackupScheduleSpec;
+import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.backup.ObservedSchedule.Run;
+import io.kvorum.operator.backup.ScheduleMemory.Current;
+import io.kvorum.operator.backup.ScheduleMemory.Failure;
+import io.kvorum.operator.backup.ScheduleMemory.Turn;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Decides which run of a schedule comes next. One runs at a time.
+///
+/// Each type of run is due at a time that follows from its last success, however many times were
+/// missed since. So downtime ends in one catch-up, and a failed run stays due. The type that has
+/// waited longest goes first, so none starves another.
+public final class SchedulePlanner {
+
+  /// Users, roles and leases change without a new revision, and the bucket may have been emptied.
+  private static final Duration IDLE_DELTA_INTERVAL = Duration.ofHours(1);
+
+  /// The reasons that say that the backups in the destination are bad.
+  static final List<Reason> BAD_CHAIN = List.of(Reason.DAMAGED, Reason.HASH_MISMATCH);
+
+  private static final Duration FIRST_RETRY = Duration.ofSeconds(30);
+  private static final Duration LONGEST_RETRY = Duration.ofMinutes(15);
+
+  /// A verification holds up the deltas for longer, so it is retried this many times more slowly.
+  private static final int VERIFY_RETRY_FACTOR = 4;
+
+  /// More doublings than this always reach the longest retry.
+  private static final int MOST_DOUBLINGS = 10;
+
+  /// How many finished StoreBackups are kept of each type and outcome.
+  static final int HISTORY = 3;
+
+  /// Leaves room for the type and the time in a name of 63 characters.
+  private static final int NAME_LENGTH = 38;
+
+  private static final DateTimeFormatter NAME_TIME =
+      DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  private final ScheduleSettings settings;
+  private final ObservedSchedule observed;
+  private final Instant now;
+  private final boolean edited;
+  private final Map<BackupType, Turn> turns = new EnumMap<>(BackupType.class);
+  private ArchiveCoverage coverage;
+  private @Nullable Instant fullOwedSince;
+  private @Nullable Current current;
+  private ScheduleDecision.@Nullable Failed failed;
+
+  /// No remembered time stays ahead of the clock. Otherwise a clock that was once a year ahead
+  /// would stop the backups for a year.
+  private SchedulePlanner(
+      ScheduleSettings settings, ScheduleMemory memory, ObservedSchedule observed) {
+    this.settings = settings;
+    this.observed = observed;
+    this.now = observed.now();
+    this.coverage = memory.coverage();
+    this.current = memory.current();
+    this.fullOwedSince = memory.fullOwedSince() == null ? null : past(memory.fullOwedSince());
+    this.edited = memory.generation() != settings.generation();
+    for (BackupType type : BackupType.values()) {
+      Turn turn = memory.turn(type);
+      Failure failure = turn.failure();
+      turns.put(
+          type,
+          new Turn(
+              past(turn.servedAt()),
+              failure == null
+                  ? null
+                  : new Failure(
+                      edited ? 0 : failure.count(), past(failure.at()), failure.finding())));
+    }
+  }
+
+  /// Decides. `memory` is empty for a new schedule.
+  public static ScheduleDecision next(
+      ScheduleSettings settings, Optional<ScheduleMemory> memory, ObservedSchedule observed) {
+    return new SchedulePlanner(
+            settings, memory.orElseGet(() -> blank(settings, observed)), observed)
+        .decide();
+  }
+
+  /// A schedule that has runs has lost its memory. Its deltas can go on only after a full backup.
+  private static ScheduleMemory blank(ScheduleSettings settings, ObservedSchedule observed) {
+    Instant now = observed.now();
+    var turn = new Turn(now, null);
+    return new ScheduleMemory(
+        settings.generation(),
+        ArchiveCoverage.empty("", settings.location()),
+        Map.of(BackupType.FULL, turn, BackupType.DELTA, turn, BackupType.VERIFIED, turn),
+        observed.runs().isEmpty() ? null : now,
+        null);
+  }
+
+  private ScheduleDecision decide() {
+    followTarget();
+    settleCurrent();
+    if (coverage.newest() == null
+        && settings.spec().firstBackup() == StoreBackupScheduleSpec.FirstBackup.IMMEDIATE) {
+      oweFull();
+    }
+    Map<BackupType, Instant> due = new EnumMap<>(BackupType.class);
+    for (BackupType type : BackupType.values()) {
+      due(type).ifPresentOrElse(time -> due.put(type, time), () -> forgetFailure(type));
+    }
+    boolean free =
+        current == null
+            && mayStart()
+            && observed.runs().stream().allMatch(run -> run.phase().isFinal());
+    Optional<BackupType> first = free ? first(due) : Optional.empty();
+    Optional<Instant> readyAt = first.map(type -> readyAt(type, due));
+    if (readyAt.filter(time -> !time.isAfter(now)).isPresent()) {
+      BackupType type = first.orElseThrow();
+      current = new Current(freeName(type), type, now, coverage.clusterId(), coverage.location());
+    }
+    return new ScheduleDecision(
+        new ScheduleMemory(settings.generation(), coverage, turns, fullOwedSince, current),
+        due,
+        Optional.ofNullable(current).filter(run -> observed.run(run.name()).isEmpty()),
+        surplus(),
+        Optional.ofNullable(failed),
+        readyAt.filter(now::isBefore));
+  }
+
+  /// Backups of another cluster ID, or in another place, do not cover this cluster.
+  private void followTarget() {
+    String seen = observed.source().clusterId();
+    String clusterId = seen.isEmpty() ? coverage.clusterId() : seen;
+    boolean otherCluster = !clusterId.equals(coverage.clusterId());
+    if (otherCluster || !settings.location().equals(coverage.location())) {
+      if (coverage.newest() != null || (otherCluster && !coverage.clusterId().isEmpty())) {
+        oweFull();
+      }
+      coverage = ArchiveCoverage.empty(clusterId, settings.location());
+      Stream.of(BackupType.values()).forEach(this::forgetFailure);
+    }
+  }
+
+  /// Counts the current run if it has ended, and gives it up if it is no longer wanted.
+  private void settleCurrent() {
+    Current started = current;
+    if (started == null) {
+      return;
+    }
+    Optional<Run> run = observed.run(started.name());
+    RunPhase phase = run.map(Run::phase).orElse(RunPhase.PENDING);
+    boolean onTarget =
+        started.clusterId().equals(coverage.clusterId())
+            && started.location().equals(coverage.location());
+    if (phase.isFinal()) {
+      current = null;
+      if (onTarget) {
+        count(started, run.orElseThrow());
+      }
+    } else if (run.map(SchedulePlanner::isPending).orElse(true)) {
+      // A run that waits for the wrong Secret must not outlast the correction of its name.
+      boolean outdated =
+          edited
+              && run.filter(each -> !each.spec().equals(settings.run(started.type()))).isPresent();
+      boolean mayGoOn = mayStart() || (run.isPresent() && isActive() && clusterLacksStatus());
+      if (outdated || !onTarget || !mayGoOn || due(started.type()).isEmpty()) {
+        current = null;
+      }
+    }
+  }
+
+  /// A run without a status may be running, and is not given up.
+  private static boolean isPending(Run run) {
+    return run.status().phase() == RunPhase.PENDING;
+  }
+
+  /// A status that was deleted is back in a moment.
+  private boolean clusterLacksStatus() {
+    Finding obstacle = observed.source().obstacle();
+    return observed.source().clusterId().isEmpty()
+        && obstacle != null
+        && obstacle.reason() == Reason.FORMING;
+  }
+
+  private void count(Current started, Run run) {
+    if (run.phase() == RunPhase.FAILED) {
+      fail(started.type(), run.finding());
+    } else if (!coverage.clusterId().equals(run.status().clusterID())) {
+      fail(
+          started.type(),
+          new Finding(
+              Reason.CLUSTER_ID_MISMATCH,
+              "StoreBackup %s saved cluster %s, but StoreCluster %s has the ID %s"
+                  .formatted(
+                      run.name(),
+                      run.status().clusterID(),
+                      settings.cluster(),
+                      coverage.clusterId())));
+    } else {
+      succeed(started, run.status());
+    }
+  }
+
+  private void fail(BackupType type, Finding finding) {
+    Turn turn = turn(type);
+    Failure before = turn.failure();
+    // Deltas on top of a bad chain are worthless. One full backup starts a new chain.
+    if (BAD_CHAIN.contains(finding.reason())
+        && (before == null || !BAD_CHAIN.contains(before.finding().reason()))) {
+      oweFull();
+    }
+    int count = before == null ? 1 : Math.min(before.count(), MOST_DOUBLINGS) + 1;
+    turns.put(type, new Turn(turn.servedAt(), new Failure(count, now, finding)));
+    failed = new ScheduleDecision.Failed(type, finding);
+  }
+
+  private void succeed(Current started, StoreBackupStatus result) {
+    var served = new Turn(past(started.startedAt()), null);
+    if (coverage.newest() == null) {
+      turns.put(BackupType.VERIFIED, served);
+    }
+    coverage = coverage.with(result, hasDeltas());
+    turns.put(started.type(), served);
+    // Every run saves the newest revision, as a delta would.
+    turns.put(BackupType.DELTA, served);
+    if (started.type() == BackupType.FULL) {
+      fullOwedSince = null;
+    }
+  }
+
+  private Optional<Instant> due(BackupType type) {
+    Instant served = turn(type).servedAt();
+    StoreBackupStatus newest = coverage.newest();
+    if (type == BackupType.FULL) {
+      return Optional.ofNullable(fullOwedSince).or(() -> settings.next(type, served));
+    }
+    if (newest == null) {
+      return Optional.empty();
+    }
+    if (type == BackupType.VERIFIED) {
+      return settings.next(type, served).map(time -> coverage.proof() == null ? served : time);
+    }
+    boolean idle =
+        observed.revision().isPresent()
+            && Objects.equals(newest.revision(), observed.revision().getAsLong());
+    Duration interval = settings.deltaInterval();
+    boolean waits =
+        idle && turn(type).failure() == null && interval.compareTo(IDLE_DELTA_INTERVAL) < 0;
+    return Optional.of(served.plus(waits ? IDLE_DELTA_INTERVAL : interval))
+        .filter(_ -> hasDeltas());
+  }
+
+  private Optional<BackupType> first(Map<BackupType, Instant> due) {
+    boolean fullServesDelta =
+        due.containsKey(BackupType.FULL)
+            && turn(BackupType.FULL).failure() == null
+            && !readyAt(BackupType.FULL, due).isAfter(now);
+    return due.keySet().stream()
+        .filter(type -> type != BackupType.DELTA || !fullServesDelta)
+        .min(Comparator.comparing(type -> readyAt(type, due)));
+  }
+
+  /// When a run may start: when it is due, and its back-off has passed. The back-off never skips a
+  /// time of the schedule.
+  private Instant readyAt(BackupType type, Map<BackupType, Instant> due) {
+    Instant dueAt = Objects.requireNonNull(due.get(type));
+    Failure failure = turn(type).failure();
+    if (failure == null) {
+      return dueAt;
+    }
+    Duration doubled = FIRST_RETRY.multipliedBy((1L << failure.count()) / 2);
+    Duration pause = doubled.compareTo(LONGEST_RETRY) < 0 ? doubled : LONGEST_RETRY;
+    Instant retry =
+        failure
+            .at()
+            .plus(pause.multipliedBy(type == BackupType.VERIFIED ? VERIFY_RETRY_FACTOR : 1));
+    Instant soonest = settings.next(type, failure.at()).filter(retry::isAfter).orElse(retry);
+    return soonest.isAfter(dueAt) ? soonest : dueAt;
+  }
+
+  /// A name with the time in it. A clock that went back may have used that time before.
+  private String freeName(BackupType type) {
+    String name = settings.name().replace('.', '-');
+    String start =
+        name.substring(0, Math.min(name.length(), NAME_LENGTH))
+            + "-"
+            + type.text().toLowerCase(Locale.ROOT)
+            + "-";
+    return Stream.iterate(now, time -> time.plusSeconds(1))
+        .map(time -> start + NAME_TIME.format(time))
+        .filter(each -> observed.run(each).isEmpty())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /// The runs that were given up, and the finished ones beyond the history.
+  private List<String> surplus() {
+    var seen = new HashMap<String, Integer>();
+    var surplus = new ArrayList<String>();
+    for (Run run : observed.runs().reversed()) {
+      boolean isCurrent = current != null && current.name().equals(run.name());
+      boolean goes =
+          run.phase().isFinal()
+              ? seen.merge(run.type() + " " + run.phase(), 1, Integer::sum) > HISTORY
+              : isPending(run);
+      if (goes && !isCurrent) {
+        surplus.add(run.name());
+      }
+    }
+    return surplus;
+  }
+
+  private boolean mayStart() {
+    return isActive() && observed.source().obstacle() == null;
+  }
+
+  private boolean isActive() {
+    return !settings.spec().paused() && observed.rival() == null;
+  }
+
+  private boolean hasDeltas() {
+    return settings.wantsDeltas() && observed.source().hasDeltas();
+  }
+
+  private void oweFull() {
+    fullOwedSince = Objects.requireNonNullElse(fullOwedSince, now);
+  }
+
+  private void forgetFailure(BackupType type) {
+    turns.put(type, new Turn(turn(type).servedAt(), null));
+  }
+
+  private Turn turn(BackupType type) {
+    return Objects.requireNonNull(turns.get(type));
+  }
+
+  private Instant past(Instant time) {
+    return time.isAfter(now) ? now : time;
+  }
+}

@@ -1,0 +1,197 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupType;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreBackupScheduleStatus;
+import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.kubernetes.ConditionList.Readiness;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Computes the status of a schedule from a decision.
+public final class ScheduleStatusBuilder {
+
+  private final ScheduleSettings settings;
+  private final ObservedSchedule observed;
+  private final ScheduleDecision decision;
+  private final ArchiveCoverage coverage;
+  private final ConditionList conditions;
+
+  private ScheduleStatusBuilder(
+      ScheduleSettings settings,
+      ObservedSchedule observed,
+      ScheduleDecision decision,
+      ConditionList conditions) {
+    this.settings = settings;
+    this.observed = observed;
+    this.decision = decision;
+    this.coverage = decision.memory().coverage();
+    this.conditions = conditions;
+  }
+
+  public static StoreBackupScheduleStatus of(
+      ScheduleSettings settings,
+      ObservedSchedule observed,
+      ScheduleDecision decision,
+      @Nullable StoreBackupScheduleStatus before) {
+    var conditions =
+        new ConditionList(
+            before == null ? null : before.conditions(), settings.generation(), observed.now());
+    return new ScheduleStatusBuilder(settings, observed, decision, conditions).build();
+  }
+
+  private StoreBackupScheduleStatus build() {
+    addReady();
+    addVerified();
+    addContinuous();
+    StoreBackupStatus newest =
+        Objects.requireNonNullElse(coverage.newest(), StoreBackupStatus.EMPTY);
+    long saved = Objects.requireNonNullElse(newest.revision(), 0L);
+    return new StoreBackupScheduleStatus(
+        settings.generation(),
+        conditions.list(),
+        coverage.clusterId().isEmpty() ? null : coverage.clusterId(),
+        coverage.newest() == null
+            ? null
+            : new StoreBackupScheduleStatus.Point(newest.revision(), newest.time(), newest.uri()),
+        newest.verified(),
+        newest.oldestRevision(),
+        newest.oldestTime(),
+        observed.revision().isPresent()
+            ? Math.max(0, observed.revision().getAsLong() - saved)
+            : null,
+        due(BackupType.FULL),
+        due(BackupType.VERIFIED));
+  }
+
+  private @Nullable Instant due(BackupType type) {
+    Instant due = decision.due().get(type);
+    return due == null || settings.spec().paused() ? null : due;
+  }
+
+  private void addReady() {
+    Optional<Finding> mistake = mistake();
+    Finding obstacle = observed.source().obstacle();
+    Optional<Finding> trouble =
+        stuckRun()
+            .or(() ->
+                Stream.of(BackupType.values()).flatMap(type -> failure(type).stream()).findFirst());
+    StoreBackupStatus newest = coverage.newest();
+    if (mistake.isPresent()) {
+      conditions.add(Readiness.STALLED, mistake.get());
+    } else if (settings.spec().paused()) {
+      conditions.add(
+          Readiness.READY, new Finding(Reason.PAUSED, "spec.paused is true, so no backup starts"));
+    } else if (obstacle != null) {
+      conditions.add(Readiness.RECONCILING, obstacle);
+    } else if (trouble.isPresent()) {
+      conditions.add(Readiness.STALLED, trouble.get());
+    } else if (newest != null) {
+      String warning = newest.warning() == null ? "" : "; " + newest.warning();
+      conditions.add(
+          Readiness.READY,
+          new Finding(
+              Reason.BACKED_UP,
+              "revision %d is saved in %s%s"
+                  .formatted(newest.revision(), coverage.location(), warning)));
+    } else if (decision.memory().current() != null || decision.memory().fullOwedSince() != null) {
+      conditions.add(
+          Readiness.RECONCILING,
+          new Finding(
+              Reason.FIRST_BACKUP,
+              "the first backup of cluster " + coverage.clusterId() + " is being made"));
+    } else {
+      conditions.add(
+          Readiness.READY,
+          new Finding(
+              Reason.SCHEDULED,
+              "the first backup is due at %s; set spec.firstBackup to Immediate to make it now"
+                  .formatted(due(BackupType.FULL))));
+    }
+  }
+
+  private Optional<Finding> mistake() {
+    if (observed.rival() != null) {
+      return Optional.of(
+          new Finding(
+              Reason.DESTINATION_IN_USE,
+              "StoreBackupSchedule %s also saves %s to %s; delete one of the two, or change its destination"
+                  .formatted(observed.rival(), settings.cluster(), settings.location())));
+    }
+    return settings.fault().map(fault -> new Finding(Reason.INVALID_SCHEDULE, fault));
+  }
+
+  private Optional<Finding> stuckRun() {
+    return Optional.ofNullable(decision.memory().current())
+        .flatMap(current -> observed.run(current.name()))
+        .filter(run -> ConditionList.holds(run.status().conditions(), ConditionType.STALLED))
+        .map(ObservedSchedule.Run::finding);
+  }
+
+  private Optional<Finding> failure(BackupType type) {
+    return Optional.ofNullable(decision.memory().turn(type).failure())
+        .map(ScheduleMemory.Failure::finding);
+  }
+
+  private void addVerified() {
+    BackupProof proof = coverage.proof();
+    Optional<Finding> failure = failure(BackupType.VERIFIED);
+    if (!settings.verifies()) {
+      conditions.add(
+          ConditionType.VERIFIED,
+          false,
+          new Finding(Reason.VERIFICATION_DISABLED, "spec.verification.mode is Disabled"));
+    } else if (failure.isPresent()) {
+      conditions.add(ConditionType.VERIFIED, false, failure.get());
+    } else if (proof == null) {
+      conditions.add(
+          ConditionType.VERIFIED,
+          false,
+          new Finding(Reason.NOT_YET_VERIFIED, "no backup of this cluster has been verified yet"));
+    } else {
+      conditions.add(ConditionType.VERIFIED, true, new Finding(Reason.HASHES_EQUAL, proven(proof)));
+    }
+  }
+
+  /// Says what a verification showed.
+  public static String proven(BackupProof proof) {
+    return "revision %d was restored in %s and equalled the cluster by hash"
+        .formatted(proof.revision(), proof.restoreDuration());
+  }
+
+  private void addContinuous() {
+    ArchiveCoverage.Gap gap = coverage.gap();
+    Finding broken;
+    if (!settings.wantsDeltas()) {
+      broken =
+          new Finding(
+              Reason.NO_DELTAS, "spec.deltas.mode is Disabled, so only full backups are made");
+    } else if (!observed.source().hasDeltas()) {
+      broken =
+          new Finding(
+              Reason.NO_DELTAS, "upstream etcd cannot give deltas, so only full backups are made");
+    } else if (coverage.newest() == null) {
+      broken = new Finding(Reason.NO_BACKUP, "deltas begin after the first full backup");
+    } else if (gap != null) {
+      broken =
+          new Finding(
+              Reason.GAP,
+              "some revisions before %d cannot be restored, and a full backup was made there: %s"
+                  .formatted(gap.revision(), gap.why()));
+    } else {
+      conditions.add(
+          ConditionType.CONTINUOUS,
+          true,
+          new Finding(Reason.NO_GAP, "the deltas have no known gap"));
+      return;
+    }
+    conditions.add(ConditionType.CONTINUOUS, false, broken);
+  }
+}

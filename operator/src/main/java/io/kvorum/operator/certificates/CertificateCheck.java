@@ -1,0 +1,96 @@
+package io.kvorum.operator.certificates;
+
+import io.kvorum.node.net.tls.KeyMatch;
+import io.kvorum.node.net.tls.Trust;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
+
+/// Validates certificates before they are given to members.
+final class CertificateCheck {
+
+  private static final String KEY_TYPE = "UNKNOWN";
+
+  private CertificateCheck() {}
+
+  /// Why members can't use the Secret; empty if they can.
+  ///
+  /// @param asClient whether the certificate is also used as a client certificate
+  /// @param hosts the DNS names that it must include
+  static Optional<String> fault(Certificates own, boolean asClient, List<String> hosts) {
+    if (own.missing().equals(Certificates.KEYS)) {
+      return Optional.of("Secret " + own.secret() + " does not exist or is empty");
+    }
+    if (!own.missing().isEmpty()) {
+      return Optional.of(
+          "Secret %s has no %s".formatted(own.secret(), String.join(", ", own.missing())));
+    }
+    try {
+      requireTrust(own.chain("ca.crt"), own, asClient);
+      X509Certificate leaf = own.chain("tls.crt").getFirst();
+      if (!new KeyMatch(own.privateKey(), leaf.getPublicKey()).holds()) {
+        return Optional.of("Secret %s: tls.key does not match tls.crt".formatted(own.secret()));
+      }
+      return hosts.stream()
+          .filter(host -> !Trust.isFor(host, leaf))
+          .findFirst()
+          .map(host -> "Secret %s: tls.crt is not valid for %s".formatted(own.secret(), host));
+    } catch (CertificateException e) {
+      return Optional.of(
+          "Secret %s: tls.crt cannot be verified with ca.crt: %s"
+              .formatted(own.secret(), e.getMessage()));
+    } catch (GeneralSecurityException e) {
+      return Optional.of("Secret %s: %s".formatted(own.secret(), e.getMessage()));
+    }
+  }
+
+  /// The earliest expiry of the certificate, its chain and its CA, which may be in the past. Empty
+  /// if the Secret holds no certificates.
+  static Optional<Instant> expiry(Certificates own) {
+    try {
+      List<X509Certificate> chain = own.chain("tls.crt");
+      X500Principal issuer = chain.getLast().getIssuerX500Principal();
+      // ca.crt may hold both the old and the renewed certificate of a CA.
+      Optional<X509Certificate> authority =
+          own.chain("ca.crt").stream()
+              .filter(each -> each.getSubjectX500Principal().equals(issuer))
+              .max(Comparator.comparing(CertificateCheck::end));
+      return Stream.concat(chain.stream(), authority.stream())
+          .map(CertificateCheck::end)
+          .min(Comparator.naturalOrder());
+    } catch (CertificateException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static Instant end(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant();
+  }
+
+  static boolean isTrustAnchorOf(X509Certificate authority, Certificates shown) {
+    try {
+      requireTrust(List.of(authority), shown, false);
+      return true;
+    } catch (CertificateException _) {
+      return false;
+    }
+  }
+
+  private static void requireTrust(
+      List<X509Certificate> authorities, Certificates shown, boolean asClient)
+      throws CertificateException {
+    Trust trust = Trust.in(authorities, _ -> {});
+    X509Certificate[] chain = shown.chain("tls.crt").toArray(new X509Certificate[0]);
+    trust.checkServerTrusted(chain, KEY_TYPE);
+    if (asClient) {
+      trust.checkClientTrusted(chain, KEY_TYPE);
+    }
+  }
+}

@@ -1,0 +1,248 @@
+package io.kvorum.operator.certificates;
+
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.MemberArguments;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Observes the certificates of one cluster. A source that cannot be used is a fault, and gets no
+/// steps, so the members keep their current certificates.
+public final class CertificateObserver {
+  /// How long a result is reused. Secrets are not cached, and reconciliations can be only
+  /// milliseconds apart.
+  private static final Duration CACHE_TTL = Duration.ofSeconds(3);
+
+  /// How long a result is reused when there is no fault and no rotation.
+  private static final Duration STABLE_CACHE_TTL = Duration.ofSeconds(10);
+
+  /// How long cert-manager may take before the delay is reported as a fault.
+  private static final Duration ISSUING = Duration.ofSeconds(45);
+
+  private final KubernetesClient client;
+
+  /// The last check: its spec, when that last changed, when it ran, what it read, and its result.
+  private @Nullable StoreClusterSpec spec;
+
+  private Instant since = Instant.EPOCH;
+  private Instant lastChecked = Instant.EPOCH;
+  private @Nullable Secrets secrets;
+  private CertificateState found = CertificateState.NONE;
+
+  /// The certificate for clients whose names no member was seen to lack.
+  private @Nullable String namesArrivedOf;
+
+  public CertificateObserver(KubernetesClient client) {
+    this.client = client;
+  }
+
+  /// A failure is returned instead of thrown, so that member repairs continue.
+  public CertificateState observe(ClusterSettings settings, List<Pod> pods, Instant now) {
+    boolean edited = !settings.spec().equals(spec);
+    if (edited) {
+      since = now;
+    } else if (secrets != null
+        && Duration.between(lastChecked, now).abs().compareTo(cacheTtl()) < 0) {
+      return found;
+    }
+    var read = new Secrets(client, settings);
+    spec = settings.spec();
+    lastChecked = now;
+    secrets = read;
+    try {
+      found =
+          Stream.of(Plane.values())
+              .filter(settings::encrypts)
+              .map(plane -> observe(new PlaneSecrets(client, settings, read, plane, now), pods))
+              .reduce(bySpec(settings, pods), CertificateState::and);
+    } catch (KubernetesClientException e) {
+      // The error is transient. What was usable still is, but no step may rest on it.
+      found =
+          edited
+              ? CertificateState.broken("cannot read the Secrets: " + ApiRejection.message(e))
+              : new CertificateState(
+                  List.of(), found.fault(), found.usable(), found.authorities(), found.expiries());
+    }
+    return found;
+  }
+
+  /// The Secrets as the last check read them, for a step to write. The next check reads them again.
+  public CertificateSteps steps(ClusterSettings settings) {
+    Secrets read = Objects.requireNonNull(secrets);
+    secrets = null;
+    return new CertificateSteps(
+        plane -> new PlaneSecrets(client, settings, read, plane, lastChecked));
+  }
+
+  /// The state that can be derived without reading any Secret.
+  public static CertificateState bySpec(ClusterSettings settings, List<Pod> pods) {
+    return !settings.encrypts(Plane.PEER)
+            && pods.stream().anyMatch(MemberArguments::encryptsToPeers)
+        ? CertificateState.broken(
+            Plane.PEER.about(
+                "peer TLS is already enabled and cannot be turned off; restore the previous spec.tls.peer"))
+        : CertificateState.NONE;
+  }
+
+  private Duration cacheTtl() {
+    return found.fault() == null && CertificateRules.progress(found).isEmpty()
+        ? STABLE_CACHE_TTL
+        : CACHE_TTL;
+  }
+
+  private CertificateState observe(PlaneSecrets of, List<Pod> pods) {
+    Certificates bundle = new Certificates("", Map.of());
+    List<CertificateState.OfPlane> planes = List.of();
+    String fault;
+    try {
+      bundle = of.bundle();
+      if (of.settings().spec().paused()) {
+        fault = pods.isEmpty() ? null : fault(of, bundle, List.of()).orElse(null);
+      } else {
+        // Terminating Pods never restart, and on a lost node they never disappear.
+        planes =
+            List.of(compare(of, pods.stream().filter(pod -> !pod.isMarkedForDeletion()).toList()));
+        fault = null;
+      }
+    } catch (GeneralSecurityException e) {
+      fault = String.valueOf(e.getMessage());
+    } catch (KubernetesClientException e) {
+      fault = CertificateSteps.refusal(e);
+    }
+    return new CertificateState(
+        planes,
+        fault == null ? null : of.plane().about(fault),
+        fault(of, bundle, List.of()).isEmpty(),
+        bundle.pem("ca.crt"),
+        CertificateCheck.expiry(bundle).map(end -> Map.of(of.plane(), end)).orElse(Map.of()));
+  }
+
+  private static Optional<String> fault(
+      PlaneSecrets of, Certificates certificates, List<String> hosts) {
+    return CertificateCheck.fault(
+        certificates, of.settings().asksForCertificates(of.plane()), hosts);
+  }
+
+  private CertificateState.OfPlane compare(PlaneSecrets of, List<Pod> pods)
+      throws GeneralSecurityException {
+    CertificateState.Source source = source(of);
+    if (source != CertificateState.Source.READY) {
+      return new CertificateState.OfPlane(of.plane(), source, null);
+    }
+    Optional<String> fault =
+        fault(
+            of,
+            of.source(),
+            pods.stream()
+                .map(pod -> of.settings().naming().host(pod.getMetadata().getName()))
+                .sorted()
+                .toList());
+    if (fault.isPresent()) {
+      throw new CertificateException(fault.get());
+    }
+    return new CertificateState.OfPlane(
+        of.plane(),
+        source,
+        CertificateCheck.fault(of.bundle(), false, List.of()).isPresent()
+            ? null
+            : bundle(of, pods));
+  }
+
+  private CertificateState.Source source(PlaneSecrets of) throws GeneralSecurityException {
+    TlsSpec.Source source = of.settings().tls(of.plane()).source();
+    if (source == TlsSpec.Source.OPERATOR) {
+      if (!of.secrets().isStored(of.authority().own(), null)) {
+        return CertificateState.Source.NEEDS_AUTHORITY;
+      }
+      return of.secrets().isStored(of.source(), null)
+          ? CertificateState.Source.READY
+          : CertificateState.Source.NEEDS_CERTIFICATE;
+    }
+    if (source == TlsSpec.Source.CERT_MANAGER) {
+      boolean issued = !of.source().pem("tls.crt").isEmpty();
+      if (!of.request().isCurrent()) {
+        return CertificateState.Source.NEEDS_REQUEST;
+      }
+      if (!issued && !lastChecked.isBefore(since.plus(ISSUING))) {
+        throw new CertificateException(
+            "cert-manager has not issued the certificate yet; see kubectl describe certificate "
+                + of.source().secret());
+      }
+      return issued ? CertificateState.Source.READY : CertificateState.Source.BEING_ISSUED;
+    }
+    return CertificateState.Source.READY;
+  }
+
+  private CertificateState.Bundle bundle(PlaneSecrets of, List<Pod> pods)
+      throws GeneralSecurityException {
+    Certificates bundle = of.bundle();
+    Certificates source = of.source();
+    boolean trusts = bundle.chain("ca.crt").containsAll(source.chain("ca.crt"));
+    boolean shows = bundle.pem("tls.crt").equals(source.pem("tls.crt"));
+    List<String> behind =
+        trusts ? behind(bundle, source, new Handshakes(of.plane(), pods)) : List.of();
+    Map.Entry<String, String> refreshed = of.refreshed();
+    return new CertificateState.Bundle(
+        trusts,
+        shows,
+        of.secrets().isStored(of.copyOfSource(), null),
+        behind,
+        pods.stream()
+            .map(Pod::getMetadata)
+            .filter(pod ->
+                behind.contains(pod.getName())
+                    && !pod.getAnnotations().entrySet().contains(refreshed))
+            .map(ObjectMeta::getName)
+            .toList(),
+        !of.hasApplicationSecret()
+            || of.secrets().isStored(of.application(), of.applicationMetadata()));
+  }
+
+  /// A renewal under the same CA does not wait. Otherwise one unreachable member could let all
+  /// certificates expire.
+  private List<String> behind(Certificates bundle, Certificates source, Handshakes members)
+      throws GeneralSecurityException {
+    List<X509Certificate> trusted = bundle.chain("ca.crt");
+    if (bundle.pem("tls.crt").equals(source.pem("tls.crt"))) {
+      return source.chain("ca.crt").containsAll(trusted)
+          ? withOldNames(source, members)
+          : members.notShowing(source);
+    }
+    boolean sameAuthority =
+        trusted.stream()
+            .allMatch(each ->
+                CertificateCheck.isTrustAnchorOf(each, bundle)
+                    == CertificateCheck.isTrustAnchorOf(each, source));
+    return sameAuthority ? List.of() : members.notAccepting(source);
+  }
+
+  /// Clients need a new name as soon as the cluster is Ready. The members are asked only until they
+  /// have it.
+  private List<String> withOldNames(Certificates source, Handshakes members)
+      throws GeneralSecurityException {
+    if (members.plane() != Plane.CLIENT || source.pem("tls.crt").equals(namesArrivedOf)) {
+      return List.of();
+    }
+    List<String> behind = members.showingOtherNames(source);
+    namesArrivedOf = behind.isEmpty() ? source.pem("tls.crt") : null;
+    return behind;
+  }
+}

@@ -1,0 +1,106 @@
+package io.kvorum.operator.certificates;
+
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Issues certificates and rotates them without breaking trust: first members trust both CAs, then
+/// they get the new certificate, then the old CA is removed. A kubelet may take minutes to deliver
+/// a Secret, so each step waits for proof that the previous one has arrived.
+public final class CertificateRules {
+  private CertificateRules() {}
+
+  /// The writes that are due.
+  public static Stream<Step> next(Situation s) {
+    return steps(s.observed().certificates()).filter(step -> !(step instanceof Step.Wait));
+  }
+
+  /// What the certificates need or wait for; empty if they are up to date.
+  public static Optional<String> progress(CertificateState state) {
+    return steps(state).map(Step::reason).findFirst();
+  }
+
+  /// What the user has to fix: a source that cannot be used, or a write that Kubernetes refuses.
+  public static Optional<String> fault(ObservedState observed) {
+    return Optional.ofNullable(observed.certificates().fault())
+        .or(() ->
+            steps(observed.certificates())
+                .filter(observed.refused().steps()::containsKey)
+                .map(step -> step.reason() + ": " + observed.refused().steps().get(step))
+                .findFirst());
+  }
+
+  private static Stream<Step> steps(CertificateState state) {
+    return state.planes().stream().flatMap(CertificateRules::steps);
+  }
+
+  private static Stream<Step> steps(CertificateState.OfPlane state) {
+    Plane plane = state.plane();
+    CertificateState.Bundle bundle = state.bundle();
+    return switch (state.source()) {
+      case NEEDS_AUTHORITY ->
+          write(plane, Step.CertificateChange.ISSUE_AUTHORITY, "updating the Secret of the CA");
+      case NEEDS_CERTIFICATE ->
+          write(
+              plane,
+              Step.CertificateChange.ISSUE_CERTIFICATE,
+              "updating the Secret of the members' certificate");
+      case NEEDS_REQUEST ->
+          write(
+              plane,
+              Step.CertificateChange.REQUEST_CERTIFICATE,
+              "asking cert-manager for a certificate");
+      case BEING_ISSUED ->
+          Stream.of(new Step.Wait(plane.about("cert-manager has not issued the certificate yet")));
+      case READY ->
+          bundle == null
+              ? write(
+                  plane, Step.CertificateChange.COPY_SOURCE, "giving the members their certificate")
+              : Stream.concat(
+                  bundle.applicationSecretIsCurrent()
+                      ? Stream.empty()
+                      : write(
+                          plane,
+                          Step.CertificateChange.UPDATE_APPLICATION_SECRET,
+                          "updating the Secret for applications"),
+                  rotate(plane, bundle));
+    };
+  }
+
+  private static Stream<Step> rotate(Plane plane, CertificateState.Bundle bundle) {
+    if (!bundle.trustsSource()) {
+      return write(
+          plane,
+          Step.CertificateChange.TRUST_NEW_AUTHORITY,
+          "distributing the new CA to the members");
+    }
+    if (!bundle.behind().isEmpty()) {
+      String reason =
+          plane.about(
+              "waiting for Pods %s to %s"
+                  .formatted(
+                      String.join(", ", bundle.behind()),
+                      bundle.showsSource() ? "present the new certificate" : "trust the new CA"));
+      return Stream.concat(
+          bundle.unrefreshed().stream().map(member -> new Step.RefreshMount(member, plane, reason)),
+          Stream.of(new Step.Wait(reason)));
+    }
+    if (!bundle.showsSource()) {
+      return write(
+          plane,
+          Step.CertificateChange.USE_NEW_CERTIFICATE,
+          "distributing the new certificate to the members");
+    }
+    return bundle.equalsSource()
+        ? Stream.empty()
+        : write(plane, Step.CertificateChange.COPY_SOURCE, "completing the members' Secret");
+  }
+
+  private static Stream<Step> write(Plane plane, Step.CertificateChange change, String reason) {
+    return Stream.of(new Step.UpdateCertificates(plane, change, plane.about(reason)));
+  }
+}

@@ -1,0 +1,116 @@
+package io.kvorum.operator.certificates;
+
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.MetadataSpec;
+import io.kvorum.node.net.tls.Pem;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.RecentWrites;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
+import java.net.HttpURLConnection;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Performs the steps of [CertificateRules]. A Secret is written only if it is still as observed.
+public final class CertificateSteps {
+  private final Function<Plane, PlaneSecrets> planes;
+
+  CertificateSteps(Function<Plane, PlaneSecrets> planes) {
+    this.planes = planes;
+  }
+
+  public StepOutcome perform(Step.UpdateCertificates step) {
+    PlaneSecrets of = planes.apply(step.plane());
+    try {
+      switch (step.change()) {
+        case ISSUE_AUTHORITY -> write(of, of.authority().own(), null);
+        case ISSUE_CERTIFICATE -> write(of, of.source(), null);
+        case REQUEST_CERTIFICATE -> request(of.request());
+        case TRUST_NEW_AUTHORITY ->
+            write(of, of.bundle().with("ca.crt", authorities(of.bundle(), of.source())), null);
+        case USE_NEW_CERTIFICATE ->
+            write(
+                of,
+                of.source().with("ca.crt", of.bundle().pem("ca.crt")).in(of.bundle().secret()),
+                null);
+        case COPY_SOURCE -> write(of, of.copyOfSource(), null);
+        case UPDATE_APPLICATION_SECRET -> write(of, of.application(), of.applicationMetadata());
+      }
+      return new StepOutcome.Made();
+    } catch (GeneralSecurityException e) {
+      return new StepOutcome.Refused(String.valueOf(e.getMessage()));
+    } catch (KubernetesClientException e) {
+      return new StepOutcome.Refused(refusal(e));
+    }
+  }
+
+  /// The kubelet delivers changed Secrets at once when the Pod changes.
+  public StepOutcome perform(Step.RefreshMount step, RecentWrites recent) {
+    PlaneSecrets of = planes.apply(step.plane());
+    try {
+      recent.wrote(
+          of.client()
+              .pods()
+              .inNamespace(of.settings().naming().namespace())
+              .withName(step.member())
+              .patch(
+                  KubernetesClients.patch(PatchType.JSON_MERGE),
+                  Serialization.asJson(
+                      Map.of("metadata", Map.of("annotations", Map.ofEntries(of.refreshed()))))));
+      return new StepOutcome.Made();
+    } catch (CertificateException e) {
+      return new StepOutcome.Refused(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// An admission webhook that changes what is written would otherwise keep the operator writing.
+  private static void write(PlaneSecrets of, Certificates content, @Nullable MetadataSpec metadata)
+      throws CertificateException {
+    of.secrets().write(content, metadata);
+    if (!of.secrets().isStored(content, metadata)) {
+      throw new CertificateException(
+          "Kubernetes changed Secret %s while storing it; check its admission webhooks"
+              .formatted(content.secret()));
+    }
+  }
+
+  private static void request(CertManagerRequest request) throws CertificateException {
+    request.write();
+    if (!request.isCurrent()) {
+      throw new CertificateException(
+          "Kubernetes changed the Certificate while storing it; check its admission webhooks");
+    }
+  }
+
+  private static String authorities(Certificates bundle, Certificates source)
+      throws CertificateException {
+    var both = new StringBuilder();
+    for (X509Certificate each :
+        Stream.concat(bundle.chain("ca.crt").stream(), source.chain("ca.crt").stream())
+            .distinct()
+            .toList()) {
+      both.append(Pem.text("CERTIFICATE", each.getEncoded()));
+    }
+    return both.toString();
+  }
+
+  /// The message of a rejection; a transient error is thrown again. The administrator may have
+  /// withheld access to Secrets and Certificates on purpose.
+  static String refusal(KubernetesClientException e) {
+    String message = ApiRejection.messageOf(e).orElseThrow(() -> e);
+    return e.getCode() == HttpURLConnection.HTTP_FORBIDDEN
+        ? message
+            + "; if the operator lacks a permission, grant it (see the chart's rbac values), or use another certificate source"
+        : message;
+  }
+}

@@ -1,0 +1,114 @@
+package io.kvorum.operator.certificates;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.crds.MetadataSpec;
+import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Reads and writes a cluster's TLS Secrets during one reconciliation.
+public final class Secrets {
+
+  private final KubernetesClient client;
+  private final ClusterSettings settings;
+
+  /// The Secrets as they were read, so that writes use optimistic locking.
+  private final Map<String, Optional<Secret>> seen = new HashMap<>();
+
+  public Secrets(KubernetesClient client, ClusterSettings settings) {
+    this.client = client;
+    this.settings = settings;
+  }
+
+  private Optional<Secret> get(String name) {
+    return seen.computeIfAbsent(
+        name,
+        _ ->
+            Optional.ofNullable(
+                client.secrets().inNamespace(settings.naming().namespace()).withName(name).get()));
+  }
+
+  /// Reads a Secret's certificates. Missing keys, or a missing Secret, give empty strings.
+  public Certificates read(String name) {
+    Map<String, String> data = get(name).map(Secret::getData).orElse(Map.of());
+    var pems = new TreeMap<String, String>();
+    for (String key : Certificates.KEYS) {
+      pems.put(
+          key,
+          new String(
+              Base64.getDecoder().decode(data.getOrDefault(key, "")), StandardCharsets.UTF_8));
+    }
+    return new Certificates(name, pems);
+  }
+
+  /// Like `read`, but fails if the Secret exists and does not belong to this cluster.
+  Certificates readOwn(String name) throws CertificateException {
+    requireOwn(settings, get(name).orElse(null));
+    return read(name);
+  }
+
+  /// Also accepts an object of a previous cluster with the same name, whose members may still run.
+  static void requireOwn(ClusterSettings settings, @Nullable HasMetadata there)
+      throws CertificateException {
+    if (there != null
+        && !ClusterObjects.isOwn(settings, there)
+        && (!settings.naming().cluster().equals(there.getMetadata().getLabels().get(Labels.CLUSTER))
+            || Labels.clusterOf(there).isEmpty())) {
+      throw new CertificateException(
+          "%s %s already exists and does not belong to this cluster"
+              .formatted(there.getKind(), there.getMetadata().getName()));
+    }
+  }
+
+  /// Whether the Secret has this content and this metadata.
+  boolean isStored(Certificates wanted, @Nullable MetadataSpec own) throws CertificateException {
+    return readOwn(wanted.secret()).equals(wanted)
+        && get(wanted.secret())
+            .filter(there -> there.getMetadata().equals(metadata(wanted.secret(), own)))
+            .isPresent();
+  }
+
+  /// Creates or updates a Secret of the cluster. `own` goes on top of the inherited metadata.
+  void write(Certificates wanted, @Nullable MetadataSpec own) {
+    var secret = new Secret();
+    secret.setType("kubernetes.io/tls");
+    secret.setMetadata(metadata(wanted.secret(), own));
+    wanted
+        .pems()
+        .forEach((key, pem) ->
+            secret
+                .getData()
+                .put(
+                    key, Base64.getEncoder().encodeToString(pem.getBytes(StandardCharsets.UTF_8))));
+    seen.put(
+        wanted.secret(),
+        Optional.of(
+            get(wanted.secret()).isEmpty()
+                ? client.resource(secret).create()
+                : client.resource(secret).update()));
+  }
+
+  private ObjectMeta metadata(String name, @Nullable MetadataSpec own) {
+    return get(name)
+        .filter(there -> Labels.hasClusterLabels(settings, there))
+        .map(there -> Labels.inherit(there.getMetadata(), settings.inheritedMetadata().and(own)))
+        .orElseGet(() ->
+            ClusterObjects.metadata(settings, name, own)
+                .removeFromLabels(Labels.INSTANCE)
+                .withResourceVersion(
+                    get(name).map(old -> old.getMetadata().getResourceVersion()).orElse(null))
+                .build());
+  }
+}

@@ -1,0 +1,111 @@
+package io.kvorum.operator.cluster;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.recovery.RestoreRules;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Handles what a previous cluster of the same name left, before this one is bootstrapped.
+/// Otherwise two clusters could serve behind one Service.
+final class AdoptionRules {
+
+  private AdoptionRules() {}
+
+  /// Adopts orphaned running members. Retained volumes are adopted or ignored as the spec says, and
+  /// nothing is bootstrapped until it says so.
+  static Optional<Step> begin(Situation s) {
+    ObservedState.Earlier earlier = s.observed().leftovers().earlier();
+    if (s.clusterRecord().bootstrapped()) {
+      return Optional.empty();
+    }
+    if (!earlier.ending().isEmpty()) {
+      return Optional.of(
+          new Step.Wait(
+              "a previous cluster with this name is still being deleted: "
+                  + String.join(", ", earlier.ending())));
+    }
+    if (earlier.members()) {
+      return Optional.of(
+          new Step.AdoptMembers(
+              "adopting the running members of a previous cluster with this name"));
+    }
+    List<String> volumes = s.observed().existingVolumes();
+    if (volumes.isEmpty() || !s.observed().members().isEmpty()) {
+      return Optional.empty();
+    }
+    return switch (s.desired().existingVolumes()) {
+      case IGNORE -> ignore(s);
+      case WAIT ->
+          Optional.of(
+              new Step.Wait(
+                  ("PersistentVolumeClaims %s hold data of a previous cluster with this name;"
+                          + " set spec.storage.existingVolumes to Adopt to use the data, or to Ignore to"
+                          + " %s")
+                      .formatted(
+                          String.join(", ", volumes),
+                          RestoreRules.applies(s) ? "restore the backup" : "start empty")));
+      case ADOPT -> Optional.of(adopt(s, earlier, volumes));
+    };
+  }
+
+  /// Only a previous cluster's volumes can be ignored. If this one has volumes and no record, the
+  /// record was lost, and starting empty would form a second cluster.
+  private static Optional<Step> ignore(Situation s) {
+    return s.hasVolumesWithoutRecord()
+        ? Optional.of(
+            new Step.Wait(
+                "PersistentVolumeClaims %s hold data of this cluster, whose StoreState and StoreMembers are lost; set spec.storage.existingVolumes to Adopt"
+                    .formatted(String.join(", ", s.observed().leftovers().volumes().keySet()))))
+        : Optional.empty();
+  }
+
+  /// The volumes of several clusters cannot be adopted together, because one cluster's data would
+  /// be lost.
+  private static Step adopt(Situation s, ObservedState.Earlier earlier, List<String> volumes) {
+    String reason = "spec.storage.existingVolumes is Adopt";
+    if (earlier.areSeveral()) {
+      return new Step.Wait(
+          ("PersistentVolumeClaims hold data of several previous clusters with this"
+                  + " name: %s; remove the label kvorum.io/cluster from those you do not want to"
+                  + " adopt")
+              .formatted(
+                  earlier.volumes().stream()
+                      .map(each -> "[" + String.join(", ", each) + "]")
+                      .collect(Collectors.joining(" and "))));
+    }
+    return earlier.volumes().isEmpty()
+        ? new Step.UpdateClusterState(
+            s.formed(null)
+                .begin(ChangeType.ADOPT_VOLUMES, volumes.getFirst(), s.observed().now(), reason),
+            "starting the cluster from its existing volumes")
+        : new Step.AdoptMembers(reason);
+  }
+
+  /// Creates a StoreMember for each volume without one, while an adopted cluster has not responded
+  /// yet or StoreMembers are missing. The members learn the membership from their data.
+  static Stream<Step> adoptVolumes(Situation s) {
+    long recorded =
+        s.observed().members().stream().filter(m -> m.record().memberId() != null).count();
+    boolean recordsAreLost = recorded < s.clusterRecord().lastSeen().voters() && !s.hibernates();
+    boolean unheard = s.clusterRecord().clusterId() == null;
+    return s.clusterRecord().bootstrapped() && !s.listKnown() && (unheard || recordsAreLost)
+        ? s.observed().leftovers().volumes().entrySet().stream()
+            .map(volume -> adoptVolumes(s, volume.getKey(), volume.getValue()))
+        : Stream.empty();
+  }
+
+  private static Step adoptVolumes(Situation s, String name, Scheme scheme) {
+    return new Step.CreateStoreMember(
+        name,
+        s.naming().serial(name).orElseThrow(),
+        Step.Origin.EXISTING_VOLUME,
+        s.naming().peerUrl(name, scheme),
+        "its volume already exists");
+  }
+}

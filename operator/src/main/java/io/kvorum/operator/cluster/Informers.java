@@ -1,0 +1,193 @@
+package io.kvorum.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.CustomResource;
+import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
+import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.javaoperatorsdk.operator.processing.event.source.EventSource;
+import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.kvorum.crds.Api;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreState;
+import io.kvorum.operator.kubernetes.RecentWrites;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.ObjectCache;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// The informer caches for the clusters' objects and for Nodes. A change to an object triggers a
+/// reconciliation of the cluster named in its label.
+public final class Informers implements ObjectCache, RecentWrites {
+
+  /// The types that are watched in each namespace. The first is the primary resource.
+  public static final List<Class<? extends HasMetadata>> WATCHED =
+      List.of(
+          StoreCluster.class,
+          StoreMember.class,
+          StoreState.class,
+          StoreOperation.class,
+          Pod.class,
+          PersistentVolumeClaim.class,
+          Service.class,
+          ConfigMap.class,
+          PodDisruptionBudget.class);
+
+  private final Map<Class<?>, InformerEventSource<? extends HasMetadata, StoreCluster>> sources =
+      new LinkedHashMap<>();
+
+  private final boolean watchesNodes;
+
+  Informers(boolean watchesNodes) {
+    this.watchesNodes = watchesNodes;
+  }
+
+  /// Creates the informers. Called once, when the controller starts.
+  List<EventSource<?, StoreCluster>> start(EventSourceContext<StoreCluster> context) {
+    for (Class<? extends HasMetadata> type : WATCHED) {
+      if (!Api.GROUP.equals(HasMetadata.getGroup(type))) {
+        sources.put(type, ofCluster(type, context));
+      }
+    }
+    // These are watched without labels too: StoreMembers lead to the objects that lost theirs.
+    sources.put(StoreMember.class, unlabelled(StoreMember.class, context));
+    sources.put(StoreState.class, unlabelled(StoreState.class, context));
+    sources.put(StoreOperation.class, unlabelled(StoreOperation.class, context));
+    if (watchesNodes) {
+      sources.put(Node.class, nodes(context));
+    }
+    return List.copyOf(sources.values());
+  }
+
+  private static <T extends HasMetadata> InformerEventSource<T, StoreCluster> ofCluster(
+      Class<T> type, EventSourceContext<StoreCluster> context) {
+    return new InformerEventSource<>(
+        InformerEventSourceConfiguration.from(type, StoreCluster.class)
+            .withLabelSelector(Labels.CLUSTER)
+            .withNamespacesInheritedFromController()
+            .withSecondaryToPrimaryMapper(Informers::clusterOf)
+            .build(),
+        context);
+  }
+
+  private static <T extends HasMetadata> Set<ResourceID> clusterOf(T object) {
+    String cluster =
+        switch (object) {
+          case StoreMember member -> member.getSpec().clusterRef().name();
+          case StoreOperation operation -> OperationMapper.cluster(operation);
+          case StoreState state -> state.getMetadata().getName();
+          default -> object.getMetadata().getLabels().get(Labels.CLUSTER);
+        };
+    return cluster == null
+        ? Set.of()
+        : Set.of(new ResourceID(cluster, object.getMetadata().getNamespace()));
+  }
+
+  private static <T extends HasMetadata> InformerEventSource<T, StoreCluster> unlabelled(
+      Class<T> type, EventSourceContext<StoreCluster> context) {
+    return new InformerEventSource<>(
+        InformerEventSourceConfiguration.from(type, StoreCluster.class)
+            .withNamespacesInheritedFromController()
+            .withSecondaryToPrimaryMapper(Informers::clusterOf)
+            .build(),
+        context);
+  }
+
+  /// Node changes trigger no reconciliation, because heartbeats would do so constantly.
+  private static InformerEventSource<Node, StoreCluster> nodes(
+      EventSourceContext<StoreCluster> context) {
+    return new InformerEventSource<>(
+        InformerEventSourceConfiguration.from(Node.class, StoreCluster.class)
+            .withWatchAllNamespaces()
+            .withSecondaryToPrimaryMapper(_ -> Set.of())
+            .build(),
+        context);
+  }
+
+  @Override
+  public boolean knowsNodes() {
+    return watchesNodes;
+  }
+
+  @Override
+  public Optional<Node> node(String name) {
+    return watchesNodes ? source(Node.class).get(new ResourceID(name)) : Optional.empty();
+  }
+
+  @Override
+  public <T extends HasMetadata> List<T> list(Class<T> type, Naming cluster) {
+    var id = new ResourceID(cluster.cluster(), cluster.namespace());
+    return source(type)
+        .list(
+            cluster.namespace(),
+            object ->
+                object instanceof CustomResource<?, ?>
+                    ? clusterOf(object).contains(id)
+                    : Labels.isFor(cluster, object))
+        .toList();
+  }
+
+  /// The clusters whose records say that a rolling restart is in progress.
+  Stream<ResourceID> rollingOut(Stream<StoreCluster> clusters) {
+    return clusters.filter(this::rollsOut).map(ResourceID::fromResource);
+  }
+
+  private boolean rollsOut(StoreCluster cluster) {
+    ObjectMeta metadata = cluster.getMetadata();
+    try {
+      return Observer.clusterRecord(
+              get(StoreState.class, metadata.getNamespace(), metadata.getName()).orElse(null),
+              metadata.getUid())
+          .rollsOut();
+    } catch (IllegalArgumentException _) {
+      // That cluster's own status reports the record that cannot be read.
+      return false;
+    }
+  }
+
+  @Override
+  public <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name) {
+    return source(type).get(new ResourceID(name, namespace));
+  }
+
+  @SuppressWarnings("unchecked") // `start` puts each source under its own type.
+  private <T extends HasMetadata> InformerEventSource<T, StoreCluster> source(Class<T> type) {
+    var source = (InformerEventSource<T, StoreCluster>) sources.get(type);
+    if (source == null) {
+      throw new IllegalStateException("no cache of " + type.getSimpleName());
+    }
+    return source;
+  }
+
+  @Override
+  public void wrote(HasMetadata object) {
+    if (sources.containsKey(object.getClass())) {
+      remember(object);
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The source of an object's own class takes it.
+  private <T extends HasMetadata> void remember(T object) {
+    var source = source((Class<T>) object.getClass());
+    ResourceID id = ResourceID.fromResource(object);
+    source
+        .get(id)
+        .ifPresentOrElse(
+            before -> source.handleRecentResourceUpdate(id, object, before),
+            () -> source.handleRecentResourceCreate(id, object));
+  }
+}

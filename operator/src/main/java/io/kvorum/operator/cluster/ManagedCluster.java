@@ -1,0 +1,263 @@
+package io.kvorum.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.certificates.CertificateObserver;
+import io.kvorum.operator.cluster.status.ClusterFigures;
+import io.kvorum.operator.cluster.status.ErrorStatus;
+import io.kvorum.operator.cluster.status.OperatorMetrics;
+import io.kvorum.operator.cluster.status.StatusBuilder;
+import io.kvorum.operator.cluster.status.StepResult;
+import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.members.MemberCalls;
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.Decision;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.SeenRevisions;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Everything that the operator keeps in memory for one cluster, and the loop that uses it:
+/// observe, plan, perform one step, report. One thread at a time calls it.
+final class ManagedCluster implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ManagedCluster.class);
+
+  /// After a write, the next step follows immediately.
+  private static final Duration AFTER_A_WRITE = Duration.ofMillis(1);
+
+  /// The polling interval while the planner waits.
+  private static final Duration WHILE_WAITING = Duration.ofMillis(500);
+
+  /// A member whose image is already pulled starts within seconds, and that triggers no event.
+  private static final Duration WHILE_STARTING = Duration.ofMillis(100);
+
+  /// How long such a start is expected to take.
+  private static final Duration QUICK_START = Duration.ofSeconds(5);
+
+  /// The store intentionally rejects membership changes for a few seconds after a change.
+  private static final Duration AFTER_A_REFUSAL = Duration.ofSeconds(1);
+
+  /// A hung member causes no Kubernetes event, so a stable cluster is polled too.
+  private static final Duration STABLE_POLL_INTERVAL = Duration.ofSeconds(5);
+
+  /// Far more steps than a deletion has volumes.
+  private static final int MOST_DELETION_STEPS = 1_000;
+
+  /// What all clusters have in common.
+  record Shared(
+      KubernetesClient client,
+      Informers informers,
+      PodPolicy policy,
+      RolloutLimit rollouts,
+      SeenRevisions revisions,
+      EventRecorder events,
+      OperatorMetrics metrics,
+      Clock clock) {}
+
+  private final Shared shared;
+  private final ResourceID id;
+  private final AdminClient stores;
+  private final CertificateObserver certificates;
+  private final Observer observer;
+  private final StepExecutor executor;
+  private final RejectedSteps refusals = new RejectedSteps();
+
+  /// Kept while the spec is the same, because it caches the desired state.
+  private ClusterSettings settings;
+
+  private StoreClusterSpec spec;
+  private @Nullable String logged;
+
+  ManagedCluster(Shared shared, StoreCluster cluster) {
+    KubernetesClient client = shared.client();
+    var applied = new AppliedObjects();
+    this.shared = shared;
+    this.id = ResourceID.fromResource(cluster);
+    this.spec = cluster.getSpec();
+    this.settings = ClusterSettings.of(cluster, shared.policy());
+    this.stores = new AdminClient(shared.revisions());
+    this.certificates = new CertificateObserver(client);
+    this.observer =
+        new Observer(
+            client, shared.informers(), new MemberCalls(client, stores), applied, shared.clock());
+    this.executor = new StepExecutor(client, stores, shared.informers(), applied, certificates);
+  }
+
+  boolean manages(StoreCluster cluster) {
+    return settings.uid().equals(cluster.getMetadata().getUid());
+  }
+
+  /// Takes one step, and returns the time until the next.
+  ///
+  /// @param save writes the status, and returns false if the StoreCluster has changed
+  Duration reconcile(StoreCluster cluster, Predicate<StoreClusterStatus> save) {
+    ClusterView view = observe(cluster);
+    ObservedState observed = view.observed();
+    Decision decision = Planner.next(settings.desired(), observed);
+    Step step = decision.step();
+    StepOutcome outcome =
+        shared.rollouts().admit(id, observed.clusterRecord(), step)
+            ? refusals.record(
+                step, executor.perform(settings, view, step), shared.clock().instant())
+            : new StepOutcome.NotMade("another cluster has just begun a rolling restart");
+    var result = new StepResult(decision, outcome, stores.takeAccessDenied().orElse(null));
+    StoreClusterStatus before = cluster.getStatus();
+    StoreClusterStatus status =
+        StatusBuilder.of(cluster, settings, observed, view.details(), result);
+    shared
+        .metrics()
+        .reconciled(id, ClusterFigures.of(settings.desired(), observed, status), step, outcome);
+    announce(cluster, step, outcome);
+    // After a write, the next reconciliation starts immediately and can save minor changes.
+    boolean canWait =
+        outcome instanceof StepOutcome.Made
+            && before != null
+            && (step instanceof Step.UpdateOperationStatus
+                || essentials(status).equals(essentials(before)));
+    if (!canWait && !report(cluster, status, save)) {
+      return WHILE_WAITING;
+    }
+    return isStarting(observed, step) ? WHILE_STARTING : pause(step, outcome);
+  }
+
+  private ClusterView observe(StoreCluster cluster) {
+    followSpec(cluster);
+    // This includes the Pods of a previous cluster with the same name, which may be adopted.
+    CertificateState found =
+        certificates.observe(
+            settings,
+            shared.informers().list(Pod.class, settings.naming()),
+            shared.clock().instant());
+    settings = settings.withCaHash(found.authorities());
+    return observer.observe(
+        cluster,
+        settings,
+        new Observer.Surroundings(
+            found, refusals.at(shared.clock().instant()), shared.rollouts().ahead(id)));
+  }
+
+  /// An edit may be the fix for what Kubernetes refused, so everything is tried again.
+  private void followSpec(StoreCluster cluster) {
+    if (!cluster.getSpec().equals(spec)) {
+      settings = ClusterSettings.of(cluster, shared.policy());
+      spec = cluster.getSpec();
+      refusals.clear();
+    }
+  }
+
+  /// Takes all steps of a deletion. Nothing calls again once the StoreCluster is gone.
+  void delete(StoreCluster cluster, boolean vanished) {
+    followSpec(cluster);
+    var ownership = new Ownership(shared.client(), shared.informers());
+    for (int steps = 0; steps < MOST_DELETION_STEPS; steps++) {
+      Step step = Planner.next(settings.desired(), ownership.observeDeletion(settings, vanished));
+      if (step instanceof Step.Done) {
+        return;
+      }
+      announce(cluster, step, executor.perform(settings, step));
+    }
+  }
+
+  void reportFailure(StoreCluster cluster, Exception cause, Predicate<StoreClusterStatus> save) {
+    StoreClusterStatus status = ErrorStatus.of(cluster, cause, shared.clock().instant());
+    shared.metrics().failed(id, status);
+    report(cluster, status, save);
+  }
+
+  private boolean report(
+      StoreCluster cluster, StoreClusterStatus status, Predicate<StoreClusterStatus> save) {
+    if (status.equals(cluster.getStatus())) {
+      return true;
+    }
+    boolean saved = save.test(status);
+    if (saved) {
+      StatusBuilder.news(cluster.getStatus(), status)
+          .forEach(problem ->
+              shared.events().record(cluster, true, problem.reason(), problem.message()));
+    }
+    return saved;
+  }
+
+  /// The parts of the status that users and tools act on.
+  private static List<?> essentials(StoreClusterStatus status) {
+    return Arrays.asList(
+        status.observedGeneration(),
+        status.health(),
+        status.clusterID(),
+        status.readyReplicas(),
+        status.votingReplicas(),
+        Objects.requireNonNullElse(status.conditions(), List.<Condition>of()).stream()
+            .map(each -> each.getStatus() + each.getReason())
+            .toList());
+  }
+
+  private static boolean isStarting(ObservedState observed, Step step) {
+    ClusterRecord.Operation operation = observed.clusterRecord().operation();
+    return step instanceof Step.Wait
+        && operation != null
+        && Duration.between(operation.startedAt(), observed.now()).abs().compareTo(QUICK_START) < 0;
+  }
+
+  private static Duration pause(Step step, StepOutcome outcome) {
+    return switch (outcome) {
+      case StepOutcome.Made _, StepOutcome.Refused _ -> AFTER_A_WRITE;
+      case StepOutcome.Conflict _, StepOutcome.NotMade _ -> AFTER_A_REFUSAL;
+      case StepOutcome.Nothing _ ->
+          step instanceof Step.Done ? STABLE_POLL_INTERVAL : WHILE_WAITING;
+    };
+  }
+
+  /// Logs one line per step, and records its Event. A repeated wait is logged once.
+  private void announce(StoreCluster cluster, Step step, StepOutcome outcome) {
+    String line =
+        (step.member() + " " + step.action().text()).strip()
+            + ": "
+            + step.reason()
+            + switch (outcome) {
+              case StepOutcome.Refused(String why) -> "; rejected by Kubernetes: " + why;
+              case StepOutcome.Conflict(String why) -> "; failed: " + why;
+              case StepOutcome.NotMade(String why) -> "; failed: " + why;
+              case StepOutcome.Made _, StepOutcome.Nothing _ -> "";
+            };
+    boolean made = outcome instanceof StepOutcome.Made;
+    if (made || !line.equals(logged)) {
+      LOG.info("{}/{} {}", id.getNamespace().orElse(""), id.getName(), line);
+    }
+    logged = line;
+    if (made && step.action().hasEvent()) {
+      shared
+          .events()
+          .record(
+              cluster,
+              false,
+              step.action(),
+              (step.member().isEmpty() ? "" : step.member() + ": ") + step.reason());
+    }
+  }
+
+  /// Closes the connections, and removes the cluster from what all have in common.
+  @Override
+  public void close() {
+    stores.close();
+    shared.rollouts().forget(id);
+    shared.metrics().forget(id);
+  }
+}

@@ -1,0 +1,503 @@
+package io.kvorum.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.IntOrString;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreState;
+import io.kvorum.operator.certificates.CertificateRules;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.members.MemberCalls;
+import io.kvorum.operator.members.MemberMapper;
+import io.kvorum.operator.members.MemberStatusSource;
+import io.kvorum.operator.members.PodDryRun;
+import io.kvorum.operator.members.PodMapper;
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.MemberDetails;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.ObservedState.BootstrapState;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.ObjectCache;
+import io.kvorum.operator.objects.PodTemplate;
+import io.kvorum.operator.recovery.RecoveryObserver;
+import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.operator.store.StatusReply;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Observes one cluster.
+public final class Observer {
+
+  private final KubernetesClient client;
+  private final ObjectCache caches;
+  private final MemberStatusSource store;
+  private final AppliedObjects applied;
+  private final PodDryRun trial;
+  private final RecoveryObserver recoveries;
+  private final Clock clock;
+
+  public Observer(
+      KubernetesClient client,
+      ObjectCache caches,
+      MemberStatusSource store,
+      AppliedObjects applied,
+      Clock clock) {
+    this.client = client;
+    this.caches = caches;
+    this.store = store;
+    this.applied = applied;
+
+    this.trial = new PodDryRun(client);
+    this.recoveries = new RecoveryObserver(client, caches, clock);
+    this.clock = clock;
+  }
+
+  /// What the caller has found out itself.
+  ///
+  /// @param refused the steps that Kubernetes recently rejected
+  public record Surroundings(
+      CertificateState certificates, Map<Step, String> refused, List<String> rolloutsAhead) {}
+
+  /// The record in a StoreState. A new cluster has none yet.
+  public static ClusterRecord clusterRecord(@Nullable StoreState state, String uid) {
+    return StoreStates.read(state, uid, ClusterRecord.class).orElse(ClusterRecord.NONE);
+  }
+
+  public ClusterView observe(StoreCluster cluster, ClusterSettings settings, Surroundings around) {
+    Naming naming = settings.naming();
+    StoreState state =
+        caches.get(StoreState.class, naming.namespace(), naming.cluster()).orElse(null);
+    ClusterRecord clusterRecord = clusterRecord(state, settings.uid());
+    Map<String, StoreMember> records = records(settings);
+    RecoveryRecord recovery = clusterRecord.origin().recovery();
+    Map<String, Pod> pods = pods(settings, recovery != null);
+    MemberStatusSource.Answers answers = store.ask(settings, clusterRecord, records.values(), pods);
+    Map<String, StatusOutcome> statuses = answers.statuses();
+    Map<String, PersistentVolumeClaim> volumes = volumes(naming);
+    var members = new ArrayList<ObservedMember>();
+    for (StoreMember record : records.values()) {
+      String name = record.getMetadata().getName();
+      members.add(
+          member(
+              record,
+              podState(settings, pods.get(name)),
+              volume(settings, record, volumes.get(name)),
+              MemberCalls.health(clusterRecord, statuses.get(name))));
+    }
+    Instant now = clock.instant();
+    var observed =
+        new ObservedState(
+            now,
+            clusterRecord,
+            supports(
+                cluster,
+                settings,
+                mislabelled(
+                    settings,
+                    members,
+                    Stream.of(
+                            records.values(),
+                            volumes.values(),
+                            pods.values(),
+                            Stream.ofNullable(state).toList(),
+                            caches.list(ConfigMap.class, naming))
+                        .flatMap(Collection::stream))),
+            members,
+            answers.list(),
+            clusterId(statuses),
+            leftovers(settings, records, pods, volumes),
+            new ObservedState.Refused(
+                podRefusal(settings, around.certificates(), pods.values()).orElse(null),
+                around.refused()),
+            OperationMapper.requests(caches.list(StoreOperation.class, naming)),
+            recoveries.observe(
+                cluster,
+                clusterRecord,
+                recovery == null ? null : candidate(settings, recovery),
+                statuses.values(),
+                pods),
+            around.certificates(),
+            around.rolloutsAhead());
+    return new ClusterView(
+        observed, details(pods, statuses, now), answers.endpoints(), records, state);
+  }
+
+  /// Why the desired Pod cannot be created.
+  private Optional<String> podRefusal(
+      ClusterSettings settings, CertificateState certificates, Collection<Pod> pods) {
+    if (!certificates.usable()) {
+      return Optional.of(
+          Objects.requireNonNullElseGet(
+              certificates.fault(),
+              () ->
+                  CertificateRules.progress(certificates)
+                      .orElse("the members have no certificates yet")));
+    }
+    return PodTemplate.fault(settings)
+        .or(() ->
+            caches.mayCreatePods(settings.naming().namespace())
+                ? trial.refusal(settings, pods, clock.instant())
+                : Optional.empty());
+  }
+
+  /// A recovery's new member is in no cache, and is not asked for its status.
+  private ObservedMember candidate(ClusterSettings settings, RecoveryRecord recovery) {
+    Naming naming = settings.naming();
+    String name = recovery.member();
+    StoreMember record =
+        ClusterObjects.record(
+            settings,
+            new Step.CreateStoreMember(
+                name, naming.serial(name).orElse(0), Step.Origin.FIRST, recovery.peerUrl(), ""));
+    Pod pod = client.pods().inNamespace(naming.namespace()).withName(name).get();
+    return member(
+        record,
+        podState(settings, pod != null && ClusterObjects.isOwn(settings, pod) ? pod : null),
+        volume(settings, record, null),
+        new MemberHealth.Silent("it was not asked"));
+  }
+
+  /// A recovery must not miss a Pod that the cache does not show yet.
+  private Map<String, Pod> pods(ClusterSettings settings, boolean uncached) {
+    Naming naming = settings.naming();
+    Map<String, Pod> pods = new TreeMap<>();
+    List<Pod> labelled =
+        uncached
+            ? client
+                .pods()
+                .inNamespace(naming.namespace())
+                .withLabel(Labels.CLUSTER, naming.cluster())
+                .list()
+                .getItems()
+            : caches.list(Pod.class, naming);
+    for (Pod pod : labelled) {
+      if (Labels.areOf(settings, pod.getMetadata().getLabels())) {
+        pods.put(pod.getMetadata().getName(), pod);
+      }
+    }
+    return pods;
+  }
+
+  private Map<String, StoreMember> records(ClusterSettings settings) {
+    var records = new LinkedHashMap<String, StoreMember>();
+    caches.list(StoreMember.class, settings.naming()).stream()
+        .filter(r -> ClusterObjects.isOwn(settings, r))
+        .filter(r -> r.getMetadata().getDeletionTimestamp() == null)
+        .sorted(Comparator.comparingInt(Observer::serial))
+        .forEach(r -> records.put(r.getMetadata().getName(), r));
+    return records;
+  }
+
+  private static int serial(StoreMember record) {
+    return record.getSpec().serial();
+  }
+
+  private Map<String, PersistentVolumeClaim> volumes(Naming naming) {
+    var volumes = new TreeMap<String, PersistentVolumeClaim>();
+    for (PersistentVolumeClaim volume : caches.list(PersistentVolumeClaim.class, naming)) {
+      volumes.put(volume.getMetadata().getName(), volume);
+    }
+    return volumes;
+  }
+
+  private static String clusterId(Map<String, StatusOutcome> statuses) {
+    for (StatusOutcome outcome : statuses.values()) {
+      if (outcome instanceof StatusOutcome.Replied(var reply) && !reply.leader().isEmpty()) {
+        return reply.clusterId();
+      }
+    }
+    return "";
+  }
+
+  private static ObservedMember member(
+      StoreMember stored, PodState pod, ReadResult<VolumeState> volume, MemberHealth health) {
+    String created = stored.getMetadata().getCreationTimestamp();
+    return new ObservedMember(
+        stored.getMetadata().getName(),
+        serial(stored),
+        stored.getSpec().seed(),
+        created == null ? Instant.EPOCH : Instant.parse(created),
+        MemberMapper.record(stored),
+        pod,
+        volume,
+        health);
+  }
+
+  private PodState podState(ClusterSettings settings, @Nullable Pod pod) {
+    if (pod == null) {
+      return new PodState.Absent();
+    }
+    String node = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
+    Optional<Node> found = node == null ? Optional.empty() : caches.node(node);
+    return PodMapper.state(settings, pod, found, caches.knowsNodes(), clock.instant());
+  }
+
+  /// On a cache miss, reads the claim from the API server. The cache may be stale, and holds only
+  /// claims with the operator's labels.
+  private ReadResult<VolumeState> volume(
+      ClusterSettings settings, StoreMember record, @Nullable PersistentVolumeClaim cached) {
+    if (cached != null) {
+      return new ReadResult.Known<>(volumeState(settings, record, cached));
+    }
+    try {
+      PersistentVolumeClaim there =
+          client
+              .persistentVolumeClaims()
+              .inNamespace(settings.naming().namespace())
+              .withName(record.getMetadata().getName())
+              .get();
+      return new ReadResult.Known<>(
+          there == null ? new VolumeState.Absent() : volumeState(settings, record, there));
+    } catch (KubernetesClientException e) {
+      return new ReadResult.Unknown<>("cannot read the PersistentVolumeClaim: " + e.getMessage());
+    }
+  }
+
+  private static VolumeState volumeState(
+      ClusterSettings settings, StoreMember record, PersistentVolumeClaim claim) {
+    boolean known = claim.getMetadata().getUid().equals(MemberMapper.record(record).volumeUid());
+    if (!known && !Labels.areOf(settings, claim.getMetadata().getLabels())) {
+      return new VolumeState.Foreign();
+    }
+    String phase = claim.getStatus() == null ? "" : claim.getStatus().getPhase();
+    return new VolumeState.Present(
+        claim.getMetadata().getUid(),
+        claim.getMetadata().getDeletionTimestamp() != null,
+        "Lost".equals(phase),
+        bytes(claim.getSpec().getResources().getRequests()),
+        bytes(claim.getStatus() == null ? null : claim.getStatus().getCapacity()));
+  }
+
+  private static long bytes(@Nullable Map<String, Quantity> resources) {
+    Quantity size = resources == null ? null : resources.get("storage");
+    return size == null ? 0 : ClusterSettings.bytes(size);
+  }
+
+  /// A claim that was never bound has no data, and no Pod can mount a claim that is being deleted.
+  private static boolean mayHoldData(PersistentVolumeClaim claim) {
+    return claim.getMetadata().getDeletionTimestamp() == null
+        && (claim.getStatus() == null
+            || !"Pending".equals(claim.getStatus().getPhase())
+            || claim.getSpec().getVolumeName() != null);
+  }
+
+  private ObservedState.Supports supports(
+      StoreCluster cluster, ClusterSettings settings, List<ObservedState.ObjectName> mislabelled) {
+    Naming naming = settings.naming();
+    // Others may copy the labels to their own Services, but not the owner.
+    List<String> formerServices =
+        caches.list(Service.class, naming).stream()
+            .filter(each -> ClusterObjects.isOwned(settings, each) && !each.isMarkedForDeletion())
+            .map(each -> each.getMetadata().getName())
+            .filter(name ->
+                !name.equals(naming.peerService()) && !name.equals(settings.clientService()))
+            .sorted()
+            .toList();
+    return new ObservedState.Supports(
+        isCurrent(ClusterObjects.peerService(settings)),
+        isCurrent(ClusterObjects.clientService(settings)),
+        formerServices,
+        caches
+            .get(PodDisruptionBudget.class, naming.namespace(), naming.cluster())
+            .map(budget -> minAvailable(settings, budget))
+            .orElse(OptionalInt.empty()),
+        caches
+            .get(ConfigMap.class, naming.namespace(), naming.bootstrapState())
+            .filter(m -> Labels.areOf(settings, m.getMetadata().getLabels()))
+            .map(Observer::bootstrapState)
+            .orElse(BootstrapState.ABSENT),
+        cluster.hasFinalizer(Labels.FINALIZER),
+        mislabelled,
+        cluster.getStatus() != null && cluster.getStatus().clusterID() != null);
+  }
+
+  private boolean isCurrent(Service wanted) {
+    return caches
+        .get(Service.class, wanted.getMetadata().getNamespace(), wanted.getMetadata().getName())
+        .filter(there -> applied.isCurrent(there, wanted))
+        .isPresent();
+  }
+
+  /// The cluster's objects whose metadata needs repair. A volume that lost its labels is missing
+  /// from the cache, and is known by its UID.
+  private static List<ObservedState.ObjectName> mislabelled(
+      ClusterSettings settings,
+      List<ObservedMember> members,
+      Stream<? extends HasMetadata> cached) {
+    List<? extends HasMetadata> own =
+        cached.filter(object -> ClusterObjects.isOwn(settings, object)).toList();
+    Stream<ObservedState.ObjectName> uncached =
+        members.stream()
+            .filter(member ->
+                member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+                    && volume.uid().equals(member.record().volumeUid())
+                    && own.stream()
+                        .noneMatch(object -> volume.uid().equals(object.getMetadata().getUid())))
+            .map(member ->
+                new ObservedState.ObjectName(ObservedState.ObjectName.Kind.VOLUME, member.name()));
+    return Stream.concat(
+            uncached,
+            own.stream()
+                .filter(object -> !ClusterObjects.hasItsMetadata(settings, object))
+                .map(Ownership::name))
+        .toList();
+  }
+
+  private OptionalInt minAvailable(ClusterSettings settings, PodDisruptionBudget budget) {
+    IntOrString minimum = budget.getSpec() == null ? null : budget.getSpec().getMinAvailable();
+    Integer value = minimum == null ? null : minimum.getIntVal();
+    return value != null
+            && applied.isCurrent(budget, ClusterObjects.disruptionBudget(settings, value))
+        ? OptionalInt.of(value)
+        : OptionalInt.empty();
+  }
+
+  private static BootstrapState bootstrapState(ConfigMap map) {
+    String state =
+        map.getData() == null ? "" : map.getData().getOrDefault("initial-cluster-state", "");
+    return state.equals("new") ? BootstrapState.NEW : BootstrapState.EXISTING;
+  }
+
+  private ObservedState.Leftovers leftovers(
+      ClusterSettings settings,
+      Map<String, StoreMember> records,
+      Map<String, Pod> pods,
+      Map<String, PersistentVolumeClaim> volumes) {
+    var strays = new ArrayList<ObservedState.Stray>();
+    pods.forEach((name, pod) -> {
+      if (!records.containsKey(name)) {
+        strays.add(
+            new ObservedState.Stray(
+                name,
+                pod.getMetadata().getUid(),
+                pod.getMetadata().getDeletionTimestamp() != null));
+      }
+    });
+    var orphans = new TreeMap<String, Scheme>();
+    int highest = 0;
+    for (var volume : volumes.entrySet()) {
+      highest = Math.max(highest, settings.naming().serial(volume.getKey()).orElse(0));
+      if (!records.containsKey(volume.getKey())
+          && mayHoldData(volume.getValue())
+          && Labels.areOf(settings, volume.getValue().getMetadata().getLabels())) {
+        String scheme = PodMapper.annotation(volume.getValue(), Labels.PEER_SCHEME);
+        orphans.put(
+            volume.getKey(),
+            scheme.isEmpty() ? settings.desired().peerScheme() : Scheme.of(scheme + ":"));
+      }
+    }
+    return new ObservedState.Leftovers(
+        strays, orphans, highest, earlier(settings, volumes.values()));
+  }
+
+  private ObservedState.Earlier earlier(
+      ClusterSettings settings, Collection<PersistentVolumeClaim> volumes) {
+    List<StoreMember> records = caches.list(StoreMember.class, settings.naming());
+    return new ObservedState.Earlier(
+        Stream.of(caches.list(Pod.class, settings.naming()), records, volumes)
+            .flatMap(Collection::stream)
+            .filter(object -> !ClusterObjects.isOwn(settings, object))
+            .filter(object -> !ClusterObjects.isOrphan(settings, object))
+            .map(object -> object.getKind() + " " + object.getMetadata().getName())
+            .sorted()
+            .toList(),
+        records.stream().anyMatch(record -> ClusterObjects.isOrphan(settings, record)),
+        List.copyOf(
+            volumes.stream()
+                .filter(volume -> ClusterObjects.isOrphan(settings, volume) && mayHoldData(volume))
+                .collect(
+                    Collectors.groupingBy(
+                        Labels::clusterOf,
+                        LinkedHashMap::new,
+                        Collectors.mapping(
+                            volume -> volume.getMetadata().getName(), Collectors.toList())))
+                .values()));
+  }
+
+  private Map<String, MemberDetails> details(
+      Map<String, Pod> pods, Map<String, StatusOutcome> statuses, Instant now) {
+    var details = new TreeMap<String, MemberDetails>();
+    pods.forEach((name, pod) -> {
+      StatusReply reply =
+          statuses.get(name) instanceof StatusOutcome.Replied(StatusReply said) ? said : null;
+      details.put(
+          name,
+          new MemberDetails(
+              pod.getSpec().getNodeName(),
+              reply == null ? null : reply.version(),
+              reply == null ? 0 : reply.featureLevel(),
+              reply == null ? 0 : reply.dbSize(),
+              reply == null ? List.of() : reply.alarms(),
+              trouble(pod, reply != null, now).orElse(null),
+              PodMapper.created(pod)));
+    });
+    return details;
+  }
+
+  private Optional<String> trouble(Pod pod, boolean answers, Instant now) {
+    boolean slow = now.isAfter(PodMapper.readinessSince(pod).plus(PodMapper.SLOW_TO_START));
+    return PodMapper.messageOf(pod)
+        .filter(_ -> !answers && !PodMapper.awaitsVolume(pod, now))
+        .or(() -> slow && PodMapper.isBeingCreated(pod) ? latestWarning(pod) : Optional.empty())
+        .or(() -> PodMapper.otherContainer(pod, slow));
+  }
+
+  /// The message of the Pod's latest Event if that is a Warning, and otherwise empty. The kubelet
+  /// reports a failed mount only through an Event.
+  private Optional<String> latestWarning(Pod pod) {
+    try {
+      return client
+          .v1()
+          .events()
+          .inNamespace(pod.getMetadata().getNamespace())
+          .withField("involvedObject.uid", pod.getMetadata().getUid())
+          .list()
+          .getItems()
+          .stream()
+          .filter(event -> event.getLastTimestamp() != null)
+          .max(Comparator.comparing(Event::getLastTimestamp))
+          .filter(event -> "Warning".equals(event.getType()))
+          // This is normal while a volume is still attached to its previous node.
+          .filter(event -> !"FailedAttachVolume".equals(event.getReason()))
+          .map(Event::getMessage);
+    } catch (KubernetesClientException _) {
+      return Optional.empty();
+    }
+  }
+}

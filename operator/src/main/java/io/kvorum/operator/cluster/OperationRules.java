@@ -1,0 +1,232 @@
+package io.kvorum.operator.cluster;
+
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.model.ListedMember;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.OperationRequest.Phase;
+import io.kvorum.operator.model.OperationRequest.Progress;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.recovery.RecoveryRequests;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Starts, rejects and completes StoreOperations, one at a time.
+///
+/// A running operation adds one goal to the spec: the member with this ID is the leader, or is
+/// removed. The planner works towards it with its usual rules, and the operation succeeds when the
+/// goal is observed. No list of steps is stored, so the operator may crash and the operation may be
+/// deleted at any point. Only a recovery has stages; see [RecoveryRequests].
+final class OperationRules {
+
+  /// How long an operation waits for an unhealthy cluster. An election or a restart takes less.
+  private static final Duration WAIT_LIMIT = Duration.ofSeconds(30);
+
+  /// The timeout of a leadership transfer, including the wait before it.
+  private static final Duration MOVE_LIMIT = Duration.ofMinutes(1);
+
+  private OperationRules() {}
+
+  /// The status updates that the StoreOperations need.
+  static Stream<Step> answer(Situation s) {
+    return s.observed().requests().stream()
+        .flatMap(request -> {
+          Progress next = progress(s, request);
+          return next.equals(request.progress())
+              ? Stream.empty()
+              : Stream.of(new Step.UpdateOperationStatus(request, next));
+        });
+  }
+
+  private static Progress progress(Situation s, OperationRequest request) {
+    if (s.desired().replicas() == 0) {
+      return RecoveryRequests.completed(s, request)
+          .orElseGet(() ->
+              failed(request, Reason.HIBERNATED, "the cluster is hibernated: spec.replicas is 0"));
+    }
+    if (s.desired().paused()) {
+      return request.runs()
+          ? request
+              .progress()
+              .to(Phase.RUNNING, Reason.PAUSED, "the operation resumes when spec.paused is false")
+          : failed(
+              request, Reason.PAUSED, "the cluster is paused; set its spec.paused to false first");
+    }
+    return RecoveryRequests.superseded(s, request)
+        .orElseGet(() ->
+            switch (request.type()) {
+              case MOVE_LEADER -> request.runs() ? followMove(s, request) : queue(s, request);
+              case REPLACE_MEMBER ->
+                  request.runs() ? followReplacement(s, request) : queue(s, request);
+              case RECOVER_QUORUM -> RecoveryRequests.progress(s, request);
+            });
+  }
+
+  private static Progress queue(Situation s, OperationRequest request) {
+    OperationRequest first = s.request().orElseThrow();
+    return request.equals(first)
+        ? admit(s, request)
+        : request
+            .progress()
+            .to(
+                request.progress().phase(),
+                Reason.QUEUED,
+                "waiting for StoreOperation %s to finish".formatted(first.name()));
+  }
+
+  private static Progress admit(Situation s, OperationRequest request) {
+    if (!s.clusterRecord().bootstrapped()) {
+      return waitOrFail(s, request, Reason.FORMING, "the cluster is not bootstrapped yet");
+    }
+    if (!s.listKnown() || !s.hasQuorum()) {
+      return waitOrFail(s, request, Reason.NO_QUORUM, "the cluster has no quorum");
+    }
+    if (request.member().isEmpty()) {
+      return s.leader()
+          .flatMap(s::successorOf)
+          .map(listed -> running(request, listed.name(), listed.entry().id()))
+          .orElseGet(() ->
+              failed(
+                  request,
+                  Reason.NO_OTHER_VOTER,
+                  "there is no other healthy voter to transfer leadership to"));
+    }
+    return s.listedMembers().stream()
+        .filter(listed -> listed.member() != null && listed.name().equals(request.member()))
+        .findFirst()
+        .map(listed -> admit(s, request, listed))
+        .orElseGet(() ->
+            failed(
+                request,
+                Reason.NO_SUCH_MEMBER,
+                "the cluster has no member %s; its voters are %s"
+                    .formatted(request.member(), names(s.ownVoters()))));
+  }
+
+  private static Progress admit(Situation s, OperationRequest request, ListedMember listed) {
+    if (listed.entry().learner()) {
+      return failed(
+          request,
+          Reason.LEARNER,
+          listed.name() + " is still a learner; only a voter can lead or be replaced");
+    }
+    if (s.isSuspended(listed.member())) {
+      return failed(request, Reason.SUSPENDED, listed.name() + " is suspended; resume it first");
+    }
+    List<ListedMember> unhealthy = s.voters().stream().filter(voter -> !voter.healthy()).toList();
+    if (request.type() == OperationType.MOVE_LEADER && !listed.healthy()) {
+      return waitOrFail(
+          s,
+          request,
+          Reason.MEMBER_UNHEALTHY,
+          listed.name() + " is unhealthy and cannot become the leader");
+    }
+    if (request.type() == OperationType.REPLACE_MEMBER
+        && listed.healthy()
+        && !unhealthy.isEmpty()) {
+      return waitOrFail(
+          s, request, Reason.MEMBER_UNHEALTHY, healthyAndNot(listed.name(), unhealthy.getFirst()));
+    }
+    return running(request, listed.name(), listed.entry().id());
+  }
+
+  private static Progress running(OperationRequest request, String member, String id) {
+    String message =
+        request.type() == OperationType.MOVE_LEADER
+            ? "transferring leadership to " + member
+            : "a new member is replacing " + member;
+    return new Progress(Phase.RUNNING, Reason.RUNNING, message, member, id);
+  }
+
+  private static Progress followMove(Situation s, OperationRequest request) {
+    Progress now = request.progress();
+    if (s.leader().filter(listed -> listed.entry().id().equals(now.memberId())).isPresent()) {
+      return now.to(Phase.SUCCEEDED, Reason.SUCCEEDED, now.member() + " is the leader");
+    }
+    return isOlderThan(s, request, MOVE_LIMIT)
+        ? failed(
+            request,
+            Reason.TIMED_OUT,
+            "%s did not become the leader within %d seconds"
+                .formatted(now.member(), MOVE_LIMIT.toSeconds()))
+        : running(request, now.member(), now.memberId());
+  }
+
+  /// Succeeds only after the old member is cleaned up. Replacing a healthy member fails if another
+  /// member needs repair.
+  private static Progress followReplacement(Situation s, OperationRequest request) {
+    Progress now = request.progress();
+    Optional<ListedMember> down =
+        s.voters().stream().filter(voter -> isDownForLong(s, voter)).findFirst();
+    if (down.isPresent() && s.requested(request.type()).filter(ListedMember::healthy).isPresent()) {
+      return failed(request, Reason.MEMBER_UNHEALTHY, healthyAndNot(now.member(), down.get()));
+    }
+    boolean done =
+        s.listKnown()
+            && s.listedMembers().stream()
+                .noneMatch(listed -> listed.entry().id().equals(now.memberId()))
+            && s.observed().members().stream()
+                .noneMatch(member -> now.memberId().equals(member.record().memberId()))
+            && s.ownVoters().size() >= s.size();
+    return done
+        ? now.to(
+            Phase.SUCCEEDED,
+            Reason.SUCCEEDED,
+            "%s was removed; the voters are %s".formatted(now.member(), names(s.ownVoters())))
+        : running(request, now.member(), now.memberId());
+  }
+
+  private static boolean isDownForLong(Situation s, ListedMember voter) {
+    StoreMemberRecord.Outage outage =
+        voter.member() == null ? null : voter.member().record().outage();
+    return !voter.healthy()
+        && outage != null
+        && s.observed().now().isAfter(outage.since().plus(WAIT_LIMIT));
+  }
+
+  private static String healthyAndNot(String healthy, ListedMember other) {
+    return ("cannot replace the healthy member %s while %s is unhealthy; fix or replace"
+            + " that member first")
+        .formatted(healthy, other.name());
+  }
+
+  /// The leadership transfer that the running request asks for.
+  static Optional<Step> moveLeader(Situation s) {
+    return s.requested(OperationType.MOVE_LEADER)
+        .filter(to -> to.healthy() && !s.leads(to))
+        .flatMap(to ->
+            s.leader()
+                .map(from ->
+                    new Step.MoveLeader(
+                        from.entry().id(), to.entry().id(), s.requester() + " requested it")));
+  }
+
+  private static Progress waitOrFail(
+      Situation s, OperationRequest request, Reason reason, String message) {
+    return isOlderThan(s, request, WAIT_LIMIT)
+        ? failed(request, reason, message)
+        : request.progress().to(Phase.WAITING, reason, message);
+  }
+
+  /// The clock may have been set back.
+  private static boolean isOlderThan(Situation s, OperationRequest request, Duration age) {
+    return request.startedAt() != null
+        && Duration.between(request.startedAt(), s.observed().now()).abs().compareTo(age) > 0;
+  }
+
+  private static Progress failed(OperationRequest request, Reason reason, String message) {
+    return request.progress().to(Phase.FAILED, reason, message);
+  }
+
+  private static String names(List<ListedMember> listedMembers) {
+    return listedMembers.stream()
+        .map(ListedMember::name)
+        .sorted()
+        .collect(Collectors.joining(", "));
+  }
+}

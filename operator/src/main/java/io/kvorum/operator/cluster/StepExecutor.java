@@ -1,0 +1,375 @@
+package io.kvorum.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.operator.certificates.CertificateObserver;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.RecentWrites;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.members.MemberMapper;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodTemplate;
+import io.kvorum.operator.recovery.RecoverySteps;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.MemberEndpoint;
+import io.kvorum.operator.store.StoreException;
+import java.net.HttpURLConnection;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Performs the write that a step asks for. Every write is idempotent and safe if two operators
+/// run: names are unique, deletions check the UID, and membership changes use the member ID.
+public final class StepExecutor {
+
+  private final KubernetesClient client;
+  private final AdminClient stores;
+  private final RecentWrites recent;
+  private final AppliedObjects applied;
+  private final Ownership ownership;
+  private final CertificateObserver certificates;
+
+  public StepExecutor(
+      KubernetesClient client,
+      AdminClient stores,
+      RecentWrites recent,
+      AppliedObjects applied,
+      CertificateObserver certificates) {
+    this.certificates = certificates;
+    this.client = client;
+    this.stores = stores;
+    this.recent = recent;
+    this.applied = applied;
+    this.ownership = new Ownership(client, recent);
+  }
+
+  /// A rejection by Kubernetes is returned as an outcome. Other API errors are thrown, and the
+  /// caller retries.
+  public StepOutcome perform(ClusterSettings settings, ClusterView view, Step step) {
+    try {
+      return step.mustBeFresh() && !isUpToDate(settings, view)
+          ? new StepOutcome.NotMade("the StoreState changed in the meantime")
+          : write(settings, view, step);
+    } catch (KubernetesClientException e) {
+      if (e.getCode() == HttpURLConnection.HTTP_CONFLICT
+          || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
+        return new StepOutcome.Conflict(ApiRejection.message(e));
+      }
+      return new StepOutcome.Refused(ApiRejection.messageOf(e).orElseThrow(() -> e));
+    }
+  }
+
+  /// Performs a step of a cluster that is being deleted. Errors are thrown, and the caller retries.
+  StepOutcome perform(ClusterSettings settings, Step step) {
+    return switch (step) {
+      case Step.SetVolumeOwner set -> ownership.setOwner(settings, set);
+      case Step.RemoveFinalizer _ -> ownership.setFinalizer(settings, false);
+      default -> new StepOutcome.Nothing();
+    };
+  }
+
+  /// Reads from the API server, because the cache may not show yet that the cluster has
+  /// bootstrapped.
+  private boolean isUpToDate(ClusterSettings settings, ClusterView view) {
+    return storedRecord(settings).equals(view.observed().clusterRecord());
+  }
+
+  private ClusterRecord storedRecord(ClusterSettings settings) {
+    return Observer.clusterRecord(
+        StoreStates.get(client, settings.naming().namespace(), settings.naming().cluster()),
+        settings.uid());
+  }
+
+  private StepOutcome write(ClusterSettings settings, ClusterView view, Step step) {
+    String namespace = settings.naming().namespace();
+    var recovery = new RecoverySteps(client, settings);
+    return switch (step) {
+      case Step.ApplyPeerService _ -> apply(settings, ClusterObjects.peerService(settings));
+      case Step.ApplyClientService _ -> apply(settings, ClusterObjects.clientService(settings));
+      case Step.DeleteService(var name, var _) -> deleteService(settings, name);
+      case Step.ApplyDisruptionBudget(var minAvailable, var _) ->
+          apply(settings, ClusterObjects.disruptionBudget(settings, minAvailable));
+      case Step.ApplyBootstrapState(var state, var _) ->
+          apply(settings, ClusterObjects.bootstrapState(settings, state));
+      case Step.AddFinalizer _ -> ownership.setFinalizer(settings, true);
+      case Step.RemoveFinalizer _ -> ownership.setFinalizer(settings, false);
+      case Step.SetVolumeOwner set -> ownership.setOwner(settings, set);
+      case Step.RepairMetadata(var object, var _) -> ownership.repair(settings, object);
+      case Step.UpdateCertificates update -> certificates.steps(settings).perform(update);
+      case Step.RefreshMount refresh -> certificates.steps(settings).perform(refresh, recent);
+      case Step.AdoptMembers _ -> ownership.inherit(settings);
+      case Step.CreateStoreMember create ->
+          create(settings, ClusterObjects.record(settings, create));
+      case Step.UpdateMemberState save -> save(namespace, view, save);
+      case Step.UpdateOperationStatus save -> save(namespace, save, view.observed().now());
+      case Step.DeleteStoreMember(var name, var _) ->
+          delete(client.resources(StoreMember.class).inNamespace(namespace).withName(name));
+      case Step.CreateVolume(var name, var bytes, var scheme, var _) ->
+          create(settings, ClusterObjects.volume(settings, name, bytes, scheme));
+      case Step.ExpandVolume(var name, var bytes, var _) -> grow(namespace, name, bytes);
+      case Step.DeleteVolume(var name, var uid, var _) ->
+          delete(client.persistentVolumeClaims().inNamespace(namespace).withName(name), name, uid);
+      case Step.CreatePod pod -> createPod(settings, view, pod);
+      case Step.DeletePod delete -> delete(namespace, delete);
+      case Step.LabelPod label -> label(namespace, label);
+      case Step.CreateJob create -> recovery.create(create);
+      case Step.DeleteJob delete -> recovery.delete(delete);
+      case Step.CreateFencedVolume(var volume) -> recovery.createFenced(volume);
+      case Step.CreateFencedPod(var pod) -> recovery.createFenced(pod);
+      case Step.FencePod fence -> recovery.fence(fence);
+      case Step.RetireVolume retire -> recovery.retire(retire);
+      case Step.AddLearner add -> announce(settings, view, add);
+      case Step.Promote(var _, var id, var _) ->
+          onStore(view, null, endpoint -> stores.promote(endpoint, id));
+      case Step.MoveLeader(var from, var to, var _) ->
+          onStore(view, from, endpoint -> stores.moveLeader(endpoint, to));
+      case Step.RemoveMember(var _, var id, var _) ->
+          onStore(view, null, endpoint -> stores.remove(endpoint, id));
+      case Step.UpdatePeerUrl(var _, var id, var url, var _) ->
+          onStore(view, null, endpoint -> stores.updatePeerUrl(endpoint, id, url));
+      case Step.UpdateClusterState(var record, var _) ->
+          written(
+              StoreStates.write(
+                  client,
+                  view.state(),
+                  ClusterObjects.metadata(settings, settings.naming().cluster()).build(),
+                  record));
+      case Step.Wait _ -> new StepOutcome.Nothing();
+      case Step.Done _ -> new StepOutcome.Nothing();
+    };
+  }
+
+  /// Applies the object only if it belongs to this cluster. The UID guards against races.
+  private StepOutcome apply(ClusterSettings settings, HasMetadata object) {
+    HasMetadata there = client.resource(object).get();
+    if (there != null) {
+      if (!ClusterObjects.isOwn(settings, there)) {
+        return notOwned(object);
+      }
+      object.getMetadata().setUid(there.getMetadata().getUid());
+    }
+    HasMetadata answer =
+        client.resource(object).patch(KubernetesClients.patch(PatchType.SERVER_SIDE_APPLY));
+    object.getMetadata().setUid(null);
+    applied.remember(object, answer);
+    return written(answer);
+  }
+
+  private static StepOutcome notOwned(HasMetadata object) {
+    return new StepOutcome.Refused(
+        "%s %s already exists and does not belong to this cluster"
+            .formatted(object.getKind(), object.getMetadata().getName()));
+  }
+
+  /// A step that was decided before a recovery must not start a member of the old cluster.
+  private StepOutcome createPod(ClusterSettings settings, ClusterView view, Step.CreatePod step) {
+    if (!storedRecord(settings).origin().equals(view.observed().clusterRecord().origin())) {
+      return new StepOutcome.NotMade("a restore or recovery has moved on in the meantime");
+    }
+    // While the spec would produce an invalid Pod, a missing one gets the last settings that
+    // worked.
+    String accepted = view.observed().clusterRecord().lastSeen().podSettings();
+    ClusterSettings used =
+        view.observed().refused().acceptsPod() || accepted == null
+            ? settings
+            : settings.withPodSettings(accepted);
+    return PodTemplate.fault(used)
+        .<StepOutcome>map(StepOutcome.Refused::new)
+        .orElseGet(() -> create(used, ClusterObjects.pod(used, step)));
+  }
+
+  /// If the object already exists and is this cluster's, an earlier reconciliation created it, and
+  /// its labels are restored. Otherwise it blocks the step.
+  private StepOutcome create(ClusterSettings settings, HasMetadata object) {
+    try {
+      return written(client.resource(object).create());
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+        throw e;
+      }
+      HasMetadata there = client.resource(object).get();
+      if (there != null && !ClusterObjects.isOwn(settings, there)) {
+        return notOwned(object);
+      }
+      if (there != null && !Labels.hasClusterLabels(settings, there)) {
+        ownership.claim(settings, there);
+      }
+      throw e;
+    }
+  }
+
+  /// Adds a learner only if its StoreMember exists. The cache may still show a deleted one.
+  private StepOutcome announce(ClusterSettings settings, ClusterView view, Step.AddLearner add) {
+    StoreMember there =
+        client
+            .resources(StoreMember.class)
+            .inNamespace(settings.naming().namespace())
+            .withName(add.member())
+            .get();
+    return there == null
+        ? new StepOutcome.NotMade("StoreMember " + add.member() + " no longer exists")
+        : onStore(view, null, endpoint -> stores.addLearner(endpoint, add.peerUrl()));
+  }
+
+  /// Compares resource versions, because a StoreMember may have changed and changed back. A stale
+  /// write would then record an outage that started before the member recovered.
+  private StepOutcome save(String namespace, ClusterView view, Step.UpdateMemberState save) {
+    StoreMember there =
+        client.resources(StoreMember.class).inNamespace(namespace).withName(save.member()).get();
+    if (there == null) {
+      return new StepOutcome.NotMade("StoreMember " + save.member() + " no longer exists");
+    }
+    StoreMember seen = view.records().get(save.member());
+    if (seen == null
+        || !there
+            .getMetadata()
+            .getResourceVersion()
+            .equals(seen.getMetadata().getResourceVersion())) {
+      return new StepOutcome.NotMade("StoreMember " + save.member() + " changed in the meantime");
+    }
+    if (!save.record().peerUrl().equals(save.before().peerUrl())) {
+      recordScheme(namespace, save.member(), save.record());
+    }
+    there.setSpec(MemberMapper.spec(there, save.record()));
+    return written(client.resource(there).update());
+  }
+
+  /// Writes only if the progress is as observed. A stale write would restart a finished operation.
+  private StepOutcome save(String namespace, Step.UpdateOperationStatus save, Instant now) {
+    OperationRequest seen = save.request();
+    StoreOperation there =
+        client.resources(StoreOperation.class).inNamespace(namespace).withName(seen.name()).get();
+    if (there == null
+        || !there.getMetadata().getUid().equals(seen.uid())
+        || !OperationMapper.progress(there).equals(seen.progress())) {
+      return new StepOutcome.NotMade("StoreOperation %s has changed".formatted(seen.name()));
+    }
+    return written(OperationMapper.write(client, there, save.progress(), now));
+  }
+
+  private void recordScheme(String namespace, String name, StoreMemberRecord record) {
+    var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name);
+    HasMetadata there = claim.get();
+    if (there != null && there.getMetadata().getUid().equals(record.volumeUid())) {
+      String patch =
+          "{\"metadata\":{\"annotations\":{\"%s\":\"%s\"}}}"
+              .formatted(Labels.PEER_SCHEME, Scheme.of(record.peerUrl()).text());
+      recent.wrote(claim.patch(merge(), patch));
+    }
+  }
+
+  private StepOutcome grow(String namespace, String name, long bytes) {
+    String patch =
+        "{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%d\"}}}}".formatted(bytes);
+    return written(
+        client
+            .persistentVolumeClaims()
+            .inNamespace(namespace)
+            .withName(name)
+            .patch(merge(), patch));
+  }
+
+  private StepOutcome label(String namespace, Step.LabelPod label) {
+    String patch =
+        "{\"metadata\":{\"uid\":\"%s\",\"labels\":{\"%s\":\"%s\"}}}"
+            .formatted(label.uid(), Labels.ROLE, label.role().text());
+    return written(
+        client.pods().inNamespace(namespace).withName(label.member()).patch(merge(), patch));
+  }
+
+  private static PatchContext merge() {
+    return KubernetesClients.patch(PatchType.JSON_MERGE);
+  }
+
+  /// Does not delete a Pod whose volume should be kept but is being deleted. The cache may not show
+  /// that deletion yet.
+  private StepOutcome delete(String namespace, Step.DeletePod delete) {
+    String name = delete.member();
+    if (!delete.withVolume()) {
+      var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
+      if (claim != null && claim.getMetadata().getDeletionTimestamp() != null) {
+        return new StepOutcome.NotMade("PersistentVolumeClaim " + name + " is being deleted");
+      }
+    }
+    return delete(client.pods().inNamespace(namespace).withName(name), name, delete.uid());
+  }
+
+  private StepOutcome deleteService(ClusterSettings settings, String name) {
+    var service = client.services().inNamespace(settings.naming().namespace()).withName(name);
+    Service there = service.get();
+    return there != null && ClusterObjects.isOwned(settings, there)
+        ? delete(service, name, there.getMetadata().getUid())
+        : new StepOutcome.Nothing();
+  }
+
+  private static StepOutcome delete(Resource<?> resource) {
+    resource.delete();
+    return new StepOutcome.Made();
+  }
+
+  /// Deletes the object only if it has the observed UID, so a recreated object is kept. The cache
+  /// may not show an earlier deletion yet, which must not be reported twice.
+  private static <T extends HasMetadata> StepOutcome delete(
+      Resource<T> resource, String name, String uid) {
+    T there = resource.get();
+    if (there == null || !uid.equals(there.getMetadata().getUid())) {
+      return new StepOutcome.NotMade(name + " was deleted or recreated in the meantime");
+    }
+    if (there.isMarkedForDeletion()) {
+      return new StepOutcome.Nothing();
+    }
+    resource.lockResourceVersion(there.getMetadata().getResourceVersion()).delete();
+    return new StepOutcome.Made();
+  }
+
+  private StepOutcome written(@Nullable HasMetadata object) {
+    if (object != null) {
+      recent.wrote(object);
+    }
+    return new StepOutcome.Made();
+  }
+
+  /// Calls the member with this ID. If `id` is null, calls the member that reports itself as
+  /// leader.
+  private StepOutcome onStore(
+      ClusterView view, @Nullable String id, Consumer<MemberEndpoint> call) {
+    for (ObservedMember member : view.observed().members()) {
+      if (member.health() instanceof MemberHealth.Up up
+          && up.memberId().equals(Objects.requireNonNullElse(id, up.leaderId()))) {
+        MemberEndpoint endpoint = view.endpoints().get(member.name());
+        return endpoint == null
+            ? new StepOutcome.NotMade(member.name() + " has no IP address")
+            : tried(endpoint, call);
+      }
+    }
+    return new StepOutcome.NotMade("the leader is not responding");
+  }
+
+  private static StepOutcome tried(MemberEndpoint endpoint, Consumer<MemberEndpoint> call) {
+    try {
+      call.accept(endpoint);
+      return new StepOutcome.Made();
+    } catch (StoreException e) {
+      return new StepOutcome.NotMade(Objects.requireNonNullElse(e.getMessage(), "refused"));
+    }
+  }
+}

@@ -1,0 +1,292 @@
+package io.kvorum.operator.cluster.status;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Health;
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.certificates.CertificateRules;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.objects.ClusterSettings;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The conditions of a StoreCluster, and the word that sums them up. `docs/run/conditions.md`
+/// explains them to users.
+final class Conditions {
+  private final ClusterHealth cluster;
+  private final ClusterSettings settings;
+  private final ObservedState observed;
+  private final @Nullable Long generation;
+  private final StallDetector stalls;
+  private final @Nullable Finding stall;
+  private final @Nullable Finding trouble;
+  private final @Nullable Finding notReady;
+
+  Conditions(ClusterHealth cluster, @Nullable Long generation) {
+    var members = new MemberProblems(cluster);
+    this.cluster = cluster;
+    this.settings = cluster.settings();
+    this.observed = cluster.observed();
+    this.generation = generation;
+    this.stalls = new StallDetector(cluster, members);
+    this.stall = stalls.findStall().orElse(null);
+    this.trouble = members.troubles().findFirst().orElse(null);
+    this.notReady = notReady().orElse(null);
+  }
+
+  List<Condition> list() {
+    var list = new ConditionList(cluster.previous().conditions(), generation, observed.now());
+    list.add(
+        ConditionType.READY,
+        notReady == null,
+        notReady != null
+            ? notReady
+            : cluster.isHibernated()
+                ? hibernated()
+                : asExpected(
+                    "%d of %d members are healthy"
+                        .formatted(cluster.healthyVoters(), cluster.voters())));
+    addReconciling(list);
+    list.add(
+        ConditionType.STALLED,
+        stall != null,
+        stall != null ? stall : asExpected("no action is required"));
+    addAvailable(list);
+    Finding degraded =
+        trouble == null && !cluster.hasQuorum() && settings.replicas() > 0 ? stall : trouble;
+    list.add(
+        ConditionType.DEGRADED,
+        degraded != null,
+        degraded != null ? degraded : asExpected("no member has a problem"));
+    addCertificatesReady(list);
+    addDataLossPossible(list);
+    return list.list();
+  }
+
+  Health health() {
+    if (cluster.isHibernated()) {
+      return Health.HIBERNATED;
+    }
+    if (!cluster.hasQuorum() && cluster.wasFullyFormed()) {
+      return cluster.isOutOfReach() ? Health.UNKNOWN : Health.UNAVAILABLE;
+    }
+    if (stall != null) {
+      return Health.STALLED;
+    }
+    if (trouble != null || cluster.alarm().isPresent()) {
+      return Health.DEGRADED;
+    }
+    return notReady == null ? Health.HEALTHY : Health.PROGRESSING;
+  }
+
+  /// Why the cluster does not match its spec. With no replicas it does once all members have
+  /// stopped.
+  private Optional<Finding> notReady() {
+    if (settings.replicas() == 0) {
+      return Optional.ofNullable(stall)
+          .or(() -> cluster.isHibernated() ? Optional.empty() : progressing());
+    }
+    if (cluster.isOutOfReach()) {
+      return Optional.of(
+          new Finding(Reason.UNREACHABLE, firstProblem().orElse(cluster.whyOutOfReach())));
+    }
+    if (!cluster.hasQuorum()) {
+      return Optional.of(
+          new Finding(
+              cluster.clusterRecord().bootstrapped() ? Reason.NO_QUORUM : Reason.FORMING,
+              firstProblem().orElse(cluster.activity())));
+    }
+    boolean settled =
+        cluster.healthyVoters() == cluster.voters()
+            && cluster.ownVoters() == settings.replicas()
+            && cluster.clusterRecord().operation() == null;
+    return Optional.ofNullable(stall)
+        .or(cluster::alarm)
+        .or(() -> settled ? pendingRollout() : progressing())
+        .or(() ->
+            CertificateRules.progress(observed.certificates())
+                .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)))
+        .or(this::unreadyPod)
+        .or(stalls::expandingVolume)
+        .or(() -> hasMetThisSpec() ? Optional.empty() : progressing());
+  }
+
+  /// An edit is carried out only when the planner has nothing left to do. Later bookkeeping does
+  /// not end the readiness again.
+  private boolean hasMetThisSpec() {
+    List<Condition> before = cluster.previous().conditions();
+    return cluster.result().step() instanceof Step.Done
+        || (ConditionList.holds(before, ConditionType.READY)
+            && Objects.equals(cluster.previous().observedGeneration(), generation));
+  }
+
+  private Optional<Finding> progressing() {
+    return Optional.of(new Finding(Reason.PROGRESSING, firstProblem().orElse(cluster.activity())));
+  }
+
+  private Optional<String> firstProblem() {
+    return Optional.ofNullable(stall != null ? stall : trouble).map(Finding::message);
+  }
+
+  private Optional<Finding> pendingRollout() {
+    List<String> behind = cluster.outdatedMembers();
+    if (behind.isEmpty()) {
+      return Optional.empty();
+    }
+    String pods = "Pods " + String.join(", ", behind);
+    return Optional.of(
+        MaintenanceWindow.isOpen(settings.desired().maintenanceWindows(), observed.now())
+            ? new Finding(
+                Reason.ROLLOUT_PENDING, pods + " do not match the spec: " + cluster.activity())
+            : new Finding(
+                Reason.AWAITING_MAINTENANCE_WINDOW,
+                pods + " are waiting for a maintenance window (spec.maintenanceWindows)"));
+  }
+
+  private Optional<Finding> unreadyPod() {
+    return observed.members().stream()
+        .filter(member -> cluster.isHealthyVoter(member) && !member.isReady())
+        .findFirst()
+        .map(member ->
+            new Finding(Reason.POD_NOT_READY, "Pod %s is not ready".formatted(member.name())));
+  }
+
+  /// True while the operator is changing the cluster and needs no intervention.
+  private void addReconciling(ConditionList list) {
+    ClusterRecord.Operation operation = cluster.clusterRecord().operation();
+    if (settings.spec().paused()) {
+      list.add(ConditionType.RECONCILING, false, new Finding(Reason.PAUSED, "spec.paused is true"));
+    } else if (notReady == null || stall != null) {
+      list.add(
+          ConditionType.RECONCILING,
+          false,
+          stall != null ? stall : asExpected("no change is in progress"));
+    } else if (operation == null) {
+      list.add(
+          ConditionType.RECONCILING,
+          true,
+          cluster.result().step() instanceof Step.Done
+              ? notReady
+              : new Finding(Reason.PROGRESSING, cluster.activity()));
+    } else {
+      list.add(
+          ConditionType.RECONCILING,
+          true,
+          new Finding(
+              reason(operation.type()),
+              operation.target()
+                  + ": "
+                  + operation.reason()
+                  + "; current step: "
+                  + cluster.activity()));
+    }
+  }
+
+  private static Reason reason(ChangeType change) {
+    return switch (change) {
+      case BOOTSTRAP_CLUSTER -> Reason.FORMING;
+      case ADOPT_VOLUMES -> Reason.ADOPTING_VOLUMES;
+      case RECOVER_QUORUM -> Reason.RECOVERING;
+      case ADD_MEMBER -> Reason.ADDING_MEMBER;
+      case REMOVE_MEMBER -> Reason.REMOVING_MEMBER;
+      case REPLACE_MEMBER -> Reason.REPLACING_MEMBER;
+      case UPDATE_MEMBER -> Reason.UPDATING_MEMBER;
+    };
+  }
+
+  /// True while a quorum responds, once the cluster has been fully formed for the first time.
+  private void addAvailable(ConditionList list) {
+    if (settings.replicas() == 0) {
+      list.add(ConditionType.AVAILABLE, false, hibernated());
+    } else if (cluster.isOutOfReach()) {
+      list.add(
+          ConditionType.AVAILABLE, null, new Finding(Reason.UNREACHABLE, cluster.whyOutOfReach()));
+    } else if (!cluster.hasQuorum()) {
+      list.add(
+          ConditionType.AVAILABLE,
+          false,
+          cluster.wasFullyFormed()
+              ? new Finding(Reason.NO_QUORUM, QuorumMessages.lostQuorum(cluster))
+              : new Finding(Reason.FORMING, cluster.activity()));
+    } else if (!cluster.wasFullyFormed() && cluster.healthyVoters() < settings.replicas()) {
+      list.add(
+          ConditionType.AVAILABLE,
+          false,
+          new Finding(
+              Reason.FORMING,
+              "%d of %d members have joined as voters"
+                  .formatted(cluster.healthyVoters(), settings.replicas())));
+    } else {
+      Optional<Finding> refusal = stalls.writesRefused();
+      list.add(
+          ConditionType.AVAILABLE,
+          refusal.isEmpty(),
+          refusal.orElse(
+              new Finding(Reason.QUORUM_AVAILABLE, "the cluster is serving reads and writes")));
+    }
+  }
+
+  private void addCertificatesReady(ConditionList list) {
+    Optional<Finding> problem =
+        CertificateRules.fault(observed)
+            .map(fault -> new Finding(Reason.INVALID_CERTIFICATES, fault))
+            .or(() ->
+                CertificateRules.progress(observed.certificates())
+                    .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)));
+    list.add(
+        ConditionType.CERTIFICATES_READY,
+        problem.isEmpty(),
+        problem
+            .or(() ->
+                observed.certificates().expiries().values().stream()
+                    .min(Comparator.naturalOrder())
+                    .map(end -> asExpected("the earliest certificate expires at " + end)))
+            .orElse(new Finding(Reason.TLS_DISABLED, "TLS is disabled")));
+  }
+
+  private void addDataLossPossible(ConditionList list) {
+    RecoveryRecord recovery = cluster.clusterRecord().origin().committedRecovery();
+    // After the loss of the record, only the status knows.
+    Optional<Finding> reported =
+        ConditionList.ifTrue(cluster.previous().conditions(), ConditionType.DATA_LOSS_POSSIBLE)
+            .filter(_ ->
+                !Objects.equals(
+                    settings.spec().dataLossAcknowledgedFor(), cluster.previous().clusterID()));
+    if (recovery == null && reported.isPresent()) {
+      list.add(ConditionType.DATA_LOSS_POSSIBLE, true, reported.get());
+    } else if (recovery == null) {
+      list.add(
+          ConditionType.DATA_LOSS_POSSIBLE,
+          false,
+          asExpected("the operator knows of no recovery from a lost quorum"));
+    } else if (recovery.stage() == RecoveryRecord.Stage.ACKNOWLEDGED) {
+      list.add(
+          ConditionType.DATA_LOSS_POSSIBLE,
+          false,
+          new Finding(Reason.ACKNOWLEDGED, recovery.loss()));
+    } else {
+      list.add(
+          ConditionType.DATA_LOSS_POSSIBLE,
+          true,
+          new Finding(Reason.RECOVERED, QuorumMessages.dataLoss(cluster, recovery)));
+    }
+  }
+
+  private static Finding hibernated() {
+    return new Finding(Reason.HIBERNATED, "spec.replicas is 0");
+  }
+
+  private static Finding asExpected(String message) {
+    return new Finding(Reason.AS_EXPECTED, message);
+  }
+}

@@ -1,0 +1,51 @@
+package io.kvorum.operator.cluster.status;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Health;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.kubernetes.ConditionList;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+
+/// The status of a cluster whose reconciliation keeps throwing: the last known status, marked as
+/// stale.
+public final class ErrorStatus {
+
+  private static final KubernetesSerialization JSON = new KubernetesSerialization();
+
+  private ErrorStatus() {}
+
+  public static StoreClusterStatus of(StoreCluster cluster, Exception cause, Instant now) {
+    StoreClusterStatus before =
+        Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
+    Long generation = cluster.getMetadata().getGeneration();
+    List<Condition> conditions =
+        new ConditionList(before.conditions(), generation, now)
+            .add(
+                ConditionList.Readiness.STALLED,
+                new Finding(Reason.RECONCILE_ERROR, message(cause)))
+            .list();
+    ObjectNode status = JSON.convertValue(before, ObjectNode.class);
+    status
+        .put("observedGeneration", generation)
+        .put("health", Health.UNKNOWN.text())
+        .remove("failuresTolerated");
+    status.putPOJO("conditions", conditions);
+    return JSON.convertValue(status, StoreClusterStatus.class);
+  }
+
+  private static String message(Exception cause) {
+    return "reconciliation keeps failing, so the rest of this status is out of date: "
+        + (cause instanceof KubernetesClientException e && e.getStatus() != null
+            ? ApiRejection.message(e)
+            : cause);
+  }
+}

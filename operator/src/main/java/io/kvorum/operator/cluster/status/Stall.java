@@ -1,0 +1,145 @@
+package io.kvorum.operator.cluster.status;
+
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MemberDiagnosis;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.recovery.RecoveryRequests;
+import io.kvorum.operator.recovery.RestoreRules;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// A problem that the planner cannot fix, so the user has to act.
+///
+/// @param reason the reason of the `Stalled` condition
+/// @param why what is wrong and how to fix it
+/// @param member the affected member; empty if it is the whole cluster
+public record Stall(Reason reason, String why, Optional<ObservedMember> member) {
+
+  /// The most serious stall, if there is any.
+  public static Optional<Stall> of(DesiredState desired, ObservedState observed) {
+    var s = new Situation(desired, observed);
+    Optional<Finding> lostRecord = RecoveryRequests.lostRecord(s);
+    if (lostRecord.isPresent()) {
+      return lostRecord.map(Stall::of);
+    }
+    RecoveryRecord recovery = s.origin().recovery();
+    if (recovery != null) {
+      return RecoveryRequests.obstacle(s, recovery)
+          .map(why ->
+              new Stall(
+                  Reason.RECOVERY_BLOCKED,
+                  why + "; fix that, or delete the StoreOperation to get the old members back",
+                  Optional.empty()));
+    }
+    return s.hibernates()
+        ? Optional.empty()
+        : RestoreRules.stall(s)
+            .map(Stall::of)
+            .or(() -> nothingLeft(s))
+            .or(() -> dataLost(s))
+            .or(() -> ofMembers(s))
+            .or(() -> ofForeignMembers(s));
+  }
+
+  private static Stall of(Finding finding) {
+    return new Stall(finding.reason(), finding.message(), Optional.empty());
+  }
+
+  /// The operator never forms a second cluster in place of one that has lost everything.
+  private static Optional<Stall> nothingLeft(Situation s) {
+    return s.clusterRecord().bootstrapped()
+            && s.observed().members().isEmpty()
+            && s.observed().leftovers().volumes().isEmpty()
+            && !s.listKnown()
+        ? Optional.of(
+            new Stall(
+                Reason.DATA_LOST,
+                "the cluster has no member and no volume left; restore a backup into a new cluster",
+                Optional.empty()))
+        : Optional.empty();
+  }
+
+  private static Optional<Stall> dataLost(Situation s) {
+    List<ObservedMember> voters =
+        s.observed().members().stream().filter(m -> m.record().phase().votes()).toList();
+    List<ObservedMember> lost =
+        voters.stream()
+            .filter(m -> s.failureDetector().of(m) instanceof MemberDiagnosis.DataGone)
+            .toList();
+    if (s.listKnown()
+        || lost.isEmpty()
+        || voters.size() - lost.size() >= Situation.quorum(voters.size())) {
+      return Optional.empty();
+    }
+    List<ObservedMember> left = voters.stream().filter(m -> !lost.contains(m)).toList();
+    String why =
+        "the data of %s is lost, and too few copies remain for a quorum; %s"
+            .formatted(
+                names(lost),
+                left.isEmpty()
+                    ? "restore a backup into a new cluster"
+                    : "keep the volume of %s, and run kubectl kvorum recover %s -n %s to choose between it and a backup"
+                        .formatted(names(left), s.naming().cluster(), s.naming().namespace()));
+    return Optional.of(new Stall(Reason.DATA_LOST, why, Optional.empty()));
+  }
+
+  private static String names(List<ObservedMember> members) {
+    return members.stream().map(ObservedMember::name).collect(Collectors.joining(", "));
+  }
+
+  private static Optional<Stall> ofMembers(Situation s) {
+    return s.observed().members().stream()
+        .filter(m -> !m.answers() && m.record().phase() != MemberPhase.REMOVED)
+        .filter(m -> m.seed() || m.record().memberId() != null)
+        .filter(m -> Stream.ofNullable(s.listingOf(m)).noneMatch(s::isToBeReplaced))
+        .flatMap(m ->
+            whyNotReplaced(s, m)
+                .map(why -> new Stall(Reason.MEMBER_DOWN, why, Optional.of(m)))
+                .stream())
+        .findFirst();
+  }
+
+  private static Optional<String> whyNotReplaced(Situation s, ObservedMember member) {
+    MemberDiagnosis diagnosis = s.failureDetector().of(member);
+    boolean manual =
+        !s.desired().failurePolicy().replaceAutomatically() && member.record().phase().votes();
+    return switch (diagnosis) {
+      case MemberDiagnosis.Recovering _, MemberDiagnosis.NeverReplaced _ -> Optional.empty();
+      case MemberDiagnosis.NeedsUser(String why) -> Optional.of(why);
+      case MemberDiagnosis.Failed _, MemberDiagnosis.DataGone _ ->
+          Optional.of(
+                  diagnosis.why()
+                      + "; it is not replaced because spec.failurePolicy.mode is Manual")
+              .filter(_ -> manual);
+    };
+  }
+
+  /// Checks the members that the operator did not add. Such a voter blocks every change while it is
+  /// down, and such a learner blocks every new member.
+  private static Optional<Stall> ofForeignMembers(Situation s) {
+    return s.listedMembers().stream()
+        .filter(listed -> listed.member() == null)
+        .filter(listed -> s.naming().serialOfPeerUrl(listed.entry().peerUrl()).isEmpty())
+        .filter(listed ->
+            listed.entry().learner() ? s.ownVoters().size() < s.wanted() : !listed.healthy())
+        .findFirst()
+        .map(listed ->
+            new Stall(
+                Reason.FOREIGN_MEMBER,
+                ("member %s was not added by the operator and %s; to remove it, run etcdctl"
+                        + " member remove %s")
+                    .formatted(
+                        listed.name(),
+                        listed.entry().learner() ? "is still a learner" : "is not responding",
+                        listed.entry().id()),
+                Optional.empty()));
+  }
+}

@@ -1,0 +1,206 @@
+package io.kvorum.operator.cluster.status;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.certificates.CertificateRules;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.MemberDetails;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.objects.ClusterSettings;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+
+/// Finds the problem that the operator cannot fix by itself, for the `Stalled` condition.
+final class StallDetector {
+
+  /// Longer than any normal startup, election or volume expansion.
+  private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(5);
+
+  /// Reasons that waiting does not fix.
+  private static final Set<Reason> STALLING =
+      Set.of(
+          Reason.UNSCHEDULABLE,
+          Reason.IMAGE_PULL_FAILED,
+          Reason.CONTAINER_CONFIG_ERROR,
+          Reason.OUT_OF_MEMORY,
+          Reason.CONTAINER_NOT_READY,
+          Reason.CANNOT_START);
+
+  private final ClusterHealth cluster;
+  private final ClusterSettings settings;
+  private final ObservedState observed;
+  private final MemberProblems members;
+
+  StallDetector(ClusterHealth cluster, MemberProblems members) {
+    this.cluster = cluster;
+    this.settings = cluster.settings();
+    this.observed = cluster.observed();
+    this.members = members;
+  }
+
+  Optional<Finding> findStall() {
+    return refusal()
+        .or(this::volumesOfAnother)
+        .or(this::writesRefused)
+        .or(this::lockedOut)
+        .or(() ->
+            members.troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst())
+        .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
+        .or(this::longWithoutQuorum)
+        .or(() -> expandingVolume().filter(_ -> hasLasted(ConditionType.READY, "True")));
+  }
+
+  /// A certificate problem, or a Pod or write that Kubernetes rejects.
+  private Optional<Finding> refusal() {
+    return CertificateRules.fault(observed)
+        .map(fault -> new Finding(Reason.INVALID_CERTIFICATES, fault))
+        .or(() ->
+            Optional.ofNullable(observed.refused().pod())
+                .filter(_ -> observed.certificates().usable())
+                .map(why ->
+                    new Finding(
+                        Reason.POD_REFUSED,
+                        "the spec would produce an invalid Pod, so existing Pods are left unchanged: "
+                            + why)))
+        .or(() ->
+            cluster
+                .result()
+                .objection()
+                .map(first ->
+                    new Finding(
+                        first.step() instanceof Step.UpdateCertificates
+                            ? Reason.INVALID_CERTIFICATES
+                            : Reason.STEP_REFUSED,
+                        first.step().reason() + ": " + first.why())));
+  }
+
+  private Optional<Finding> volumesOfAnother() {
+    boolean undecided =
+        switch (settings.desired().existingVolumes()) {
+          case WAIT -> !observed.existingVolumes().isEmpty();
+          case ADOPT -> observed.leftovers().earlier().areSeveral();
+          case IGNORE -> new Situation(settings.desired(), observed).hasVolumesWithoutRecord();
+        };
+    return undecided && observed.members().isEmpty() && !cluster.clusterRecord().bootstrapped()
+        ? Optional.of(new Finding(Reason.VOLUMES_EXIST, cluster.activity()))
+        : Optional.empty();
+  }
+
+  /// A Kvorum member that detects its own corruption exits, and its alarm does not block the
+  /// others.
+  Optional<Finding> writesRefused() {
+    boolean corrupt =
+        cluster.hasAlarm(MemberDetails.Alarm.Type.CORRUPT)
+            && (settings.runsEtcd() || cluster.healthyVoters() == cluster.voters());
+    return corrupt
+        ? Optional.of(
+            new Finding(
+                Reason.CORRUPT,
+                "the CORRUPT alarm blocks all writes; find the member with etcdctl alarm"
+                    + " list, delete its Pod and PersistentVolumeClaim, then run etcdctl alarm"
+                    + " disarm"))
+        : noSpace();
+  }
+
+  private Optional<Finding> noSpace() {
+    return Optional.of(MemberDetails.Alarm.Type.NOSPACE)
+        .filter(cluster::hasAlarm)
+        .map(_ ->
+            new Finding(
+                Reason.NO_SPACE,
+                "the store has exceeded its quota and rejects writes; compact it or increase"
+                    + " spec.config.quotaBackendBytes, then run etcdctl alarm disarm"));
+  }
+
+  /// The operator has no password. It can authenticate only with its client certificate.
+  private Optional<Finding> lockedOut() {
+    return Optional.ofNullable(cluster.result().accessDenied())
+        .map(words ->
+            new Finding(
+                Reason.AUTHENTICATION_FAILED,
+                ("the operator cannot authenticate as root (%s), so it cannot add, replace"
+                            + " or update members.")
+                        .formatted(words)
+                    + " It needs a client certificate with CN=root. Run etcdctl auth disable, set"
+                    + " spec.tls.client.source to Operator, then run etcdctl auth enable. If you use your own"
+                    + " certificates, require client certificates and give the members one with"
+                    + " CN=root"));
+  }
+
+  private Finding trouble(Stall found) {
+    return new Finding(
+        found.reason(),
+        found.member().map(m -> members.message(m, found.why())).orElse(found.why()));
+  }
+
+  /// Reports a cluster that has had no quorum for too long, whatever the cause.
+  private Optional<Finding> longWithoutQuorum() {
+    boolean overdue =
+        ConditionList.hasReason(
+                cluster.previous().conditions(), ConditionType.STALLED, Reason.NO_PROGRESS)
+            || (hasLasted(ConditionType.RECONCILING, "False")
+                && hasLasted(ConditionType.AVAILABLE, "True")
+                && !cluster.previous().hasQuorum());
+    if (!overdue || cluster.hasQuorum() || settings.replicas() == 0 || isFillingVolume()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            Reason.NO_PROGRESS,
+            "the cluster has had no quorum for more than %d minutes: %s"
+                .formatted(
+                    PROGRESS_LIMIT.toMinutes(),
+                    members
+                        .troubles()
+                        .findFirst()
+                        .map(Finding::message)
+                        .orElse(cluster.activity()))));
+  }
+
+  /// A Job may take long, and its failures are reported by the planner. The time limit then applies
+  /// to the Pod of the restored member.
+  private boolean isFillingVolume() {
+    DataOrigin origin = cluster.clusterRecord().origin();
+    Instant limit = observed.now().minus(PROGRESS_LIMIT);
+    boolean restores =
+        origin.restore() != null
+            && !cluster.clusterRecord().bootstrapped()
+            && observed.members().stream().allMatch(m -> cluster.details(m).since().isAfter(limit));
+    return restores || origin.recovery() != null;
+  }
+
+  Optional<Finding> expandingVolume() {
+    return observed.members().stream()
+        .filter(member ->
+            member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
+                && claim.capacity() > 0
+                && claim.capacity() < settings.desired().volumeBytes())
+        .findFirst()
+        .map(member ->
+            new Finding(
+                Reason.VOLUME_EXPANDING,
+                ("PersistentVolumeClaim %s has not been expanded yet; run kubectl describe pvc"
+                        + " %1$s to see why, and whether its Pod must be restarted")
+                    .formatted(member.name())));
+  }
+
+  /// Whether the condition has had a status other than `good` for too long.
+  private boolean hasLasted(ConditionType type, String good) {
+    Condition condition = ConditionList.find(cluster.previous().conditions(), type).orElse(null);
+    return condition != null
+        && !good.equals(condition.getStatus())
+        && condition.getLastTransitionTime() != null
+        && observed
+            .now()
+            .isAfter(Instant.parse(condition.getLastTransitionTime()).plus(PROGRESS_LIMIT));
+  }
+}

@@ -1,0 +1,210 @@
+package io.kvorum.operator.cluster.status;
+
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.MemberDetails;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Builds the status of a StoreCluster after one reconciliation.
+///
+/// The status of a stable cluster never changes, so it costs no writes: sizes lag, and the only
+/// timestamps are those of changes.
+public final class StatusBuilder {
+  private static final long MIB = 1024 * 1024;
+
+  /// A size is reported anew when it differs by this share.
+  private static final double SIZE_TOLERANCE = 0.1;
+
+  private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
+
+  private final ClusterHealth cluster;
+  private final ObservedState observed;
+  private final StoreClusterStatus previous;
+
+  private StatusBuilder(ClusterHealth cluster) {
+    this.cluster = cluster;
+    this.observed = cluster.observed();
+    this.previous = cluster.previous();
+  }
+
+  /// `object` has the generation that the step was based on, and the previous status, if any.
+  public static StoreClusterStatus of(
+      StoreCluster object,
+      ClusterSettings settings,
+      ObservedState observed,
+      Map<String, MemberDetails> details,
+      StepResult result) {
+    StoreClusterStatus previous =
+        Objects.requireNonNullElse(object.getStatus(), StoreClusterStatus.EMPTY);
+    return new StatusBuilder(new ClusterHealth(settings, observed, details, result, previous))
+        .status(object.getMetadata().getGeneration());
+  }
+
+  /// The problems that are in the new status but not in the old one. Each gets an Event.
+  public static List<Finding> news(@Nullable StoreClusterStatus before, StoreClusterStatus now) {
+    var told =
+        new HashSet<>(
+            Optional.ofNullable(before).stream()
+                .flatMap(StatusBuilder::problems)
+                .map(Finding::reason)
+                .toList());
+    return problems(now).filter(problem -> told.add(problem.reason())).toList();
+  }
+
+  /// The other warnings come and go with ordinary changes.
+  private static Stream<Finding> problems(StoreClusterStatus status) {
+    return Stream.concat(
+        Stream.of(ConditionType.STALLED, ConditionType.DEGRADED, ConditionType.DATA_LOSS_POSSIBLE)
+            .flatMap(type -> ConditionList.ifTrue(status.conditions(), type).stream()),
+        Optional.ofNullable(status.warnings()).stream()
+            .flatMap(List::stream)
+            .filter(warning -> warning.reason() == Reason.RESTORED_WITH_WARNING));
+  }
+
+  private StoreClusterStatus status(@Nullable Long generation) {
+    var conditions = new Conditions(cluster, generation);
+    ClusterRecord record = cluster.clusterRecord();
+    ClusterRecord.Replacement replaced = record.lastReplacement();
+    List<Finding> warnings = Warnings.of(cluster);
+    return new StoreClusterStatus(
+        generation,
+        conditions.health(),
+        conditions.list(),
+        warnings.isEmpty() ? null : warnings,
+        observed.members().size(),
+        cluster.healthyVoters(),
+        cluster.listKnown() ? cluster.voters() : record.lastSeen().voters(),
+        cluster.hasQuorum()
+            ? Integer.valueOf(cluster.healthyVoters() - Situation.quorum(cluster.voters()))
+            : null,
+        Labels.CLUSTER + "=" + cluster.settings().naming().cluster(),
+        record.clusterId() == null ? previous.clusterID() : record.clusterId(),
+        leader(),
+        lowestVersion(),
+        featureLevel(),
+        observed.members().stream().map(this::member).toList(),
+        change(),
+        replaced == null
+            ? null
+            : new StoreClusterStatus.Replacement(
+                replaced.member(), seconds(replaced.at()), replaced.reason()),
+        record.origin().latestData().orElse(null));
+  }
+
+  /// Bookkeeping steps are not shown.
+  private StoreClusterStatus.@Nullable Change change() {
+    ClusterRecord.Operation operation = cluster.clusterRecord().operation();
+    Step step = cluster.result().step();
+    return operation == null
+        ? null
+        : new StoreClusterStatus.Change(
+            operation.type(),
+            operation.target(),
+            seconds(operation.startedAt()),
+            operation.reason(),
+            step instanceof Step.Wait || step.action().hasEvent()
+                ? cluster.activity()
+                : operation.reason());
+  }
+
+  /// The highest feature level that any member has reported. It is kept while no member responds,
+  /// when it matters most.
+  private @Nullable Integer featureLevel() {
+    int highest =
+        cluster
+            .allDetails()
+            .mapToInt(MemberDetails::featureLevel)
+            .reduce(Objects.requireNonNullElse(previous.featureLevel(), 0), Math::max);
+    return highest == 0 ? null : highest;
+  }
+
+  private @Nullable String leader() {
+    return observed.members().stream()
+        .filter(StatusBuilder::leads)
+        .map(ObservedMember::name)
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static boolean leads(ObservedMember member) {
+    return member.health() instanceof MemberHealth.Up up && up.leaderId().equals(up.memberId());
+  }
+
+  private @Nullable String lowestVersion() {
+    return cluster
+        .allDetails()
+        .flatMap(details -> Stream.ofNullable(details.version()))
+        .min(Comparator.comparing(StatusBuilder::ordered))
+        .orElse(null);
+  }
+
+  /// A sort key for a version, so that 0.9 sorts before 0.10.
+  private static String ordered(String version) {
+    return NUMBER
+        .matcher(version)
+        .replaceAll(found -> "0".repeat(9 - found.group().length()) + found.group());
+  }
+
+  private MemberStatus member(ObservedMember member) {
+    MemberDetails details = cluster.details(member);
+    StoreMemberRecord.Outage down = member.record().outage();
+    return new MemberStatus(
+        member.name(),
+        member.record().memberId(),
+        leads(member) ? MemberStatus.Role.LEADER : role(member.record().phase()),
+        member.seesLeader(),
+        member.record().reason().isEmpty() ? null : member.record().reason(),
+        details.version(),
+        details.node(),
+        details.databaseBytes() == 0 ? null : size(member.name(), details.databaseBytes()),
+        down == null ? null : seconds(down.since()));
+  }
+
+  private static MemberStatus.Role role(MemberPhase phase) {
+    return switch (phase) {
+      case JOINING, REMOVED -> MemberStatus.Role.NONE;
+      case LEARNER -> MemberStatus.Role.LEARNER;
+      case VOTER, UNREACHABLE -> MemberStatus.Role.VOTER;
+    };
+  }
+
+  private Quantity size(String member, long bytes) {
+    return Optional.ofNullable(previous.members()).stream()
+        .flatMap(List::stream)
+        .filter(each -> each.name().equals(member))
+        .flatMap(each -> Stream.ofNullable(each.databaseSize()))
+        .filter(old -> Math.abs(ClusterSettings.bytes(old) - bytes) < bytes * SIZE_TOLERANCE)
+        .findFirst()
+        .orElseGet(() -> new Quantity(Math.ceilDiv(bytes, MIB) + "Mi"));
+  }
+
+  private static Instant seconds(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS);
+  }
+}

@@ -1,0 +1,40 @@
+package io.kvorum.operator.cluster.status;
+
+import io.kvorum.operator.model.Decision;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The step of one reconciliation, as the status reports it.
+///
+/// @param accessDenied the store's message, if it refused the operator as not root
+public record StepResult(Decision decision, StepOutcome outcome, @Nullable String accessDenied) {
+  /// A step that met no resistance.
+  public static StepResult of(Decision decision) {
+    return new StepResult(decision, new StepOutcome.Made(), null);
+  }
+
+  Step step() {
+    return decision.step();
+  }
+
+  /// The first step that is blocked.
+  Optional<Decision.Objection> objection() {
+    return decision.objections().stream()
+        .findFirst()
+        .or(() ->
+            outcome instanceof StepOutcome.Refused(String why)
+                ? Optional.of(new Decision.Objection(step(), why))
+                : Optional.empty());
+  }
+
+  String text() {
+    return step().reason()
+        + switch (outcome) {
+          case StepOutcome.Conflict(String why) -> "; the last attempt failed: " + why;
+          case StepOutcome.NotMade(String why) -> "; the last attempt failed: " + why;
+          case StepOutcome.Made _, StepOutcome.Nothing _, StepOutcome.Refused _ -> "";
+        };
+  }
+}

@@ -1,0 +1,92 @@
+package io.kvorum.operator.kubernetes;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.Api;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreOperationStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps a copy of the status of a StoreOperation or StoreBackup in an annotation.
+///
+/// Backup tools drop the status, and restore objects in any order. Only a copy on the object itself
+/// keeps finished work from running again.
+public final class SavedStatus {
+  private static final KubernetesSerialization JSON = new KubernetesSerialization();
+
+  private SavedStatus() {}
+
+  public static StoreOperationStatus of(StoreOperation operation) {
+    return of(operation, StoreOperationStatus.class).orElse(StoreOperationStatus.EMPTY);
+  }
+
+  public static StoreBackupStatus of(StoreBackup backup) {
+    return of(backup, StoreBackupStatus.class).orElse(StoreBackupStatus.EMPTY);
+  }
+
+  /// The copy is written first, so it is never older than the status. It is filed under the
+  /// object's name, because a user may copy the object to run it again.
+  private static <S> Optional<S> of(CustomResource<?, S> object, Class<S> type) {
+    String text = object.getMetadata().getAnnotations().getOrDefault(Api.SAVED_STATUS, "{}");
+    S saved;
+    try {
+      saved =
+          JSON.convertValue(
+              JSON.unmarshal(text, ObjectNode.class).get(object.getMetadata().getName()), type);
+    } catch (KubernetesClientException | IllegalArgumentException _) {
+      // Somebody has edited the annotation.
+      saved = null;
+    }
+    return Optional.ofNullable(saved == null ? object.getStatus() : saved);
+  }
+
+  /// Writes the status with optimistic locking, and first its copy if it is one to `keep`.
+  public static <S, T extends CustomResource<?, S>> T write(
+      KubernetesClient client, T object, S status, boolean keep) {
+    T current = object;
+    String copy = JSON.asJson(Map.of(object.getMetadata().getName(), status));
+    if (keep && !copy.equals(object.getMetadata().getAnnotations().get(Api.SAVED_STATUS))) {
+      Map<String, Object> metadata =
+          Map.of(
+              "resourceVersion",
+              object.getMetadata().getResourceVersion(),
+              "annotations",
+              Map.of(Api.SAVED_STATUS, copy));
+      current =
+          client
+              .resource(object)
+              .patch(
+                  KubernetesClients.patch(PatchType.JSON_MERGE),
+                  JSON.asJson(Map.of("metadata", metadata)));
+    }
+    current.setStatus(status);
+    return client.resource(current).updateStatus();
+  }
+
+  /// Deletes a finished object after its TTL, and returns the time until then.
+  public static Optional<Duration> expire(
+      KubernetesClient client, HasMetadata object, @Nullable Instant due, Instant now) {
+    if (due == null || now.isBefore(due)) {
+      return Optional.ofNullable(due).map(time -> Duration.between(now, time));
+    }
+    // Lock the version, so that a new object with the same name is not deleted.
+    client.resource(object).lockResourceVersion(object.getMetadata().getResourceVersion()).delete();
+    return Optional.empty();
+  }
+
+  /// When an object that finished at `completion` is deleted; null if it never is.
+  public static @Nullable Instant due(@Nullable Instant completion, @Nullable Integer ttlSeconds) {
+    return completion == null || ttlSeconds == null ? null : completion.plusSeconds(ttlSeconds);
+  }
+}

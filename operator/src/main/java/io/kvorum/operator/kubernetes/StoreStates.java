@@ -1,0 +1,75 @@
+package io.kvorum.operator.kubernetes;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.crds.StoreState;
+import io.kvorum.crds.StoreStateSpec;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Reads and writes the StoreState in which the operator keeps its record of an object.
+public final class StoreStates {
+  /// A record's methods, such as `isAt`, are no part of what is stored.
+  private static final ObjectMapper JSON =
+      JsonMapper.builder()
+          .addModule(new JavaTimeModule())
+          .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
+          .defaultPropertyInclusion(
+              JsonInclude.Value.construct(
+                  JsonInclude.Include.NON_NULL, JsonInclude.Include.NON_NULL))
+          .build();
+
+  private StoreStates() {}
+
+  /// The record; empty if there is no StoreState, or it is that of an earlier owner.
+  ///
+  /// @throws IllegalArgumentException if it cannot be read
+  public static <T> Optional<T> read(@Nullable StoreState state, String ownerUid, Class<T> type) {
+    if (state == null || !ownerUid.equals(state.getSpec().ownerUID())) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(JSON.treeToValue(state.getSpec().data(), type));
+    } catch (JsonProcessingException e) {
+      throw new IllegalArgumentException(
+          "StoreState %s cannot be read (%s); if a newer operator wrote it, upgrade this one, or else delete it"
+              .formatted(state.getMetadata().getName(), e.getOriginalMessage()),
+          e);
+    }
+  }
+
+  /// Writes a record, unless the StoreState has changed since it was `seen`.
+  ///
+  /// @param metadata its first owner is the object that the record is of
+  /// @throws KubernetesClientException with code 409 if it has changed
+  public static StoreState write(
+      KubernetesClient client, @Nullable StoreState seen, ObjectMeta metadata, Object record) {
+    var state = new StoreState();
+    state.setMetadata(metadata);
+    state.setSpec(spec(metadata.getOwnerReferences().getFirst().getUid(), record));
+    if (seen == null) {
+      return client.resource(state).create();
+    }
+    metadata.setResourceVersion(seen.getMetadata().getResourceVersion());
+    return client.resource(state).update();
+  }
+
+  public static StoreStateSpec spec(String ownerUid, Object record) {
+    return new StoreStateSpec(ownerUid, JSON.valueToTree(record));
+  }
+
+  /// Reads from the API server.
+  public static @Nullable StoreState get(KubernetesClient client, String namespace, String name) {
+    return client.resources(StoreState.class).inNamespace(namespace).withName(name).get();
+  }
+}

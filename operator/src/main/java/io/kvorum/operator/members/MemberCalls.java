@@ -1,0 +1,185 @@
+package io.kvorum.operator.members;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.operator.certificates.Secrets;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.MemberListEntry;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodTemplate;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.operator.store.MemberEndpoint;
+import io.kvorum.operator.store.MemberReply;
+import io.kvorum.operator.store.StoreException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Fetches each member's status and the member list over the etcd API.
+public final class MemberCalls implements MemberStatusSource {
+
+  /// The number of members to ask for the member list before it counts as unknown.
+  private static final int LIST_ATTEMPTS = 2;
+
+  private final KubernetesClient client;
+  private final AdminClient stores;
+
+  public MemberCalls(KubernetesClient client, AdminClient stores) {
+    this.client = client;
+    this.stores = stores;
+  }
+
+  @Override
+  public Answers ask(
+      ClusterSettings settings,
+      ClusterRecord clusterRecord,
+      Collection<StoreMember> records,
+      Map<String, Pod> pods) {
+
+    var statuses = new TreeMap<String, StatusOutcome>();
+    Map<String, MemberEndpoint> endpoints = endpoints(settings, pods, statuses);
+    statuses.putAll(stores.statuses(endpoints));
+    stores.keepOnly(List.copyOf(endpoints.values()));
+    return new Answers(
+        statuses,
+        endpoints,
+        listed(settings, clusterRecord, list(clusterRecord, statuses, endpoints), records));
+  }
+
+  /// Derives each endpoint from the Pod, because the spec may have changed since the Pod was
+  /// created. A member whose Secret cannot be read is added to `silent`.
+  private Map<String, MemberEndpoint> endpoints(
+      ClusterSettings settings, Map<String, Pod> pods, Map<String, StatusOutcome> silent) {
+    var endpoints = new TreeMap<String, MemberEndpoint>();
+    var secrets = new Secrets(client, settings);
+    for (Pod pod : pods.values()) {
+      String address = pod.getStatus() == null ? null : pod.getStatus().getPodIP();
+      if (address != null && !address.isEmpty()) {
+        String name = pod.getMetadata().getName();
+        boolean https = "https".equals(PodMapper.annotation(pod, Labels.CLIENT_SCHEME));
+        try {
+          MemberEndpoint.Certificates tls =
+              https ? secrets.read(PodTemplate.secret(pod, Plane.CLIENT).orElseThrow()) : null;
+          endpoints.put(
+              name,
+              new MemberEndpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
+        } catch (KubernetesClientException e) {
+          silent.put(
+              name, new StatusOutcome.Silent(ApiRejection.messageOf(e).orElseThrow(() -> e)));
+        }
+      }
+    }
+    return endpoints;
+  }
+
+  /// Gets the member list from the leader or, failing that, from a voter that has a leader.
+  private ReadResult<List<MemberReply>> list(
+      ClusterRecord clusterRecord,
+      Map<String, StatusOutcome> statuses,
+      Map<String, MemberEndpoint> endpoints) {
+    var candidates = new ArrayList<String>();
+    statuses.forEach((name, outcome) -> {
+      if (health(clusterRecord, outcome) instanceof MemberHealth.Up up
+          && !up.learner()
+          && !up.leaderId().isEmpty()) {
+        candidates.add(up.leaderId().equals(up.memberId()) ? 0 : candidates.size(), name);
+      }
+    });
+    String why = "no reachable voter has a leader";
+    for (String name : candidates.subList(0, Math.min(LIST_ATTEMPTS, candidates.size()))) {
+      try {
+        return new ReadResult.Known<>(stores.members(Objects.requireNonNull(endpoints.get(name))));
+      } catch (StoreException e) {
+        why = Objects.requireNonNullElse(e.getMessage(), why);
+      }
+    }
+    return new ReadResult.Unknown<>(why);
+  }
+
+  private ReadResult<List<MemberListEntry>> listed(
+      ClusterSettings settings,
+      ClusterRecord clusterRecord,
+      ReadResult<List<MemberReply>> list,
+      Collection<StoreMember> records) {
+    return switch (list) {
+      case ReadResult.Unknown<List<MemberReply>>(var why) -> new ReadResult.Unknown<>(why);
+      case ReadResult.Known<List<MemberReply>>(var entries) ->
+          new ReadResult.Known<>(
+              entries.stream()
+                  .map(entry ->
+                      new MemberListEntry(
+                          entry.id(),
+                          entry.name(),
+                          entry.peerUrls().isEmpty() ? "" : entry.peerUrls().getFirst(),
+                          entry.learner(),
+                          healthOf(settings, clusterRecord, entry, records)))
+                  .toList());
+    };
+  }
+
+  /// The health of a member that the operator did not add, checked at its advertised client URL.
+  private MemberHealth healthOf(
+      ClusterSettings settings,
+      ClusterRecord clusterRecord,
+      MemberReply entry,
+      Collection<StoreMember> records) {
+    boolean own =
+        records.stream()
+            .anyMatch(m ->
+                entry.id().equals(MemberMapper.record(m).memberId())
+                    || entry.peerUrls().stream()
+                        .anyMatch(
+                            u -> settings.naming().isPeerUrlOf(m.getMetadata().getName(), u)));
+    if (own || entry.clientUrls().isEmpty()) {
+      return new MemberHealth.Silent("it advertises no client URL");
+    }
+    try {
+      return healthAt(settings, clusterRecord, URI.create(entry.clientUrls().getFirst()));
+    } catch (IllegalArgumentException e) {
+      return new MemberHealth.Silent("its client URL is invalid: " + e.getMessage());
+    }
+  }
+
+  private MemberHealth healthAt(ClusterSettings settings, ClusterRecord clusterRecord, URI url) {
+    boolean https = "https".equals(url.getScheme());
+    InetSocketAddress place = Hosts.place(url);
+    var endpoint =
+        new MemberEndpoint(
+            place.getHostString(),
+            place.getPort(),
+            place.getHostString(),
+            https
+                ? new Secrets(client, settings).read(Plane.CLIENT.bundle(settings.naming()))
+                : null);
+    return health(
+        clusterRecord, stores.statuses(Map.of(endpoint.host(), endpoint)).get(endpoint.host()));
+  }
+
+  /// What a reply says about a member of this cluster.
+  public static MemberHealth health(ClusterRecord clusterRecord, @Nullable StatusOutcome outcome) {
+    return switch (outcome) {
+      case null -> new MemberHealth.Silent("it has no running Pod");
+      case StatusOutcome.Silent(var why) -> new MemberHealth.Silent(why);
+      case StatusOutcome.Replied(var reply) ->
+          clusterRecord.clusterId() == null || clusterRecord.clusterId().equals(reply.clusterId())
+              ? new MemberHealth.Up(reply.memberId(), reply.leader(), reply.learner())
+              : new MemberHealth.WrongCluster(reply.clusterId());
+    };
+  }
+}

@@ -1,0 +1,50 @@
+package io.kvorum.operator.members;
+
+import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreMemberSpec;
+import io.kvorum.operator.model.StoreMemberRecord;
+import java.time.Instant;
+import java.util.Objects;
+
+/// Converts between a StoreMember and the planner's record of it.
+public final class MemberMapper {
+  private MemberMapper() {}
+
+  public static StoreMemberRecord record(StoreMember member) {
+    StoreMemberSpec.Learned learned = member.getSpec().learned();
+    if (learned == null || !learned.objectUID().equals(member.getMetadata().getUid())) {
+      return StoreMemberRecord.announced(member.getSpec().peerURL());
+    }
+    Instant since = learned.outageStartTime();
+    return new StoreMemberRecord(
+        learned.phase(),
+        learned.peerURL(),
+        learned.memberID(),
+        learned.volumeUID(),
+        since == null
+            ? null
+            : new StoreMemberRecord.Outage(
+                since, Objects.requireNonNullElse(learned.outageSeenTime(), since)),
+        Objects.requireNonNullElse(learned.message(), ""));
+  }
+
+  /// The StoreMember's spec with this record.
+  public static StoreMemberSpec spec(StoreMember member, StoreMemberRecord record) {
+    StoreMemberSpec old = member.getSpec();
+    StoreMemberRecord.Outage outage = record.outage();
+    return new StoreMemberSpec(
+        old.clusterRef(),
+        old.serial(),
+        old.seed(),
+        old.peerURL(),
+        new StoreMemberSpec.Learned(
+            member.getMetadata().getUid(),
+            record.phase(),
+            record.memberId(),
+            record.peerUrl(),
+            record.volumeUid(),
+            outage == null ? null : outage.since(),
+            outage == null ? null : outage.seen(),
+            record.reason().isEmpty() ? null : record.reason()));
+  }
+}

@@ -1,0 +1,448 @@
+package io.kvorum.operator.members;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.ListedMember;
+import io.kvorum.operator.model.MemberDiagnosis;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.model.VolumeState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Adds, promotes, removes and replaces members. These rules run only when the member list is known
+/// and a quorum of voters is healthy.
+public final class MembershipRules {
+
+  /// How long a learner may take to start before it is removed. It blocks other new members.
+  static final Duration LEARNER_START_LIMIT = Duration.ofMinutes(10);
+
+  private MembershipRules() {}
+
+  /// Removes one voter if there are more than desired.
+  public static Optional<Step> removeSurplus(Situation s) {
+    List<ListedMember> own = s.ownVoters();
+    if (own.size() <= s.size()) {
+      return Optional.empty();
+    }
+    ListedMember victim = victim(s, own);
+    if (s.isSuspended(victim.member())) {
+      return Optional.of(
+          new Step.Wait(victim.name() + " is suspended, and is not removed until it is resumed"));
+    }
+    String reason =
+        count(s)
+            + (victim.healthy() ? "" : "; " + s.diagnose(victim).why())
+            + (isLeaving(s, victim) ? "; " + reasonToRemove(s, victim) : "");
+    if (!victim.healthy() || !s.isToBeReplaced(victim)) {
+      return Optional.of(remove(s, victim, reason));
+    }
+    return awaitHealthyVoters(s).or(() -> Optional.of(removeOnRequest(s, victim, reason)));
+  }
+
+  /// Saves the replacement in the cluster's record, because the StoreOperation may be deleted
+  /// before the retention policy is applied to the old volume.
+  private static Step removeOnRequest(Situation s, ListedMember victim, String reason) {
+    if (s.wasReplaced(victim.name())) {
+      return remove(s, victim, reason);
+    }
+    Instant now = s.observed().now();
+    return new Step.UpdateClusterState(
+        s.clusterRecord()
+            .replacing(new ClusterRecord.Replacement(victim.name(), now, reasonToRemove(s, victim)))
+            .begin(ChangeType.REMOVE_MEMBER, victim.name(), now, reason),
+        ChangeType.REMOVE_MEMBER.text() + " begins: " + reason);
+  }
+
+  private static String reasonToRemove(Situation s, ListedMember listed) {
+    return s.isToBeReplaced(listed)
+        ? s.requester() + " requested its replacement"
+        : "its volume is being deleted";
+  }
+
+  /// Chooses the voter to remove. In order of priority: one that must leave, an unhealthy one, one
+  /// in the fullest zone, a follower, one whose removal has started, the newest.
+  private static ListedMember victim(Situation s, List<ListedMember> own) {
+    return own.stream()
+        .min(
+            Comparator.comparing(
+                    (ListedMember listed) -> !(isLeaving(s, listed) && s.mayLose(listed)))
+                .thenComparing(ListedMember::healthy)
+                .thenComparingLong(listed ->
+                    -own.stream().filter(other -> other.zone().equals(listed.zone())).count())
+                .thenComparing(s::leads)
+                .thenComparing(listed -> !s.operationIs(ChangeType.REMOVE_MEMBER, listed.name()))
+                .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
+        .orElseThrow();
+  }
+
+  private static boolean isLeaving(Situation s, ListedMember listed) {
+    return s.leaving().filter(listed::equals).isPresent();
+  }
+
+  private static Step remove(Situation s, ListedMember victim, String reason) {
+    if (!s.mayLose(victim)) {
+      return tooFewWithout(victim);
+    }
+    Step step =
+        s.leads(victim)
+            ? moveLeader(s, victim, reason)
+            : new Step.RemoveMember(victim.name(), victim.entry().id(), reason);
+    return s.within(ChangeType.REMOVE_MEMBER, victim.name(), reason, step);
+  }
+
+  private static Step tooFewWithout(ListedMember listed) {
+    return new Step.Wait(
+        "removing %s would leave too few healthy voters for a quorum".formatted(listed.name()));
+  }
+
+  static Step moveLeader(Situation s, ListedMember leader, String reason) {
+    return s.successorOf(leader)
+        .<Step>map(to ->
+            new Step.MoveLeader(
+                leader.entry().id(),
+                to.entry().id(),
+                leader.name() + " is the leader and must step down: " + reason))
+        .orElseGet(
+            () -> new Step.Wait("no healthy voter can take over leadership from " + leader.name()));
+  }
+
+  /// Replaces a failed voter. One that has lost its data comes first, because it need not wait for
+  /// its replacement to start. Next is one whose replacement has begun.
+  public static Optional<Step> replaceFailed(Situation s) {
+    return s.ownVoters().stream()
+        .filter(listed -> !listed.healthy() && !s.isSuspended(listed.member()) && due(s, listed))
+        .min(
+            Comparator.comparing(
+                    (ListedMember listed) -> s.diagnose(listed) instanceof MemberDiagnosis.Failed)
+                .thenComparing(listed -> !s.wasReplaced(listed.name())))
+        .map(listed -> replace(s, listed, diagnosisOfDue(s, listed)));
+  }
+
+  /// A member that is replaced on request counts as failed, unless its data is gone.
+  private static MemberDiagnosis diagnosisOfDue(Situation s, ListedMember listed) {
+    MemberDiagnosis diagnosis = s.diagnose(listed);
+    return s.isToBeReplaced(listed) && !(diagnosis instanceof MemberDiagnosis.DataGone)
+        ? new MemberDiagnosis.Failed(diagnosis.why() + "; " + reasonToRemove(s, listed))
+        : diagnosis;
+  }
+
+  /// Whether to replace the voter now. A StoreOperation overrides the failure policy, and waits
+  /// only for a learner that is about to replace the voter anyway.
+  private static boolean due(Situation s, ListedMember listed) {
+    if (s.isToBeReplaced(listed) && s.learners().stream().allMatch(each -> each.member() == null)) {
+      return true;
+    }
+    if (!s.desired().failurePolicy().replaceAutomatically()) {
+      return false;
+    }
+    return switch (s.diagnose(listed)) {
+      case MemberDiagnosis.Recovering _ -> false;
+      case MemberDiagnosis.NeverReplaced _ -> false;
+      case MemberDiagnosis.NeedsUser _ -> false;
+      case MemberDiagnosis.DataGone _ -> true;
+      case MemberDiagnosis.Failed _ -> waitedLongEnough(s, listed);
+    };
+  }
+
+  /// Applies `replaceAfter` and `minTimeBetweenReplacements`. The load of one replacement can make
+  /// other members look dead, but not a member that was down before it began.
+  private static boolean waitedLongEnough(Situation s, ListedMember listed) {
+    StoreMemberRecord.Outage outage =
+        listed.member() == null ? null : listed.member().record().outage();
+    if (outage == null) {
+      return false;
+    }
+    Instant now = s.observed().now();
+    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    var policy = s.desired().failurePolicy();
+    boolean rested =
+        latest == null
+            || latest.member().equals(listed.name())
+            || outage.since().isBefore(latest.at())
+            || !now.isBefore(latest.at().plus(policy.minTimeBetweenReplacements()));
+    return rested && !now.isBefore(outage.since().plus(policy.replaceAfter()));
+  }
+
+  /// Names the new member first. If the old member's data may be intact, the new Pod must also
+  /// start before the old member is removed, because the same cause may stop both.
+  private static Step replace(Situation s, ListedMember failed, MemberDiagnosis diagnosis) {
+    String why = diagnosis.why();
+    if (!s.mayLose(failed)) {
+      return tooFewWithout(failed);
+    }
+    Optional<String> successor =
+        s.operation()
+            .filter(o -> o.type() == ChangeType.REPLACE_MEMBER && isNew(s, o.target()))
+            .filter(o -> s.wasReplaced(failed.name()) && !isStranded(s, o))
+            .map(ClusterRecord.Operation::target);
+    if (successor.isEmpty()) {
+      var replacement = new ClusterRecord.Replacement(failed.name(), s.observed().now(), why);
+      return begin(
+          s,
+          s.clusterRecord().replacing(replacement),
+          ChangeType.REPLACE_MEMBER,
+          "replaces " + failed.name() + " because " + why);
+    }
+    return Optional.of(successor.get())
+        .filter(_ -> diagnosis instanceof MemberDiagnosis.Failed)
+        .flatMap(name -> holdsCapacity(failed) ? prepare(s, name) : place(s, name))
+        .orElseGet(() -> new Step.RemoveMember(failed.name(), failed.entry().id(), why));
+  }
+
+  /// Whether its container is running but not ready. The replacement may need the capacity that its
+  /// Pod uses, on a node or in a quota.
+  private static boolean holdsCapacity(ListedMember failed) {
+    return failed.member() != null
+        && failed.member().pod() instanceof PodState.Present pod
+        && pod.node() == PodState.NodeState.READY
+        && pod.phase() == PodState.Phase.RUNNING
+        && !pod.ready()
+        && !pod.terminating();
+  }
+
+  /// Whether the replacement's empty volume is bound to a lost node or cannot be mounted. Another
+  /// replacement is then tried.
+  private static boolean isStranded(Situation s, ClusterRecord.Operation replacement) {
+    ObservedMember successor = s.member(replacement.target());
+    return successor != null
+        && successor.pod() instanceof PodState.Present pod
+        && switch (pod.node()) {
+          case READY, UNKNOWN -> pod.trouble() == PodState.Trouble.STUCK;
+          case NOT_READY, GONE -> true;
+          case UNBOUND ->
+              s.observed().now().isAfter(replacement.startedAt().plus(LEARNER_START_LIMIT));
+        };
+  }
+
+  /// Creates the StoreMember and the volume, which must exist before the member is added.
+  private static Optional<Step> prepare(Situation s, String name) {
+    ObservedMember next = s.member(name);
+    if (next == null) {
+      int serial = s.naming().serial(name).orElseThrow();
+      String url = s.naming().peerUrl(name, s.schemeInUse());
+      return Optional.of(
+          new Step.CreateStoreMember(name, serial, Step.Origin.JOINS, url, reasonToAdd(s)));
+    }
+    return next.record().volumeUid() == null ? Optional.of(s.createVolume(next)) : Optional.empty();
+  }
+
+  /// The next step towards a running Pod for a member that has not been added yet.
+  private static Optional<Step> place(Situation s, String name) {
+    Optional<Step> step = prepare(s, name);
+    ObservedMember next = s.member(name);
+    if (step.isPresent() || next == null) {
+      return step;
+    }
+    return switch (next.pod()) {
+      case PodState.Absent() ->
+          Optional.of(
+              RepairRules.createPod(
+                  s,
+                  next,
+                  Step.StartsAs.EXISTING,
+                  "the replacement must be running before the failed member is removed"));
+      case PodState.Present pod
+          when !pod.terminating()
+              && (s.needsNewPod(next, pod) || pod.phase() == PodState.Phase.FINISHED) ->
+          Optional.of(DataSafety.withoutPod(next, pod, "retrying with the current Pod spec"));
+      case PodState.Present pod ->
+          pod.node().mayBeReady()
+                  && pod.phase() == PodState.Phase.RUNNING
+                  && pod.trouble() == PodState.Trouble.NONE
+              ? Optional.empty()
+              : Optional.of(
+                  new Step.Wait(name + " must start before the failed member is removed"));
+    };
+  }
+
+  /// Promotes a learner as soon as the store allows it, or removes one that cannot be promoted.
+  public static Optional<Step> promoteLearner(Situation s) {
+    if (s.awaitsSecondLearner()) {
+      return Optional.empty();
+    }
+    List<Step> steps =
+        s.learners().stream()
+            .sorted(Comparator.comparingInt(Situation::serial))
+            .flatMap(learner -> promoteOrRemove(s, learner).stream())
+            .toList();
+    return steps.stream()
+        .filter(step -> !(step instanceof Step.Wait))
+        .findFirst()
+        .or(() -> steps.stream().findFirst());
+  }
+
+  /// A learner that the operator did not add is left alone, but it blocks new members.
+  private static Optional<Step> promoteOrRemove(Situation s, ListedMember learner) {
+    if (learner.member() != null) {
+      return Optional.of(promoteOrRemove(s, learner, learner.member()));
+    }
+    return s.ownVoters().size() < s.wanted()
+        ? Optional.of(
+            new Step.Wait(
+                "learner "
+                    + learner.name()
+                    + " was not added by the operator and blocks new members"))
+        : Optional.empty();
+  }
+
+  private static Step promoteOrRemove(Situation s, ListedMember listed, ObservedMember learner) {
+    Optional<String> useless = reasonToRemoveLearner(s, listed, learner);
+    if (useless.isPresent()) {
+      return s.within(
+          ChangeType.REMOVE_MEMBER,
+          learner.name(),
+          useless.get(),
+          new Step.RemoveMember(learner.name(), listed.entry().id(), useless.get()));
+    }
+    if (!listed.healthy()) {
+      return new Step.Wait(
+          s.diagnose(listed) instanceof MemberDiagnosis.Recovering
+              ? learner.name() + " is starting as a learner"
+              : "learner %s is unhealthy: %s".formatted(learner.name(), s.diagnose(listed).why()));
+    }
+    int votersAfter = s.voters().size() + 1;
+    if (s.healthyVoters() + 1 < Situation.quorum(votersAfter)) {
+      return new Step.Wait(
+          "promoting " + learner.name() + " would leave too few healthy voters for a quorum");
+    }
+    return joining(
+        s,
+        learner.name(),
+        "the learner is healthy",
+        new Step.Promote(learner.name(), listed.entry().id(), "the learner is healthy"));
+  }
+
+  private static Optional<String> reasonToRemoveLearner(
+      Situation s, ListedMember listed, ObservedMember learner) {
+    if (s.ownVoters().size() >= s.wanted()) {
+      return Optional.of("it is no longer needed");
+    }
+    if (DataSafety.losesVolumeWithPod(learner)) {
+      return Optional.of("its volume is being deleted");
+    }
+    if (s.asksForAnotherSize(learner)) {
+      return Optional.of("its unbound PersistentVolumeClaim does not match spec.storage.size");
+    }
+    if (listed.healthy()) {
+      return Optional.empty();
+    }
+    MemberDiagnosis diagnosis = s.failureDetector().of(learner);
+    if (diagnosis instanceof MemberDiagnosis.DataGone
+        || (diagnosis instanceof MemberDiagnosis.Failed && hasLostItsNode(listed, learner))) {
+      return Optional.of(diagnosis.why());
+    }
+    // Prefer a time from the operator's own clock, because the API server's may differ.
+    Instant limit =
+        s.operation()
+            .filter(o -> o.type() == ChangeType.ADD_MEMBER || o.type() == ChangeType.REPLACE_MEMBER)
+            .map(ClusterRecord.Operation::startedAt)
+            .orElse(learner.createdAt())
+            .plus(LEARNER_START_LIMIT);
+    boolean late = !learner.answers() && !s.observed().now().isBefore(limit);
+    return late
+        ? Optional.of("it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes")
+        : Optional.empty();
+  }
+
+  /// A learner has no vote and blocks other new members, so a lost node is not waited for. One that
+  /// has never run and fits no node is different: the next one would not fit either.
+  private static boolean hasLostItsNode(ListedMember listed, ObservedMember learner) {
+    return learner.pod() instanceof PodState.Present pod
+        && switch (pod.node()) {
+          case NOT_READY, GONE -> true;
+          case UNBOUND -> !listed.entry().name().isEmpty();
+          case READY, UNKNOWN -> false;
+        };
+  }
+
+  /// Returns the step if the member's add or replace operation is running. Otherwise begins an add
+  /// operation.
+  private static Step joining(Situation s, String name, String reason, Step step) {
+    return isJoining(s, name) ? step : s.begin(ChangeType.ADD_MEMBER, name, reason);
+  }
+
+  /// Two learners that join together share one operation.
+  private static boolean isJoining(Situation s, String name) {
+    return s.operationIs(ChangeType.REPLACE_MEMBER, name)
+        || s.listedMembers().stream()
+            .anyMatch(listed -> s.operationIs(ChangeType.ADD_MEMBER, listed.name()));
+  }
+
+  /// Starts nothing new while any voter is unhealthy.
+  public static Optional<Step> awaitHealthyVoters(Situation s) {
+    return s.voters().stream()
+        .filter(listed -> !listed.healthy())
+        .filter(listed -> !s.operationIs(ChangeType.UPDATE_MEMBER, listed.name()))
+        .findFirst()
+        .map(listed -> new Step.Wait(listed.name() + " is unhealthy: " + s.diagnose(listed).why()));
+  }
+
+  /// Adds one member if there are fewer than desired.
+  public static Optional<Step> add(Situation s) {
+    if (s.ownVoters().size() >= s.wanted()) {
+      return Optional.empty();
+    }
+    if (s.healthyVoters() < s.voters().size()) {
+      return Optional.of(new Step.Wait("a member can be added only while all voters are healthy"));
+    }
+    return Optional.of(
+        s.operation()
+            .filter(o -> o.type() == ChangeType.ADD_MEMBER || o.type() == ChangeType.REPLACE_MEMBER)
+            .filter(o -> isNew(s, o.target()))
+            .map(o -> prepare(s, o.target()).orElseGet(() -> announce(s, o.target())))
+            .orElseGet(() -> begin(s, s.clusterRecord(), ChangeType.ADD_MEMBER, reasonToAdd(s))));
+  }
+
+  /// Whether the target can still become a member. It must have the newest serial. If it has a
+  /// StoreMember, that must have no ID and must not have lost its volume.
+  private static boolean isNew(Situation s, String target) {
+    ObservedMember there = s.member(target);
+    return s.naming().serial(target).orElse(0) == s.clusterRecord().lastSerial()
+        && (there == null || (there.record().memberId() == null && !hasLostVolume(there)));
+  }
+
+  private static boolean hasLostVolume(ObservedMember member) {
+    return member.record().volumeUid() != null
+        && member.volume() instanceof ReadResult.Known<VolumeState>
+        && !DataSafety.hasData(member);
+  }
+
+  private static Step announce(Situation s, String name) {
+    String url = Objects.requireNonNull(s.member(name)).record().peerUrl();
+    return new Step.AddLearner(name, url, reasonToAdd(s));
+  }
+
+  private static String count(Situation s) {
+    int members = s.ownVoters().size();
+    return "the cluster has %d %s and should have %d"
+        .formatted(members, members == 1 ? "member" : "members", s.size());
+  }
+
+  private static String reasonToAdd(Situation s) {
+    return s.leaving()
+        .map(listed ->
+            s.isToBeReplaced(listed)
+                ? "replaces %s, as requested by %s".formatted(listed.name(), s.requester())
+                : "replaces %s, whose volume is being deleted".formatted(listed.name()))
+        .orElseGet(() -> count(s));
+  }
+
+  private static Step begin(
+      Situation s, ClusterRecord clusterRecord, ChangeType kind, String reason) {
+    int serial = s.nextSerial();
+    String name = s.naming().member(serial);
+    return new Step.UpdateClusterState(
+        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason),
+        kind.text() + " begins with the new member " + name + ": " + reason);
+  }
+}

@@ -1,0 +1,167 @@
+package io.kvorum.operator.members;
+
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.FieldValidateable.Validation;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodRevision;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Checks with a dry run that Kubernetes accepts the desired Pod. This happens before an old Pod is
+/// deleted, because a rejection afterwards would leave a member down.
+public final class PodDryRun {
+
+  private static final Duration CACHE_TTL = Duration.ofSeconds(30);
+
+  /// Serials start at 1, so this never collides with a member's name.
+  private static final int PLACEHOLDER_SERIAL = 0;
+
+  /// The error text for an admission webhook that has side effects and so rejects dry runs.
+  private static final String NO_DRY_RUN = "does not support dry run";
+
+  private static final Pattern QUOTA =
+      Pattern.compile(
+          "exceeded quota: \\S+, requested: (?<requested>\\S+), used: (?<used>\\S+), limited: (?<limited>\\S+)");
+
+  private record Answer(List<Object> subject, @Nullable String refusal, Instant at) {}
+
+  private final KubernetesClient client;
+  private @Nullable Answer known;
+
+  public PodDryRun(KubernetesClient client) {
+    this.client = client;
+  }
+
+  /// The reason why the desired Pod is rejected. Empty if it is accepted, or if all Pods already
+  /// match it.
+  public Optional<String> refusal(ClusterSettings settings, Collection<Pod> pods, Instant now) {
+    DesiredState desired = settings.desired();
+    String template = desired.templates().of(desired.peerScheme());
+    List<Object> subject = List.of(template, settings.inheritedMetadata());
+    Pod older =
+        pods.stream()
+            .filter(pod -> !template.equals(PodRevision.identity(settings, pod)))
+            .findFirst()
+            .orElse(null);
+    boolean lacksAll = pods.isEmpty() && desired.replicas() > 0;
+    if (older == null && !lacksAll) {
+      known = null;
+      return Optional.empty();
+    }
+
+    if (known == null
+        || !known.subject().equals(subject)
+        || Duration.between(known.at(), now).abs().compareTo(CACHE_TTL) >= 0) {
+
+      known = new Answer(subject, ask(settings, desired, older), now);
+    }
+    return Optional.ofNullable(known.refusal());
+  }
+
+  private @Nullable String ask(
+      ClusterSettings settings, DesiredState desired, @Nullable Pod older) {
+    Pod wanted =
+        ClusterObjects.pod(
+            settings,
+            new Step.CreatePod(
+                settings.naming().member(PLACEHOLDER_SERIAL),
+                Step.StartsAs.EXISTING,
+                List.of(),
+                desired.peerScheme(),
+                PodState.Role.VOTER,
+                ""));
+    try {
+      client.resource(wanted).dryRun(true).fieldValidation(Validation.STRICT).create();
+      return null;
+    } catch (KubernetesClientException e) {
+      String words =
+          ApiRejection.messageOf(e)
+              .orElse("the dry run of creating the Pod failed: " + e.getMessage());
+      boolean roomComesBack =
+          older != null && !asksForMore(older, wanted) && fitsInPlaceOf(older, words);
+      // The API server checks the name last, so a name conflict means that the Pod is valid.
+      boolean nameIsTaken =
+          e.getStatus() != null && "AlreadyExists".equals(e.getStatus().getReason());
+      return roomComesBack || nameIsTaken || words.contains(NO_DRY_RUN) ? null : words;
+    }
+  }
+
+  /// Whether `words` is a quota error for an additional Pod, although the Pod would fit as a
+  /// replacement for `older`. False if the quota was lowered below current usage.
+  private static boolean fitsInPlaceOf(Pod older, String words) {
+    Matcher quota = QUOTA.matcher(words);
+    if (!quota.find()) {
+      return false;
+    }
+    Map<String, BigDecimal> room = resources(older);
+    Map<String, BigDecimal> needed = amounts(quota.group("requested"));
+    amounts(quota.group("used")).forEach((name, used) -> needed.merge(name, used, BigDecimal::add));
+    amounts(quota.group("limited"))
+        .forEach((name, limit) -> room.merge(name, limit, BigDecimal::add));
+    return !exceeds(needed, room);
+  }
+
+  /// Parses a list such as `cpu=500m,pods=1`, using the same keys as `resources`.
+  private static Map<String, BigDecimal> amounts(String text) {
+    var amounts = new HashMap<String, BigDecimal>();
+    for (String each : text.split(",", -1)) {
+      String[] pair = each.split("=", 2);
+      String name = pair[0].matches(".*[./].*|pods") ? pair[0] : "requests." + pair[0];
+      amounts.put(name, new Quantity(pair[1]).getNumericalAmount());
+    }
+    return amounts;
+  }
+
+  /// The quota may have room to enlarge the first member but not the last.
+  private static boolean asksForMore(Pod older, Pod wanted) {
+    return exceeds(resources(wanted), resources(older));
+  }
+
+  private static boolean exceeds(Map<String, BigDecimal> amounts, Map<String, BigDecimal> limits) {
+    return amounts.entrySet().stream()
+        .anyMatch(each ->
+            each.getValue().compareTo(limits.getOrDefault(each.getKey(), BigDecimal.ZERO)) > 0);
+  }
+
+  /// What a quota counts: the Pod itself, and requests and limits of all containers together.
+  private static Map<String, BigDecimal> resources(Pod pod) {
+    var sums = new HashMap<>(Map.of("pods", BigDecimal.ONE, "count/pods", BigDecimal.ONE));
+    Stream.concat(
+            pod.getSpec().getContainers().stream(), pod.getSpec().getInitContainers().stream())
+        .map(Container::getResources)
+        .filter(Objects::nonNull)
+        .forEach(asked -> {
+          add(sums, "requests.", asked.getRequests());
+          add(sums, "limits.", asked.getLimits());
+        });
+    return sums;
+  }
+
+  private static void add(
+      Map<String, BigDecimal> sums, String kind, @Nullable Map<String, Quantity> amounts) {
+    if (amounts != null) {
+      amounts.forEach(
+          (name, amount) -> sums.merge(kind + name, amount.getNumericalAmount(), BigDecimal::add));
+    }
+  }
+}

@@ -1,0 +1,275 @@
+package io.kvorum.operator.members;
+
+import io.fabric8.kubernetes.api.model.ContainerState;
+import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.ContainerStateWaiting;
+import io.fabric8.kubernetes.api.model.ContainerStatus;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodCondition;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.PodState.NodeState;
+import io.kvorum.operator.model.PodState.Phase;
+import io.kvorum.operator.model.PodState.Role;
+import io.kvorum.operator.model.PodState.Trouble;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.MemberArguments;
+import io.kvorum.operator.objects.PodRevision;
+import io.kvorum.operator.objects.PodTemplate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Converts a Pod to the planner's [PodState].
+public final class PodMapper {
+
+  private static final Set<String> IMAGE_ERRORS =
+      Set.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull");
+  private static final Set<String> CONFIGURATION_ERRORS =
+      Set.of("CreateContainerConfigError", "CreateContainerError", "RunContainerError");
+
+  /// A Pod that has not started after this time may have a problem.
+  public static final Duration SLOW_TO_START = Duration.ofSeconds(45);
+
+  /// Long enough for an image to be pulled, or a volume to be attached or detached.
+  private static final Duration OVERDUE = Duration.ofMinutes(5);
+
+  private PodMapper() {}
+
+  public static PodState.Present state(
+      ClusterSettings settings, Pod pod, Optional<Node> node, boolean knowsNodes, Instant now) {
+    boolean ready = isReady(pod);
+    return new PodState.Present(
+        pod.getMetadata().getUid(),
+        pod.getMetadata().getDeletionTimestamp() != null,
+        phase(pod),
+        ready,
+        PodRevision.identity(settings, pod),
+        role(pod),
+        nodeState(pod, node, knowsNodes),
+        trouble(pod, now),
+        ready ? 0 : container(pod).map(ContainerStatus::getRestartCount).orElse(0),
+        exitCode(pod),
+        initialPeerUrls(pod),
+        node.map(each -> label(each, PodTemplate.ZONE)).orElse(""));
+  }
+
+  /// A suspended Pod is known by what it runs, because its label may have been edited.
+  private static Role role(Pod pod) {
+    if (pod.getSpec() != null
+        && pod.getSpec().getContainers().stream().anyMatch(PodTemplate::isSuspended)) {
+      return Role.SUSPENDED;
+    }
+    return Role.VOTER.text().equals(label(pod, Labels.ROLE)) ? Role.VOTER : Role.LEARNER;
+  }
+
+  private static Set<String> initialPeerUrls(Pod pod) {
+    return pod.getSpec() == null
+        ? Set.of()
+        : pod.getSpec().getContainers().stream()
+            .flatMap(container -> container.getArgs().stream())
+            .filter(argument -> argument.startsWith(MemberArguments.INITIAL_CLUSTER))
+            .map(argument -> argument.substring(MemberArguments.INITIAL_CLUSTER.length()))
+            .flatMap(list -> Stream.of(list.split(",", -1)))
+            .map(named -> named.substring(named.indexOf('=') + 1))
+            .collect(Collectors.toSet());
+  }
+
+  public static String annotation(HasMetadata object, String key) {
+    Map<String, String> annotations = object.getMetadata().getAnnotations();
+    return annotations == null ? "" : annotations.getOrDefault(key, "");
+  }
+
+  public static String label(HasMetadata object, String key) {
+    Map<String, String> labels = object.getMetadata().getLabels();
+    return labels == null ? "" : labels.getOrDefault(key, "");
+  }
+
+  private static Phase phase(Pod pod) {
+    String phase = pod.getStatus() == null ? "" : pod.getStatus().getPhase();
+    return switch (Objects.requireNonNullElse(phase, "")) {
+      case "Running" -> Phase.RUNNING;
+      case "Succeeded", "Failed" -> Phase.FINISHED;
+      default -> Phase.PENDING;
+    };
+  }
+
+  public static boolean isReady(Pod pod) {
+    return hasCondition(pod, "Ready", "True", null);
+  }
+
+  private static boolean hasCondition(
+      Pod pod, String type, String status, @Nullable String reason) {
+    return pod.getStatus() != null
+        && pod.getStatus().getConditions() != null
+        && pod.getStatus().getConditions().stream()
+            .anyMatch(c ->
+                type.equals(c.getType())
+                    && status.equals(c.getStatus())
+                    && (reason == null || reason.equals(c.getReason())));
+  }
+
+  private static NodeState nodeState(Pod pod, Optional<Node> node, boolean knowsNodes) {
+    String name = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
+    if (name == null || name.isEmpty()) {
+      return NodeState.UNBOUND;
+    }
+    if (node.isEmpty()) {
+      return knowsNodes ? NodeState.GONE : NodeState.UNKNOWN;
+    }
+    return isReady(node.get()) ? NodeState.READY : NodeState.NOT_READY;
+  }
+
+  public static boolean isReady(Node node) {
+    return node.getStatus() != null
+        && node.getStatus().getConditions() != null
+        && node.getStatus().getConditions().stream()
+            .anyMatch(c -> "Ready".equals(c.getType()) && "True".equals(c.getStatus()));
+  }
+
+  private static Trouble trouble(Pod pod, Instant now) {
+    if (pod.getStatus() != null && "Evicted".equals(pod.getStatus().getReason())) {
+      return Trouble.EVICTED;
+    }
+    if (hasCondition(pod, "PodScheduled", "False", "Unschedulable") && !awaitsVolume(pod, now)) {
+      return Trouble.UNSCHEDULABLE;
+    }
+    Optional<ContainerStatus> container = container(pod);
+    String waiting =
+        container
+            .map(ContainerStatus::getState)
+            .map(ContainerState::getWaiting)
+            .map(w -> w.getReason())
+            .orElse("");
+    if (IMAGE_ERRORS.contains(waiting)) {
+      return Trouble.IMAGE;
+    }
+    if (CONFIGURATION_ERRORS.contains(waiting)) {
+      return Trouble.CONFIGURATION;
+    }
+    if (dueAt(pod).filter(due -> now.isAfter(due.plus(OVERDUE))).isPresent()) {
+      return Trouble.STUCK;
+    }
+    return end(container).filter(e -> "OOMKilled".equals(e.getReason())).isPresent()
+            && !isReady(pod)
+        ? Trouble.OUT_OF_MEMORY
+        : Trouble.NONE;
+  }
+
+  /// The scheduler reports every new Pod as unschedulable until its volume is provisioned.
+  public static boolean awaitsVolume(Pod pod, Instant now) {
+    return messageOf(pod)
+            .filter(message -> message.contains("unbound immediate PersistentVolumeClaims"))
+            .isPresent()
+        && now.isBefore(created(pod).plus(SLOW_TO_START));
+  }
+
+  /// For a terminating Pod, the end of its grace period. For a Pod that is being created, the time
+  /// since which it has been unready. Otherwise empty.
+  private static Optional<Instant> dueAt(Pod pod) {
+    return Optional.ofNullable(pod.getMetadata().getDeletionTimestamp())
+        .map(Instant::parse)
+        .or(() -> Optional.of(readinessSince(pod)).filter(_ -> isBeingCreated(pod)));
+  }
+
+  /// Whether the Pod is scheduled but its containers have not started yet.
+  public static boolean isBeingCreated(Pod pod) {
+    return phase(pod) == Phase.PENDING && hasCondition(pod, "PodScheduled", "True", null);
+  }
+
+  /// The time when the Pod's readiness last changed.
+  public static Instant readinessSince(Pod pod) {
+    return Stream.ofNullable(pod.getStatus())
+        .flatMap(status -> status.getConditions().stream())
+        .filter(condition -> "Ready".equals(condition.getType()))
+        .findFirst()
+        .map(PodCondition::getLastTransitionTime)
+        .map(Instant::parse)
+        .orElseGet(() -> created(pod));
+  }
+
+  public static Instant created(Pod pod) {
+    String created = pod.getMetadata().getCreationTimestamp();
+    return created == null ? Instant.EPOCH : Instant.parse(created);
+  }
+
+  /// Kubernetes' message on why the Pod is not running, or empty if there is none.
+  public static Optional<String> messageOf(Pod pod) {
+    if (pod.getStatus() == null) {
+      return Optional.empty();
+    }
+    Stream<String> unscheduled =
+        pod.getStatus().getConditions().stream()
+            .filter(c -> "PodScheduled".equals(c.getType()) && "False".equals(c.getStatus()))
+            .map(PodCondition::getMessage);
+    Stream<String> waiting =
+        container(pod)
+            .map(ContainerStatus::getState)
+            .map(ContainerState::getWaiting)
+            .map(ContainerStateWaiting::getMessage)
+            .stream();
+    return Stream.concat(unscheduled, waiting).filter(Objects::nonNull).findFirst();
+  }
+
+  private static OptionalInt exitCode(Pod pod) {
+    return end(container(pod))
+        .map(ContainerStateTerminated::getExitCode)
+        .map(OptionalInt::of)
+        .orElse(OptionalInt.empty());
+  }
+
+  /// The container's latest termination, from its current state or else its previous state.
+  private static Optional<ContainerStateTerminated> end(Optional<ContainerStatus> container) {
+    return container
+        .map(ContainerStatus::getState)
+        .map(ContainerState::getTerminated)
+        .or(() -> container.map(ContainerStatus::getLastState).map(ContainerState::getTerminated));
+  }
+
+  private static Optional<ContainerStatus> container(Pod pod) {
+    return pod.getStatus() == null || pod.getStatus().getContainerStatuses() == null
+        ? Optional.empty()
+        : pod.getStatus().getContainerStatuses().stream().filter(PodMapper::isStore).findFirst();
+  }
+
+  private static boolean isStore(ContainerStatus container) {
+    return PodTemplate.CONTAINER.equals(container.getName());
+  }
+
+  /// The sidecar or init container that keeps the Pod from being ready; empty if none does.
+  ///
+  /// @param late whether to include a container for which Kubernetes reports no error
+  public static Optional<String> otherContainer(Pod pod, boolean late) {
+    if (pod.getStatus() == null
+        || isReady(pod)
+        || pod.getMetadata().getDeletionTimestamp() != null) {
+      return Optional.empty();
+    }
+    var others = new ArrayList<ContainerStatus>(pod.getStatus().getInitContainerStatuses());
+    others.removeIf(init -> init.getState() != null && init.getState().getTerminated() != null);
+    others.addAll(pod.getStatus().getContainerStatuses());
+    for (ContainerStatus other : others) {
+      String why =
+          Optional.ofNullable(other.getState())
+              .map(ContainerState::getWaiting)
+              .map(ContainerStateWaiting::getMessage)
+              .orElse("");
+      if (!isStore(other) && !Boolean.TRUE.equals(other.getReady()) && (late || !why.isEmpty())) {
+        return Optional.of(
+            "container %s is not ready%s"
+                .formatted(other.getName(), why.isEmpty() ? "" : ": " + why));
+      }
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,262 @@
+package io.kvorum.operator.members;
+
+import io.kvorum.crds.MemberPhase;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.ListedMember;
+import io.kvorum.operator.model.MemberDiagnosis;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.model.VolumeState;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the [ClusterRecord] and the StoreMembers up to date, and cleans up after removed members.
+public final class RecordRules {
+
+  private RecordRules() {}
+
+  /// Saves what was observed and is not recorded yet.
+  public static Stream<Step> remember(Situation s) {
+    if (!s.clusterRecord().bootstrapped() && formed(s)) {
+      String id = s.listKnown() ? s.observed().clusterId() : null;
+      return Stream.of(new Step.UpdateClusterState(s.formed(id), "the cluster is bootstrapped"));
+    }
+    if (s.clusterRecord().clusterId() == null && s.listKnown()) {
+      return Stream.of(
+          new Step.UpdateClusterState(
+              s.formed(s.observed().clusterId()), "recording the cluster ID"));
+    }
+    // Save ended outages first, so that a new outage is not counted from the old start time.
+    return s.observed().members().stream()
+        .sorted(Comparator.comparing(m -> m.record().outage() == null || !m.seesLeader()))
+        .flatMap(member -> remember(s, member));
+  }
+
+  public static Stream<Step> remember(Situation s, ObservedMember member) {
+    StoreMemberRecord learned = learned(s, member);
+    return learned.equals(member.record())
+        ? Stream.empty()
+        : Stream.of(
+            new Step.UpdateMemberState(
+                member.name(), member.record(), learned, describeChange(member.record(), learned)));
+  }
+
+  /// Saves what the operator will need when the members no longer respond. The revision waits until
+  /// no member has a leader, because saving one that still rises would hold up all other repairs.
+  public static Stream<Step> rememberLastSeen(Situation s) {
+    ClusterRecord.LastSeen before = s.clusterRecord().lastSeen();
+    int replicas = s.desired().replicas();
+    boolean runsAsDesired =
+        s.observed().refused().acceptsPod()
+            && s.observed().members().stream()
+                .anyMatch(m ->
+                    m.answers()
+                        && m.pod() instanceof PodState.Present pod
+                        && !s.isOutdated(m, pod));
+    var seen =
+        new ClusterRecord.LastSeen(
+            s.listKnown() ? s.voters().size() : before.voters(),
+            replicas > 0 && (before.complete() || (s.hasQuorum() && s.healthyVoters() >= replicas)),
+            runsAsDesired ? s.desired().podSettings() : before.podSettings(),
+            s.hasQuorum() || s.observed().members().stream().anyMatch(ObservedMember::seesLeader)
+                ? before.highestRevision()
+                : Math.max(before.highestRevision(), s.observed().recovery().highestRevision()));
+    return seen.equals(before) || !s.clusterRecord().bootstrapped()
+        ? Stream.empty()
+        : Stream.of(
+            new Step.UpdateClusterState(
+                s.clusterRecord().seeing(seen), "recording what the members report"));
+  }
+
+  /// Whether the cluster has bootstrapped. If its record was lost, a member ID or the ConfigMap
+  /// still proves it.
+  private static boolean formed(Situation s) {
+    return s.listKnown()
+        || s.wasFormedBefore()
+        || s.observed().members().stream().anyMatch(m -> m.record().memberId() != null);
+  }
+
+  private static StoreMemberRecord learned(Situation s, ObservedMember member) {
+    StoreMemberRecord old = member.record();
+    ListedMember listed = s.listingOf(member);
+    String id = old.memberId() == null && listed != null ? listed.entry().id() : old.memberId();
+    String volume = old.volumeUid() == null ? volumeUid(member) : old.volumeUid();
+    if (!s.listKnown()) {
+      return new StoreMemberRecord(
+          old.phase(), old.peerUrl(), id, volume, old.outage(), old.reason());
+    }
+    if (listed == null) {
+      MemberPhase phase = id == null ? MemberPhase.JOINING : MemberPhase.REMOVED;
+      String reason = id == null ? "" : "it is no longer in the member list";
+      return new StoreMemberRecord(phase, old.peerUrl(), id, volume, null, reason);
+    }
+    String url = listed.entry().peerUrl();
+    if (listed.entry().learner()) {
+      return new StoreMemberRecord(MemberPhase.LEARNER, url, id, volume, null, "");
+    }
+    return voter(
+        s, listed, member, new StoreMemberRecord(MemberPhase.VOTER, url, id, volume, null, ""));
+  }
+
+  private static StoreMemberRecord voter(
+      Situation s, ListedMember listed, ObservedMember member, StoreMemberRecord whenHealthy) {
+    StoreMemberRecord.Outage before = member.record().outage();
+    if (listed.healthy() || s.hibernates() || (before == null && !isDown(member))) {
+      return whenHealthy;
+    }
+    MemberDiagnosis diagnosis = s.diagnose(listed);
+    boolean counts =
+        before == null
+            || (s.desired().failurePolicy().replaceAutomatically()
+                && !(diagnosis instanceof MemberDiagnosis.NeverReplaced)
+                && !(diagnosis instanceof MemberDiagnosis.NeedsUser));
+    return new StoreMemberRecord(
+        MemberPhase.UNREACHABLE,
+        whenHealthy.peerUrl(),
+        whenHealthy.memberId(),
+        whenHealthy.volumeUid(),
+        counts ? StoreMemberRecord.Outage.extend(before, s.observed().now()) : before,
+        diagnosis.why());
+  }
+
+  /// A member is down only if the operator and the kubelet agree: it does not respond, and its Pod
+  /// is not ready.
+  private static boolean isDown(ObservedMember member) {
+    return !member.answers() && !member.isReady();
+  }
+
+  private static @Nullable String volumeUid(ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+            && !volume.terminating()
+        ? volume.uid()
+        : null;
+  }
+
+  private static String describeChange(StoreMemberRecord old, StoreMemberRecord learned) {
+    if (old.phase() != learned.phase()) {
+      return learned.reason().isEmpty()
+          ? "it is now " + learned.phase().text()
+          : "it is now " + learned.phase().text() + ": " + learned.reason();
+    }
+    if (old.memberId() == null && learned.memberId() != null) {
+      return "recording its member ID";
+    }
+    if (old.volumeUid() == null && learned.volumeUid() != null) {
+      return "recording its volume";
+    }
+    if (!old.peerUrl().equals(learned.peerUrl())) {
+      return "its peer URL has changed";
+    }
+    return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
+  }
+
+  /// Cleans up removed members, members that never joined, and Pods without a StoreMember.
+  public static Stream<Step> cleanUp(Situation s) {
+    Stream<Step> members = s.observed().members().stream().flatMap(member -> cleanUp(s, member));
+    return s.listKnown() ? Stream.concat(members, strays(s)) : members;
+  }
+
+  /// Keeps the volume of a seed that never joined. Such a seed was created for an existing volume,
+  /// whose data is not this cluster's to delete.
+  private static Stream<Step> cleanUp(Situation s, ObservedMember member) {
+    boolean left = member.record().phase() == MemberPhase.REMOVED;
+    if (!left && !cannotJoin(member) && !abandoned(s, member)) {
+      return Stream.empty();
+    }
+    String why =
+        left
+            ? "it left the cluster"
+            : cannotJoin(member)
+                ? "an unrelated PersistentVolumeClaim has its name"
+                : "it never joined and is no longer needed";
+    return Stream.of(
+        endsOperation(s, member)
+            ? new Step.UpdateClusterState(s.clusterRecord().finished(), member.name() + ": " + why)
+            : cleanUp(member, left ? keepsVolume(s, member) : member.seed(), why));
+  }
+
+  private static boolean cannotJoin(ObservedMember member) {
+    return DataSafety.isForeign(member) && member.record().memberId() == null;
+  }
+
+  /// A member's operation must end before the member is deleted. Otherwise its name could be
+  /// reused.
+  private static boolean endsOperation(Situation s, ObservedMember member) {
+    return s.operation().filter(o -> o.target().equals(member.name())).isPresent();
+  }
+
+  private static boolean keepsVolume(Situation s, ObservedMember member) {
+    return (s.wasReplaced(member.name()) || s.isReplacementRequested(member.name()))
+        ? s.desired().retention().keepOnReplace()
+        : s.desired().retention().keepOnScaleDown();
+  }
+
+  private static boolean abandoned(Situation s, ObservedMember member) {
+    boolean seedOfUnformed = member.seed() && !s.clusterRecord().bootstrapped();
+    return member.record().phase() == MemberPhase.JOINING
+        && member.record().memberId() == null
+        && s.listKnown()
+        && s.listingOf(member) == null
+        && !seedOfUnformed
+        && s.operation().filter(o -> o.target().equals(member.name())).isEmpty();
+  }
+
+  /// Deletes the volume first, so that nothing can reuse it once the Pod is gone.
+  public static Step cleanUp(ObservedMember member, boolean keepVolume, String reason) {
+    if (!keepVolume
+        && member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+        && !volume.terminating()) {
+      return new Step.DeleteVolume(member.name(), volume.uid(), reason);
+    }
+    if (member.pod() instanceof PodState.Present pod && !pod.terminating()) {
+      return DataSafety.withoutPod(member, pod, reason);
+    }
+    return new Step.DeleteStoreMember(member.name(), reason);
+  }
+
+  private static Stream<Step> strays(Situation s) {
+    return s.observed().leftovers().pods().stream()
+        .filter(stray -> !stray.terminating())
+        .filter(stray ->
+            s.listedMembers().stream().noneMatch(listed -> hasName(s, listed, stray.name())))
+        .map(stray ->
+            new Step.DeletePod(stray.name(), stray.uid(), true, "the Pod belongs to no member"));
+  }
+
+  private static boolean hasName(Situation s, ListedMember listed, String name) {
+    return s.naming().isPeerUrlOf(name, listed.entry().peerUrl());
+  }
+
+  /// Recreates the missing StoreMember of a listed member that has one of the operator's peer URLs.
+  public static Optional<Step> adopt(Situation s) {
+    for (ListedMember listed : s.listedMembers()) {
+      int serial = s.naming().serialOfPeerUrl(listed.entry().peerUrl()).orElse(0);
+      if (listed.member() == null && serial > 0) {
+        return Optional.of(
+            new Step.CreateStoreMember(
+                s.naming().member(serial),
+                serial,
+                Step.Origin.JOINS,
+                listed.entry().peerUrl(),
+                "it is in the member list but has no StoreMember"));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /// Restarts the bootstrap. The cluster has not been reported as bootstrapped, so deleting the
+  /// first volume loses nothing.
+  public static Step startAgain(Situation s, ObservedMember seed, String why) {
+    if (s.operation().isPresent()) {
+      return new Step.UpdateClusterState(s.clusterRecord().finished(), seed.name() + ": " + why);
+    }
+    return RecordRules.cleanUp(seed, false, why);
+  }
+}

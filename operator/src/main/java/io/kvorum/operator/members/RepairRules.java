@@ -1,0 +1,224 @@
+package io.kvorum.operator.members;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.MemberPhase;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.ListedMember;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.Step.InitialMember;
+import io.kvorum.operator.model.VolumeState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Repairs Pods and volumes without changing the membership. This needs no quorum, and often
+/// restores it.
+public final class RepairRules {
+
+  private RepairRules() {}
+
+  /// With `replicas: 0`, deletes every Pod and keeps every volume.
+  public static Stream<Step> hibernate(Situation s) {
+    if (!s.hibernates()) {
+      return Stream.empty();
+    }
+    if (s.operation().isPresent()) {
+      return Stream.of(
+          new Step.UpdateClusterState(
+              s.clusterRecord().finished(), "spec.replicas is 0, so the operation is cancelled"));
+    }
+    Stream<Step> pods = s.observed().members().stream().flatMap(RepairRules::stopPod);
+    Step last =
+        s.observed().members().stream()
+            .filter(RepairRules::stopsSoon)
+            .findFirst()
+            .<Step>map(member -> new Step.Wait(member.name() + " is stopping"))
+            .orElseGet(() -> new Step.Done("spec.replicas is 0"));
+    return Stream.concat(pods, Stream.of(last));
+  }
+
+  /// A Pod on a lost node may be terminating for ever, so nothing waits for it.
+  private static boolean stopsSoon(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod
+        && pod.terminating()
+        && pod.node().mayBeReady()
+        && pod.trouble() != PodState.Trouble.STUCK;
+  }
+
+  private static Stream<Step> stopPod(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod && !pod.terminating()
+        ? Stream.of(DataSafety.withoutPod(member, pod, "spec.replicas is 0; its volume is kept"))
+        : Stream.empty();
+  }
+
+  /// Creates, expands, relabels or restarts the volume and the Pod of each member.
+  public static Stream<Step> inPlace(Situation s) {
+    return s.observed().members().stream()
+        .filter(member -> belongs(s, member))
+        .flatMap(member -> Stream.concat(repairVolume(s, member), repairPod(s, member).stream()));
+  }
+
+  /// Whether the member belongs to the cluster. The seed of a bootstrapped cluster does so before
+  /// its ID is recorded. So do all members whose StoreMembers were restored from a backup.
+  private static boolean belongs(Situation s, ObservedMember member) {
+    boolean announced =
+        member.record().memberId() != null
+            || (s.clusterRecord().bootstrapped()
+                && (member.seed() || s.clusterRecord().clusterId() == null));
+    return announced && member.record().phase() != MemberPhase.REMOVED;
+  }
+
+  /// Expands a volume regardless of health, because a full volume may be the cause. A voter never
+  /// gets a new volume, because it would forget its votes.
+  private static Stream<Step> repairVolume(Situation s, ObservedMember member) {
+    return switch (member.volume()) {
+      case ReadResult.Unknown<VolumeState> _ -> Stream.empty();
+      case ReadResult.Known<VolumeState>(VolumeState.Absent()) ->
+          member.record().volumeUid() == null && !member.record().phase().votes()
+              ? Stream.of(s.createVolume(member))
+              : Stream.empty();
+      case ReadResult.Known<VolumeState>(VolumeState.Foreign()) -> Stream.empty();
+      case ReadResult.Known<VolumeState>(VolumeState.Present volume) ->
+          volume.bytes() < s.desired().volumeBytes()
+                  && volume.capacity() > 0
+                  && !volume.terminating()
+              ? Stream.of(
+                  new Step.ExpandVolume(
+                      member.name(), s.desired().volumeBytes(), "spec.storage.size was increased"))
+              : Stream.empty();
+    };
+  }
+
+  private static Optional<Step> repairPod(Situation s, ObservedMember member) {
+    return switch (member.pod()) {
+      case PodState.Absent() ->
+          DataSafety.hasData(member)
+                  && (member.record().phase().votes() || member.seed() || !s.awaitsSecondLearner())
+              ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
+              : Optional.empty();
+      case PodState.Present pod -> repairPod(s, member, pod);
+    };
+  }
+
+  private static Optional<Step> repairPod(
+      Situation s, ObservedMember member, PodState.Present pod) {
+    if (pod.terminating()) {
+      return Optional.empty();
+    }
+    if (pod.phase() == PodState.Phase.FINISHED) {
+      return delete(member, pod, "the Pod has terminated and will be recreated");
+    }
+    if (member.isSuspended()) {
+      return Optional.empty();
+    }
+    boolean down = !member.answers() && !pod.ready();
+    if (down && s.needsNewPod(member, pod)) {
+      return delete(member, pod, "it is down; retrying with the current Pod spec");
+    }
+    if (isCutOffByItsPod(s, member) && s.needsNewPod(member, pod)) {
+      return delete(member, pod, "it has no leader; retrying with the current Pod spec");
+    }
+    ListedMember listed = s.listingOf(member);
+    if (down && listed != null && cannotJoin(s, listed, pod)) {
+      return delete(member, pod, "its initial-cluster list is out of date");
+    }
+    boolean votes = pod.role() == PodState.Role.VOTER;
+    if (listed != null && listed.entry().learner() == votes) {
+      return Optional.of(
+          new Step.LabelPod(
+              member.name(),
+              pod.uid(),
+              votes ? PodState.Role.LEARNER : PodState.Role.VOTER,
+              votes
+                  ? "it is a learner and must not receive client traffic"
+                  : "it is a voter and can receive client traffic"));
+    }
+    return Optional.empty();
+  }
+
+  /// Whether the member has no leader although no other member is down or restarting.
+  private static boolean isCutOffByItsPod(Situation s, ObservedMember member) {
+    boolean anotherRestarts =
+        s.operation()
+            .filter(o -> o.type() == ChangeType.UPDATE_MEMBER)
+            .filter(o -> !o.target().equals(member.name()))
+            .isPresent();
+    return member.isCutOff()
+        && !anotherRestarts
+        && (s.listKnown() || s.observed().members().stream().allMatch(RepairRules::stays));
+  }
+
+  private static boolean stays(ObservedMember member) {
+    return member.answers() && DataSafety.pinsVolume(member.pod());
+  }
+
+  /// Whether the Pod's `--initial-cluster` is stale. A joining member must list exactly the current
+  /// members. A wiped member needs the list too, to learn from the others that it was wiped.
+  private static boolean cannotJoin(Situation s, ListedMember listed, PodState.Present pod) {
+    Set<String> peerUrls =
+        s.listedMembers().stream()
+            .map(other -> other.entry().peerUrl())
+            .collect(Collectors.toSet());
+    boolean givesUp =
+        pod.exitCode().orElse(0) == 1
+            && s.observed().refused().acceptsPod()
+            && pod.node().mayBeReady();
+    return (listed.entry().name().isEmpty() || givesUp) && !pod.initialPeerUrls().equals(peerUrls);
+  }
+
+  private static Optional<Step> delete(ObservedMember member, PodState.Present pod, String reason) {
+    return Optional.of(DataSafety.withoutPod(member, pod, reason));
+  }
+
+  /// Builds `--initial-cluster` for each new Pod, because an old list may name removed members.
+  public static Step createPod(
+      Situation s, ObservedMember member, Step.StartsAs startsAs, String reason) {
+    ListedMember listed = s.listingOf(member);
+    boolean votes =
+        listed == null
+            ? member.seed() || member.record().phase().votes()
+            : !listed.entry().learner();
+    PodState.Role role = votes ? PodState.Role.VOTER : PodState.Role.LEARNER;
+    return new Step.CreatePod(
+        member.name(),
+        startsAs,
+        initialCluster(s, member),
+        s.schemeOf(member),
+        s.wantsSuspended(member) ? PodState.Role.SUSPENDED : role,
+        votes ? "" : predecessor(s, member),
+        reason);
+  }
+
+  private static String predecessor(Situation s, ObservedMember joining) {
+    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    return latest != null && s.operationIs(ChangeType.REPLACE_MEMBER, joining.name())
+        ? latest.member()
+        : s.leaving().map(ListedMember::name).orElse("");
+  }
+
+  private static List<InitialMember> initialCluster(Situation s, ObservedMember starting) {
+    var initial = new ArrayList<InitialMember>();
+    if (s.listKnown()) {
+      for (ListedMember listed : s.listedMembers()) {
+        initial.add(new InitialMember(listed.name(), listed.entry().peerUrl()));
+      }
+    } else {
+      for (ObservedMember member : s.observed().members()) {
+        boolean belongs =
+            member.name().equals(starting.name()) || member.record().memberId() != null;
+        if (belongs && member.record().phase() != MemberPhase.REMOVED) {
+          initial.add(new InitialMember(member.name(), member.record().peerUrl()));
+        }
+      }
+    }
+    return List.copyOf(initial);
+  }
+}

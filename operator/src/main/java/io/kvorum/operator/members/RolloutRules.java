@@ -1,0 +1,169 @@
+package io.kvorum.operator.members;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.ListedMember;
+import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Rolling updates of the Pod template and the peer URL scheme: one member at a time, the leader
+/// last, and each healthy again before the next.
+///
+/// All members get their TLS files before any peer URL changes to https. With the files a member
+/// listens on both schemes, so changing its URL disconnects no one.
+public final class RolloutRules {
+
+  private RolloutRules() {}
+
+  /// Lets a rolling update proceed when a new member has no capacity. That member is removed first,
+  /// or it would take the capacity of a restarting voter. With fewer than three voters the update
+  /// waits, because a restart would lose the quorum.
+  public static Optional<Step> rollOutBeforeGrowth(Situation s) {
+    List<ListedMember> learners =
+        s.learners().stream().filter(listed -> listed.member() != null).toList();
+    boolean noRoom =
+        learners.stream().anyMatch(RolloutRules::isUnschedulable)
+            || s.observed().refused().steps().keySet().stream()
+                .anyMatch(
+                    step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
+    boolean underWay = s.operation().filter(o -> o.type() == ChangeType.UPDATE_MEMBER).isPresent();
+    boolean safe =
+        s.voters().size() > 2
+            && s.healthyVoters() == s.voters().size()
+            && s.leaving().isEmpty()
+            && learners.stream().noneMatch(ListedMember::healthy);
+    if (!safe || !(noRoom || underWay)) {
+      return Optional.empty();
+    }
+    return rollOut(s)
+        .filter(step -> !(step instanceof Step.Wait) && s.objection(step).isEmpty())
+        .map(step ->
+            learners.isEmpty() || step instanceof Step.UpdateClusterState
+                ? step
+                : new Step.RemoveMember(
+                    learners.getFirst().name(),
+                    learners.getFirst().entry().id(),
+                    "its Pod cannot be scheduled; a new learner is added after the voters are updated"));
+  }
+
+  private static boolean isUnschedulable(ListedMember listed) {
+    return listed.member() != null
+        && listed.member().pod() instanceof PodState.Present pod
+        && pod.trouble() == PodState.Trouble.UNSCHEDULABLE;
+  }
+
+  public static Optional<Step> rollOut(Situation s) {
+    List<ListedMember> behind = behind(s);
+    boolean restartsOne =
+        s.operation().filter(o -> o.type() == ChangeType.UPDATE_MEMBER).isPresent();
+    if (behind.isEmpty() || waitsForOther(s, restartsOne)) {
+      return restartsOne ? settled(s) : Optional.empty();
+    }
+    ListedMember next = chosen(s, behind);
+    boolean mayBegin =
+        MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now());
+    return mayBegin || s.operationIs(ChangeType.UPDATE_MEMBER, next.name())
+        ? Optional.of(rollOut(s, next))
+        : Optional.empty();
+  }
+
+  public static List<ListedMember> behind(Situation s) {
+    boolean haveFiles =
+        s.ownVoters().stream()
+            .noneMatch(listed ->
+                listed.member() != null
+                    && listed.member().pod() instanceof PodState.Present pod
+                    && s.isOutdated(listed.member(), pod));
+    return s.ownVoters().stream()
+        .filter(listed -> haveFiles ? otherScheme(s, listed) : outdated(s, listed))
+        .toList();
+  }
+
+  /// The member that is being restarted must be healthy again before the next restart begins.
+  private static boolean waitsForOther(Situation s, boolean restartsOne) {
+    return restartsOne
+        && s.voters().stream().anyMatch(listed -> !listed.healthy() && !outdated(s, listed));
+  }
+
+  private static Optional<Step> settled(Situation s) {
+    return s.voters().stream()
+        .filter(listed -> !listed.healthy())
+        .findFirst()
+        .map(listed -> new Step.Wait(listed.name() + " is starting with the new Pod spec"));
+  }
+
+  private static boolean outdated(Situation s, ListedMember listed) {
+    return listed.member() != null
+        && listed.member().pod() instanceof PodState.Present pod
+        && s.needsNewPod(listed.member(), pod);
+  }
+
+  /// A peer URL never changes back from https, because a member without certificates could not
+  /// connect to the others.
+  private static boolean otherScheme(Situation s, ListedMember listed) {
+    return Scheme.of(listed.entry().peerUrl()) == Scheme.HTTP
+        && s.desired().peerScheme() == Scheme.HTTPS;
+  }
+
+  /// A restart in progress is completed first, and the leader is restarted last.
+  private static ListedMember chosen(Situation s, List<ListedMember> behind) {
+    return behind.stream()
+        .min(
+            Comparator.comparing(ListedMember::healthy)
+                .thenComparing(ListedMember::ready)
+                .thenComparing(listed -> !s.operationIs(ChangeType.UPDATE_MEMBER, listed.name()))
+                .thenComparing(s::leads)
+                .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
+        .orElseThrow();
+  }
+
+  private static Step rollOut(Situation s, ListedMember listed) {
+    String reason =
+        outdated(s, listed) ? "its Pod spec has changed" : "its peer URL changes to https";
+    if (s.voters().size() > 2 && !canRestart(s, listed)) {
+      return new Step.Wait(
+          "restarting " + listed.name() + " would leave too few healthy voters for a quorum");
+    }
+    Optional<ListedMember> unready =
+        s.ownVoters().stream().filter(other -> !other.ready()).findFirst();
+    if (listed.ready() && unready.isPresent()) {
+      return new Step.Wait("the Pod of " + unready.get().name() + " is not ready");
+    }
+    boolean canHandOver = s.leads(listed) && s.voters().size() > 1;
+    Step step =
+        canHandOver ? MembershipRules.moveLeader(s, listed, reason) : change(s, listed, reason);
+    // A bad version is to show up before it reaches all clusters.
+    if (!s.clusterRecord().rollsOut() && !s.observed().rolloutsAhead().isEmpty()) {
+      return new Step.Wait(
+          "waiting for the rolling restart of %s to finish; if that cluster is stuck, fix it or set its spec.paused to true"
+              .formatted(String.join(" or ", s.observed().rolloutsAhead())));
+    }
+    return s.within(ChangeType.UPDATE_MEMBER, listed.name(), reason, step);
+  }
+
+  private static boolean canRestart(Situation s, ListedMember listed) {
+    int healthyWithout = s.healthyVoters() - (listed.healthy() ? 1 : 0);
+    return healthyWithout >= Situation.quorum(s.voters().size());
+  }
+
+  private static Step change(Situation s, ListedMember listed, String reason) {
+    if (listed.member() != null
+        && outdated(s, listed)
+        && listed.member().pod() instanceof PodState.Present pod) {
+      return pod.terminating()
+          ? new Step.Wait(listed.name() + " is terminating and will restart with the new Pod spec")
+          : DataSafety.withoutPod(listed.member(), pod, reason);
+    }
+    return new Step.UpdatePeerUrl(
+        listed.name(),
+        listed.entry().id(),
+        s.naming().peerUrl(listed.name(), s.desired().peerScheme()),
+        reason);
+  }
+}

@@ -1,0 +1,84 @@
+package io.kvorum.operator.members;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Suspends a voter: its Pod runs with the volume and without the store, so that somebody can look
+/// at the data. A suspended member is never replaced or removed.
+public final class SuspensionRules {
+
+  private SuspensionRules() {}
+
+  /// Deletes the Pods that are suspended and should not be, or the reverse. [RepairRules] creates
+  /// the right ones.
+  public static Stream<Step> restart(Situation s) {
+    return s.observed().members().stream().flatMap(member -> restart(s, member).stream());
+  }
+
+  private static Optional<Step> restart(Situation s, ObservedMember member) {
+    if (!(member.pod() instanceof PodState.Present pod) || pod.terminating()) {
+      return Optional.empty();
+    }
+    if (member.isSuspended()) {
+      return s.wantsSuspended(member)
+          ? Optional.empty()
+          : Optional.of(DataSafety.withoutPod(member, pod, "it is resumed"));
+    }
+    return s.wantsSuspended(member) && obstacle(s, member).isEmpty()
+        ? Optional.of(DataSafety.withoutPod(member, pod, "it is to be suspended"))
+        : Optional.empty();
+  }
+
+  /// Why a member that the spec names is not suspended.
+  public static Optional<String> refusal(DesiredState desired, ObservedState observed) {
+    var s = new Situation(desired, observed);
+    return desired.suspendedMembers().stream()
+        .sorted()
+        .flatMap(name -> refusal(s, name).map(why -> name + " is not suspended: " + why).stream())
+        .findFirst();
+  }
+
+  private static Optional<String> refusal(Situation s, String name) {
+    ObservedMember member = s.member(name);
+    if (s.desired().runsEtcd()) {
+      return Optional.of("upstream etcd's image has no command for it");
+    }
+    if (member == null || !s.wantsSuspended(member)) {
+      return Optional.of("the cluster has no such voter");
+    }
+    return member.isSuspended() ? Optional.empty() : obstacle(s, member);
+  }
+
+  /// The other members that are to be suspended do not count, because they may still respond while
+  /// their Pods end. The same goes for a member that an operation restarts or removes.
+  private static Optional<String> obstacle(Situation s, ObservedMember member) {
+    if (DataSafety.losesVolumeWithPod(member)) {
+      return Optional.of("its volume would be deleted with its Pod");
+    }
+    if (!member.isReady() && !member.seesLeader()) {
+      return Optional.empty();
+    }
+    if (!s.observed().refused().acceptsPod()) {
+      return Optional.of("its next Pod would be refused");
+    }
+    long others =
+        s.voters().stream()
+            .filter(voter ->
+                voter.healthy()
+                    && !s.desired().suspendedMembers().contains(voter.name())
+                    && !s.operationIs(ChangeType.UPDATE_MEMBER, voter.name())
+                    && !s.operationIs(ChangeType.REMOVE_MEMBER, voter.name()))
+            .count();
+    return s.listKnown() && others >= Situation.quorum(s.voters().size())
+        ? Optional.empty()
+        : Optional.of("the cluster would have no quorum without it");
+  }
+}

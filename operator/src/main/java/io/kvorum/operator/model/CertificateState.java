@@ -1,0 +1,68 @@
+package io.kvorum.operator.model;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What was observed of a cluster's certificates. Members mount a bundle, which follows a source.
+///
+/// @param planes the planes whose source is usable, or can be made so
+/// @param fault what the user has to fix, with the object's name
+/// @param usable whether every plane has a bundle that a new Pod can mount
+/// @param authorities the CA certificates in the bundles, as PEM
+/// @param expiries when the bundle of each plane expires
+public record CertificateState(
+    List<OfPlane> planes,
+    @Nullable String fault,
+    boolean usable,
+    String authorities,
+    Map<Plane, Instant> expiries) {
+  public static final CertificateState NONE =
+      new CertificateState(List.of(), null, true, "", Map.of());
+
+  /// The state of one plane. `bundle` is null until the source is ready and a bundle exists.
+  public record OfPlane(Plane plane, Source source, @Nullable Bundle bundle) {}
+
+  /// What the source of certificates lacks.
+  public enum Source {
+    NEEDS_AUTHORITY,
+    NEEDS_CERTIFICATE,
+    NEEDS_REQUEST,
+    BEING_ISSUED,
+    READY
+  }
+
+  /// How a bundle compares with its source.
+  ///
+  /// @param behind the members that would fail a handshake after the next step of a rotation
+  /// @param unrefreshed those of them whose kubelet has not been asked to deliver the bundle
+  /// @param applicationSecretIsCurrent also true if there is to be no such Secret
+  public record Bundle(
+      boolean trustsSource,
+      boolean showsSource,
+      boolean equalsSource,
+      List<String> behind,
+      List<String> unrefreshed,
+      boolean applicationSecretIsCurrent) {}
+
+  /// A state in which nothing can be done.
+  public static CertificateState broken(String fault) {
+    return new CertificateState(List.of(), fault, false, "", Map.of());
+  }
+
+  /// Combines the states of two planes.
+  public CertificateState and(CertificateState other) {
+    boolean both = usable && other.usable;
+    var all = new HashMap<>(expiries);
+    all.putAll(other.expiries);
+    return new CertificateState(
+        Stream.concat(planes.stream(), other.planes.stream()).toList(),
+        fault == null ? other.fault : fault,
+        both,
+        both ? authorities + other.authorities : "",
+        Map.copyOf(all));
+  }
+}

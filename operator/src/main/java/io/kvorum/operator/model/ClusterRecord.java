@@ -1,0 +1,137 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.ChangeType;
+import java.time.Instant;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// What the operator must remember of a cluster. It is stored in a StoreState, as JSON with these
+/// names.
+///
+/// Invariants: `bootstrapped` never becomes false again, only a recovery changes `clusterId`, and
+/// `lastSerial` never decreases.
+public record ClusterRecord(
+    boolean bootstrapped,
+    @Nullable String clusterId,
+    int lastSerial,
+    @Nullable Operation operation,
+    @Nullable Replacement lastReplacement,
+    long lastOperationId,
+    DataOrigin origin,
+    LastSeen lastSeen) {
+  public static final ClusterRecord NONE =
+      new ClusterRecord(false, null, 0, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING);
+
+  /// The change in progress. It is saved with optimistic locking before the change is made, so only
+  /// one of two operators can make it.
+  public record Operation(
+      long id, ChangeType type, String target, Instant startedAt, String reason) {}
+
+  /// The latest replacement of a failed member.
+  public record Replacement(String member, Instant at, String reason) {}
+
+  /// What is needed when the members no longer respond.
+  ///
+  /// @param voters the number of voters in the last member list
+  /// @param complete whether the cluster has had all its voters since it was created or woken
+  /// @param podSettings the last settings with which a member ran
+  /// @param highestRevision it is saved only without a quorum, so that a busy store costs no writes
+  public record LastSeen(
+      int voters, boolean complete, @Nullable String podSettings, long highestRevision) {
+    public static final LastSeen NOTHING = new LastSeen(0, false, null, 0);
+  }
+
+  /// A revision says nothing about a cluster with another ID.
+  public ClusterRecord formed(@Nullable String id) {
+    LastSeen seen =
+        Objects.equals(id, clusterId)
+            ? lastSeen
+            : new LastSeen(lastSeen.voters, lastSeen.complete, lastSeen.podSettings, 0);
+    return new ClusterRecord(
+        true, id, lastSerial, operation, lastReplacement, lastOperationId, origin, seen);
+  }
+
+  public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
+    long id = lastOperationId + 1;
+    var begun = new Operation(id, type, target, now, reason);
+    return new ClusterRecord(
+        bootstrapped, clusterId, lastSerial, begun, lastReplacement, id, origin, lastSeen);
+  }
+
+  public ClusterRecord allocate(int serial) {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        serial,
+        operation,
+        lastReplacement,
+        lastOperationId,
+        origin,
+        lastSeen);
+  }
+
+  public ClusterRecord replacing(Replacement replacement) {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        operation,
+        replacement,
+        lastOperationId,
+        origin,
+        lastSeen);
+  }
+
+  public ClusterRecord finished() {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        null,
+        lastReplacement,
+        lastOperationId,
+        origin,
+        lastSeen);
+  }
+
+  public ClusterRecord seeing(LastSeen seen) {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        operation,
+        lastReplacement,
+        lastOperationId,
+        origin,
+        seen);
+  }
+
+  public ClusterRecord restoring(RestoreRecord restore) {
+    return with(new DataOrigin(restore, origin.recovery(), origin.lastRecovery()));
+  }
+
+  public ClusterRecord recovering(@Nullable RecoveryRecord recovery) {
+    return with(new DataOrigin(origin.restore(), recovery, origin.lastRecovery()));
+  }
+
+  public ClusterRecord recovered(RecoveryRecord recovery) {
+    return with(new DataOrigin(origin.restore(), null, recovery));
+  }
+
+  public ClusterRecord with(DataOrigin next) {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        operation,
+        lastReplacement,
+        lastOperationId,
+        next,
+        lastSeen);
+  }
+
+  /// Whether a rolling restart is in progress.
+  public boolean rollsOut() {
+    return operation != null && operation.type() == ChangeType.UPDATE_MEMBER;
+  }
+}

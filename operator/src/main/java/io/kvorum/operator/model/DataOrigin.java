@@ -1,0 +1,31 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.RestoredData;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The part of the [ClusterRecord] about data that the cluster did not write itself.
+///
+/// @param recovery the recovery in progress
+/// @param lastRecovery the latest recovery that was completed
+public record DataOrigin(
+    @Nullable RestoreRecord restore,
+    @Nullable RecoveryRecord recovery,
+    @Nullable RecoveryRecord lastRecovery) {
+
+  public static final DataOrigin NONE = new DataOrigin(null, null, null);
+
+  /// The latest recovery that has passed the point of no return.
+  public @Nullable RecoveryRecord committedRecovery() {
+    return recovery != null && recovery.stage() == RecoveryRecord.Stage.SWITCHING
+        ? recovery
+        : lastRecovery;
+  }
+
+  /// The data that the latest recovery, or else the restore, started the cluster with.
+  public Optional<RestoredData> latestData() {
+    return Optional.ofNullable(committedRecovery())
+        .map(RecoveryRecord::data)
+        .or(() -> Optional.ofNullable(restore).map(RestoreRecord::data));
+  }
+}

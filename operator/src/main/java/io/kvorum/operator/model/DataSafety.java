@@ -1,0 +1,108 @@
+package io.kvorum.operator.model;
+
+import java.util.Optional;
+
+/// Decides whether a copy of the data may be deleted.
+///
+/// Every step that deletes a volume, or a Pod whose volume would be deleted with it, goes through
+/// `objection`. It is allowed only while a quorum of other members is known to have the data.
+public final class DataSafety {
+
+  private DataSafety() {}
+
+  /// Why the step is unsafe. Empty if it deletes no copy of the data, or if enough other copies
+  /// exist.
+  public static Optional<String> objection(Situation s, Step step) {
+    return step.deletedCopy()
+        .filter(member -> !isPartOfRecovery(s, step))
+        .filter(member -> !othersHoldTheData(s, member) && mayHoldData(s, member))
+        .map(member ->
+            ("cannot delete the volume of %s until a quorum of other members is known to"
+                    + " have the data")
+                .formatted(member));
+  }
+
+  /// A recovery stops Pods without a quorum, and may discard the copy that it has made itself. It
+  /// checks for itself that no sound copy goes with a Pod.
+  private static boolean isPartOfRecovery(Situation s, Step step) {
+    RecoveryRecord recovery = s.origin().recovery();
+    return recovery != null
+        && (step instanceof Step.DeletePod || step.member().equals(recovery.member()));
+  }
+
+  private static boolean othersHoldTheData(Situation s, String member) {
+    long others =
+        s.voters().stream()
+            .filter(listed -> listed.healthy() && !listed.name().equals(member))
+            .count();
+    return s.listKnown() && others >= Situation.quorum(s.voters().size());
+  }
+
+  /// A cluster that is not bootstrapped has no data. But a first member that has run may have
+  /// bootstrapped it since the last observation.
+  private static boolean mayHoldData(Situation s, String member) {
+    return s.clusterRecord().bootstrapped()
+        || s.wasFormedBefore()
+        || s.observed().members().stream()
+            .anyMatch(m -> m.name().equals(member) && (m.answers() || hasRun(m)));
+  }
+
+  private static boolean hasRun(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod && pod.phase() == PodState.Phase.RUNNING;
+  }
+
+  /// The step that deletes a member's Pod. If the claim is deleted or unknown, the volume counts as
+  /// deleted with the Pod.
+  public static Step.DeletePod withoutPod(
+      ObservedMember member, PodState.Present pod, String reason) {
+    boolean volumeGoes =
+        switch (member.volume()) {
+          case ReadResult.Unknown<VolumeState> _ -> true;
+          case ReadResult.Known<VolumeState>(VolumeState claim) -> isDeletedWithPod(member, claim);
+        };
+    return new Step.DeletePod(member.name(), pod.uid(), volumeGoes, reason);
+  }
+
+  /// Whether the claim with the member's data is terminating or gone. Removing a claim's finalizers
+  /// deletes it at once, while the Pod keeps running on the volume.
+  private static boolean isDeletedWithPod(ObservedMember member, VolumeState claim) {
+    String known = member.record().volumeUid();
+    if (claim instanceof VolumeState.Present there
+        && (there.terminating() || known == null || known.equals(there.uid()))) {
+      return there.terminating();
+    }
+    return member.pod() instanceof PodState.Present pod && pod.phase() == PodState.Phase.RUNNING;
+  }
+
+  /// Whether an unrelated claim has the member's name.
+  public static boolean isForeign(ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Foreign _);
+  }
+
+  /// Whether the member's recorded volume exists and can be mounted.
+  public static boolean hasData(ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+        && !volume.terminating()
+        && !volume.lost()
+        && volume.uid().equals(member.record().volumeUid());
+  }
+
+  /// Whether an unresponsive member has lost its data, and with it its identity.
+  public static boolean hasLostData(ObservedMember member) {
+    return FailureDetector.dataGone(member).isPresent();
+  }
+
+  /// Whether deleting the member's Pod would also delete its volume.
+  public static boolean losesVolumeWithPod(ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState claim)
+        && isDeletedWithPod(member, claim)
+        && pinsVolume(member.pod());
+  }
+
+  /// Kubernetes keeps a volume that is being deleted while a Pod on a node uses it.
+  public static boolean pinsVolume(PodState state) {
+    return state instanceof PodState.Present pod
+        && !pod.terminating()
+        && pod.node() != PodState.NodeState.UNBOUND;
+  }
+}

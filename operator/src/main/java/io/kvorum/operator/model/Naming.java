@@ -1,0 +1,72 @@
+package io.kvorum.operator.model;
+
+import java.util.OptionalInt;
+
+/// The names of a cluster's objects. A member, its StoreMember, its Pod and its volume claim are
+/// all named `<cluster>-<serial>`. Serials only increase, so a name is never reused.
+public record Naming(String cluster, String namespace) {
+
+  public static final int PEER_PORT = 2380;
+  public static final int CLIENT_PORT = 2379;
+
+  public String member(int serial) {
+    return cluster + "-" + serial;
+  }
+
+  /// The Job that fills a new member's volume.
+  public static String restoreJob(String member) {
+    return member + "-restore";
+  }
+
+  public String peerService() {
+    return cluster + "-peer";
+  }
+
+  /// The name of the client Service, unless the spec gives one.
+  public String defaultClientService() {
+    return cluster + "-client";
+  }
+
+  public String bootstrapState() {
+    return cluster + "-bootstrap";
+  }
+
+  public String host(String member) {
+    return member + "." + peerService() + "." + namespace + ".svc";
+  }
+
+  public String peerUrl(String member, Scheme scheme) {
+    return scheme.text() + "://" + host(member) + ":" + PEER_PORT;
+  }
+
+  public String clientUrl(String member, Scheme scheme) {
+    return scheme.text() + "://" + host(member) + ":" + CLIENT_PORT;
+  }
+
+  /// Whether the peer URL is one this operator gave to the member, under either scheme.
+  public boolean isPeerUrlOf(String member, String url) {
+    return url.contains(member) && url.equals(peerUrl(member, Scheme.of(url)));
+  }
+
+  /// The serial in a member's name; empty if the name is not that of a member of this cluster.
+  public OptionalInt serial(String name) {
+    if (!name.startsWith(cluster + "-")) {
+      return OptionalInt.empty();
+    }
+    String digits = name.substring(cluster.length() + 1);
+    return digits.matches("[1-9][0-9]{0,8}")
+        ? OptionalInt.of(Integer.parseInt(digits))
+        : OptionalInt.empty();
+  }
+
+  /// The serial in a peer URL; empty if the operator would not have generated that URL.
+  public OptionalInt serialOfPeerUrl(String url) {
+    int from = url.indexOf("://") + 3;
+    int to = url.indexOf('.', from);
+    if (from < 3 || to < 0) {
+      return OptionalInt.empty();
+    }
+    String name = url.substring(from, to);
+    return isPeerUrlOf(name, url) ? serial(name) : OptionalInt.empty();
+  }
+}

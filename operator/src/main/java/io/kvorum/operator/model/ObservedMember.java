@@ -1,0 +1,50 @@
+package io.kvorum.operator.model;
+
+import java.time.Instant;
+
+/// A member that has a StoreMember, with the state of its Pod, its volume and its process.
+public record ObservedMember(
+    String name,
+    int serial,
+    boolean seed,
+    Instant createdAt,
+    StoreMemberRecord record,
+    PodState pod,
+    ReadResult<VolumeState> volume,
+    MemberHealth health) {
+
+  /// The zone that its Pod runs in; empty if that is unknown.
+  public String zone() {
+    return pod instanceof PodState.Present there ? there.zone() : "";
+  }
+
+  /// Whether the member's Pod is ready. A Pod on a deleted node keeps its last status for a minute,
+  /// so it counts as ready only while the member responds.
+  public boolean isReady() {
+    return pod instanceof PodState.Present there
+        && there.ready()
+        && !there.terminating()
+        && (there.node() != PodState.NodeState.GONE || answers());
+  }
+
+  /// Whether it responds but has had no leader for long enough to fail its readiness probe.
+  public boolean isCutOff() {
+    return answers() && !seesLeader() && !isReady();
+  }
+
+  /// Whether its Pod runs without the store. One that is terminating does not count: on a lost node
+  /// it would outlast its release.
+  public boolean isSuspended() {
+    return pod instanceof PodState.Present there
+        && there.role() == PodState.Role.SUSPENDED
+        && !there.terminating();
+  }
+
+  public boolean seesLeader() {
+    return health instanceof MemberHealth.Up up && !up.leaderId().isEmpty();
+  }
+
+  public boolean answers() {
+    return health instanceof MemberHealth.Up;
+  }
+}

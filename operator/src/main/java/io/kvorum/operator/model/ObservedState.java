@@ -1,0 +1,106 @@
+package io.kvorum.operator.model;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Everything that one reconciliation observed of a cluster.
+///
+/// `members` have a StoreMember and are sorted by serial. `membership` is the store's member list,
+/// read linearizably. `requests` are the unfinished StoreOperations, oldest first. `rolloutsAhead`
+/// are the clusters whose rolling restarts this one must wait for.
+public record ObservedState(
+    Instant now,
+    ClusterRecord clusterRecord,
+    Supports supports,
+    List<ObservedMember> members,
+    ReadResult<List<MemberListEntry>> membership,
+    String clusterId,
+    Leftovers leftovers,
+    Refused refused,
+    List<OperationRequest> requests,
+    RecoveryState recovery,
+    CertificateState certificates,
+    List<String> rolloutsAhead) {
+
+  /// The volumes that have no StoreMember, from this cluster and from previous ones.
+  public List<String> existingVolumes() {
+    return Stream.concat(
+            leftovers.volumes().keySet().stream(),
+            leftovers.earlier().volumes().stream().flatMap(List::stream))
+        .toList();
+  }
+
+  /// What Kubernetes recently rejected, with its messages: the desired Pod, and steps. Both are
+  /// retried later.
+  public record Refused(@Nullable String pod, Map<Step, String> steps) {
+    public static final Refused NOTHING = new Refused(null, Map.of());
+
+    public boolean acceptsPod() {
+      return pod == null;
+    }
+  }
+
+  /// The state of the supporting objects.
+  ///
+  /// @param peerService whether it is up to date, as for `clientService`
+  /// @param formerServices the client Services with an earlier name
+  /// @param mislabelled the objects that lack a label, or have the wrong owner
+  /// @param reportedAsFormed whether the StoreCluster's status has a cluster ID
+  public record Supports(
+      boolean peerService,
+      boolean clientService,
+      List<String> formerServices,
+      OptionalInt disruptionBudget,
+      BootstrapState bootstrapState,
+      boolean hasFinalizer,
+      List<ObjectName> mislabelled,
+      boolean reportedAsFormed) {}
+
+  /// An object of the cluster.
+  public record ObjectName(Kind kind, String name) {
+    /// The kinds whose metadata is repaired in place.
+    public enum Kind {
+      STORE_MEMBER,
+      VOLUME,
+      POD,
+      CONFIG_MAP,
+      STORE_STATE
+    }
+  }
+
+  /// The initial cluster state in the ConfigMap that the seed reads at each start.
+  public enum BootstrapState {
+    ABSENT,
+    NEW,
+    EXISTING
+  }
+
+  /// Objects with the cluster's name but no StoreMember: Pods, and this cluster's volumes with
+  /// their peer URL scheme. `highestSerial` includes the volumes of previous clusters.
+  public record Leftovers(
+      List<Stray> pods, SortedMap<String, Scheme> volumes, int highestSerial, Earlier earlier) {
+
+    public static final Leftovers NONE =
+        new Leftovers(List.of(), Collections.emptySortedMap(), 0, Earlier.NONE);
+  }
+
+  /// What a previous cluster of the same name left: objects that are still being deleted, orphaned
+  /// running members, and volumes, with one list per previous cluster.
+  public record Earlier(List<String> ending, boolean members, List<List<String>> volumes) {
+
+    public static final Earlier NONE = new Earlier(List.of(), false, List.of());
+
+    public boolean areSeveral() {
+      return volumes.size() > 1;
+    }
+  }
+
+  /// A Pod without a StoreMember.
+  public record Stray(String name, String uid, boolean terminating) {}
+}

@@ -1,0 +1,72 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RunPhase;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/// An unfinished StoreOperation, as the planner sees it.
+///
+/// @param member the member that its spec names; empty if the operator chooses
+/// @param startedAt when it reached the front of the queue; null before that
+/// @param confirmedClusterId the cluster ID that a recovery names; empty for the other types
+public record OperationRequest(
+    String name,
+    String uid,
+    OperationType type,
+    String member,
+    Progress progress,
+    @Nullable Instant startedAt,
+    String confirmedClusterId) {
+
+  /// Invariant: a request only moves down this list, and the last two are final.
+  public enum Phase {
+    /// An older request comes first.
+    QUEUED(RunPhase.PENDING),
+    /// The request is first in the queue, but the cluster is not ready for it yet.
+    WAITING(RunPhase.PENDING),
+    RUNNING(RunPhase.RUNNING),
+    SUCCEEDED(RunPhase.SUCCEEDED),
+    FAILED(RunPhase.FAILED);
+
+    private final RunPhase shown;
+
+    Phase(RunPhase shown) {
+      this.shown = shown;
+    }
+
+    public RunPhase shown() {
+      return shown;
+    }
+
+    public boolean isFinal() {
+      return this == SUCCEEDED || this == FAILED;
+    }
+  }
+
+  /// The progress of a request. `member` and `memberId` are set when it starts running, and never
+  /// change after that.
+  public record Progress(
+      Phase phase, Reason reason, String message, String member, String memberId) {
+
+    /// The progress of a request that has no status yet.
+    public static final Progress NONE = new Progress(Phase.QUEUED, Reason.QUEUED, "", "", "");
+
+    /// A copy in another phase, for the same member.
+    public Progress to(Phase next, Reason nextReason, String nextMessage) {
+      return new Progress(next, nextReason, nextMessage, member, memberId);
+    }
+  }
+
+  /// The request after this progress was saved.
+  public OperationRequest at(Progress next, Instant now) {
+    boolean starts = startedAt == null && next.phase() != Phase.QUEUED;
+    return new OperationRequest(
+        name, uid, type, member, next, starts ? now : startedAt, confirmedClusterId);
+  }
+
+  public boolean runs() {
+    return progress.phase() == Phase.RUNNING;
+  }
+}

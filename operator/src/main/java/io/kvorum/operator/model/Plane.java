@@ -1,0 +1,39 @@
+package io.kvorum.operator.model;
+
+import java.util.Locale;
+
+/// Peer traffic or client traffic. Each has its own certificates, so that a client cannot
+/// impersonate a member.
+public enum Plane {
+  PEER,
+  CLIENT;
+
+  public String text() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  public int port() {
+    return this == PEER ? Naming.PEER_PORT : Naming.CLIENT_PORT;
+  }
+
+  /// The name of one of the plane's Secrets, such as `demo-peer-ca`.
+  public String secret(Naming naming, String what) {
+    return naming.cluster() + "-" + text() + "-" + what;
+  }
+
+  /// The Secret that members mount. Only the operator writes it, whatever the certificate source.
+  public String bundle(Naming naming) {
+    return secret(naming, "bundle");
+  }
+
+  /// The CN of the members' certificate. The operator presents the client plane's certificate, and
+  /// only root may change membership when authentication is enabled.
+  public String commonName() {
+    return this == CLIENT ? "root" : "member";
+  }
+
+  /// Puts the plane's field before a message.
+  public String about(String message) {
+    return "spec.tls." + text() + ": " + message;
+  }
+}

@@ -1,0 +1,76 @@
+package io.kvorum.operator.model;
+
+import java.util.Locale;
+import java.util.OptionalInt;
+import java.util.Set;
+
+/// A member's Pod as Kubernetes shows it.
+public sealed interface PodState {
+
+  /// There is no Pod.
+  record Absent() implements PodState {}
+
+  /// The Pod exists. `exitCode` is from the container's latest termination. `restarts` is its
+  /// restart count, or 0 while the Pod is ready. `initialPeerUrls` are the URLs in
+  /// `--initial-cluster`. `zone` is the zone of the Pod's node, or empty.
+  record Present(
+      String uid,
+      boolean terminating,
+      Phase phase,
+      boolean ready,
+      String template,
+      Role role,
+      NodeState node,
+      Trouble trouble,
+      int restarts,
+      OptionalInt exitCode,
+      Set<String> initialPeerUrls,
+      String zone)
+      implements PodState {}
+
+  /// The Pod's phase.
+  enum Phase {
+    PENDING,
+    RUNNING,
+    /// Succeeded or Failed: it never runs again.
+    FINISHED
+  }
+
+  /// The role in the Pod's label, which decides whether it receives client traffic.
+  enum Role {
+    LEARNER,
+    VOTER,
+    /// The Pod has the member's volume, but does not run the store.
+    SUSPENDED;
+
+    public String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /// The state of the Pod's node.
+  enum NodeState {
+    UNBOUND,
+    READY,
+    NOT_READY,
+    GONE,
+    /// The operator may not read Nodes.
+    UNKNOWN;
+
+    public boolean mayBeReady() {
+      return this == READY || this == UNKNOWN;
+    }
+  }
+
+  /// Why the container is not running, according to Kubernetes.
+  enum Trouble {
+    NONE,
+    UNSCHEDULABLE,
+    IMAGE,
+    CONFIGURATION,
+    OUT_OF_MEMORY,
+    EVICTED,
+    /// The Pod is scheduled, but has been starting or terminating for minutes too long.
+    STUCK
+  }
+}

@@ -1,0 +1,85 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.RestoredData;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A recovery from a lost quorum. Each stage is recorded before its work begins.
+///
+/// @param requestUid the UID of the StoreOperation
+/// @param member the first member of the new cluster. All with lower serials belong to the old one.
+/// @param data what was kept; null until the Job has succeeded
+/// @param highestRevision the highest revision of the old cluster that the operator or a backup has
+///   seen; 0 if none is known
+/// @param failure why the recovery is undone; null in the other stages
+public record RecoveryRecord(
+    String requestUid,
+    String survivor,
+    String formerClusterId,
+    String member,
+    String peerUrl,
+    Shortfall shortfall,
+    Stage stage,
+    @Nullable RestoredData data,
+    long highestRevision,
+    @Nullable Finding failure) {
+
+  /// The stages, in order. `UNDOING` can follow each of the first three, and ends the recovery.
+  public enum Stage {
+    /// The old members' Pods are stopped.
+    STOPPING,
+    /// A Job copies the survivor's data to the new member's volume.
+    COPYING,
+    /// The new member starts, outside the Services.
+    STARTING,
+    UNDOING,
+    /// The point of no return is passed: the new member takes the place of the old ones.
+    SWITCHING,
+    DONE,
+    /// Somebody has taken note that data may be lost.
+    ACKNOWLEDGED
+  }
+
+  /// What the quorum lacked when the recovery began. Stopped members cannot show that they could be
+  /// back, but their nodes can.
+  ///
+  /// @param voters how many more voters it needed
+  /// @param lostNodes for each voter on a node that was not ready, the name of that node
+  public record Shortfall(int voters, List<String> lostNodes) {}
+
+  public RecoveryRecord at(Stage next) {
+    return with(next, data, highestRevision, failure);
+  }
+
+  public RecoveryRecord copied(RestoredData kept, long seen) {
+    return with(Stage.STARTING, kept, Math.max(highestRevision, seen), null);
+  }
+
+  public RecoveryRecord undone(Finding why) {
+    return with(Stage.UNDOING, data, highestRevision, why);
+  }
+
+  private RecoveryRecord with(
+      Stage next, @Nullable RestoredData kept, long seen, @Nullable Finding why) {
+    return new RecoveryRecord(
+        requestUid, survivor, formerClusterId, member, peerUrl, shortfall, next, kept, seen, why);
+  }
+
+  /// What was kept, and what may be lost.
+  public String loss() {
+    if (data == null) {
+      return "no data has been copied yet";
+    }
+    String kept =
+        "the data of %s was kept up to revision %d%s"
+            .formatted(
+                survivor,
+                data.revision(),
+                data.time() == null ? "" : ", with all writes before " + data.time());
+    return highestRevision > data.revision()
+        ? "%s; revisions %d to %d are lost, and so are any later ones"
+            .formatted(kept, data.revision() + 1, highestRevision)
+        : kept + "; any later writes are lost, though the operator knows of none";
+  }
+}

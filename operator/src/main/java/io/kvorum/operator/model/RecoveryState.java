@@ -1,0 +1,27 @@
+package io.kvorum.operator.model;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// What was observed for restores and recoveries.
+///
+/// @param job the Job of the restore or recovery in progress
+/// @param candidate the Pod and the volume of a recovery's new member, which has no StoreMember
+///   until the point of no return; null if no recovery is in progress
+/// @param highestRevision the highest revision that the operator or a backup has seen, or 0
+/// @param nodes the node of each member's Pod
+/// @param returnedNodes the lost nodes of the recovery in progress that are ready again
+/// @param unexplainedVolumes the fenced volumes, if the cluster has no record
+public record RecoveryState(
+    RestoreJobState job,
+    @Nullable ObservedMember candidate,
+    long highestRevision,
+    Map<String, String> nodes,
+    Set<String> returnedNodes,
+    List<String> unexplainedVolumes) {
+
+  public static final RecoveryState NONE =
+      new RecoveryState(new RestoreJobState.Absent(), null, 0, Map.of(), Set.of(), List.of());
+}

@@ -1,0 +1,29 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
+import org.jspecify.annotations.Nullable;
+
+/// The Job that fills a new member's volume, as the API server shows it.
+public sealed interface RestoreJobState {
+
+  /// There is no Job.
+  record Absent() implements RestoreJobState {}
+
+  /// The Job is being deleted, belongs to something else, or cannot be read.
+  record Unsettled(String why) implements RestoreJobState {}
+
+  /// The Job exists.
+  sealed interface Present extends RestoreJobState {
+    String uid();
+  }
+
+  /// The Job has not finished. `obstacle` says why its Pod cannot start, if it cannot.
+  record Active(String uid, @Nullable String obstacle) implements Present {}
+
+  /// The volume holds the data.
+  record Succeeded(String uid, RestoredData data) implements Present {}
+
+  /// The Job has given up, with ctl's reason and message.
+  record Failed(String uid, Reason reason, String message) implements Present {}
+}

@@ -1,0 +1,396 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.OperationType;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The desired and the observed state together, with the queries that the rules share: which
+/// members are listed, which are healthy, and which is the leader.
+public final class Situation {
+
+  /// How long a learner's Pod waits for a second learner, which the store may reject.
+  private static final Duration SECOND_LEARNER_LIMIT = Duration.ofSeconds(30);
+
+  private final DesiredState desired;
+  private final ObservedState observed;
+  private final List<ListedMember> listedMembers;
+  private final boolean listKnown;
+
+  public Situation(DesiredState desired, ObservedState observed) {
+    this.desired = desired;
+    this.observed = observed;
+    switch (observed.membership()) {
+      case ReadResult.Known<List<MemberListEntry>>(List<MemberListEntry> list) -> {
+        listKnown = true;
+        listedMembers = list.stream().map(this::listed).toList();
+      }
+      case ReadResult.Unknown<List<MemberListEntry>> _ -> {
+        listKnown = false;
+        listedMembers = List.of();
+      }
+    }
+  }
+
+  private ListedMember listed(MemberListEntry entry) {
+    return new ListedMember(
+        entry,
+        observed.members().stream().filter(m -> isEntryOf(m, entry)).findFirst().orElse(null));
+  }
+
+  private boolean isEntryOf(ObservedMember member, MemberListEntry entry) {
+    String id = member.record().memberId();
+    return id == null
+        ? naming().isPeerUrlOf(member.name(), entry.peerUrl())
+        : id.equals(entry.id());
+  }
+
+  public DesiredState desired() {
+    return desired;
+  }
+
+  public ObservedState observed() {
+    return observed;
+  }
+
+  public Naming naming() {
+    return desired.naming();
+  }
+
+  public boolean listKnown() {
+    return listKnown;
+  }
+
+  public List<ListedMember> listedMembers() {
+    return listedMembers;
+  }
+
+  public @Nullable ListedMember listingOf(ObservedMember member) {
+    return listedMembers.stream()
+        .filter(listed -> listed.member() != null && listed.member().name().equals(member.name()))
+        .findFirst()
+        .orElse(null);
+  }
+
+  public List<ListedMember> voters() {
+    return listedMembers.stream().filter(listed -> !listed.entry().learner()).toList();
+  }
+
+  public List<ListedMember> learners() {
+    return listedMembers.stream().filter(listed -> listed.entry().learner()).toList();
+  }
+
+  /// Whether the cluster hibernates. It does not while deleting a Pod would delete its volume: that
+  /// member is replaced first.
+  public boolean hibernates() {
+    return desired.replicas() == 0
+        && observed.members().stream().noneMatch(DataSafety::losesVolumeWithPod);
+  }
+
+  /// The target number of members. With `replicas: 0` it is the current number rounded down to an
+  /// odd one, so that a temporary extra member counts as surplus.
+  public int size() {
+    return desired.replicas() > 0 ? desired.replicas() : (ownVoters().size() - 1) | 1;
+  }
+
+  /// The voter that must be replaced, if any. One whose volume is being deleted comes before one
+  /// that a StoreOperation names.
+  public Optional<ListedMember> leaving() {
+    return ownVoters().stream()
+        .filter(listed ->
+            listed.healthy()
+                && listed.member() != null
+                && DataSafety.losesVolumeWithPod(listed.member()))
+        .findFirst()
+        .or(() -> requested(OperationType.REPLACE_MEMBER));
+  }
+
+  /// The current request: the running one, or else the oldest.
+  public Optional<OperationRequest> request() {
+    List<OperationRequest> all = observed.requests();
+    return all.stream()
+        .filter(OperationRequest::runs)
+        .findFirst()
+        .or(() -> all.stream().findFirst());
+  }
+
+  /// The target voter of the running request, if the request has this type.
+  public Optional<ListedMember> requested(OperationType type) {
+    return request()
+        .filter(request -> request.runs() && request.type() == type && desired.replicas() > 0)
+        .flatMap(request ->
+            ownVoters().stream()
+                .filter(listed -> listed.entry().id().equals(request.progress().memberId()))
+                .findFirst());
+  }
+
+  /// Whether the running request asks to replace this voter.
+  public boolean isToBeReplaced(ListedMember listed) {
+    return requested(OperationType.REPLACE_MEMBER).filter(listed::equals).isPresent();
+  }
+
+  /// The number of members wanted now, including an extra one during a replacement.
+  public int wanted() {
+    return size() + (leaving().isPresent() ? 1 : 0);
+  }
+
+  /// Whether to add a second learner before the first gets its Pod, so that both start together. A
+  /// joining member must list all other members, and only a cluster with one voter accepts two
+  /// additions in a row.
+  public boolean awaitsSecondLearner() {
+    if (desired.maxLearners() < 2 || listedMembers.size() != 2 || learners().size() != 1) {
+      return false;
+    }
+    ObservedMember first = learners().getFirst().member();
+    return wanted() > 2
+        && learners().getFirst().entry().name().isEmpty()
+        && first != null
+        && first.pod() instanceof PodState.Absent
+        && DataSafety.hasData(first)
+        && observed.refused().steps().isEmpty()
+        && operation().filter(o -> o.type() != ChangeType.REMOVE_MEMBER).isPresent()
+        && operationIsYoungerThan(SECOND_LEARNER_LIMIT);
+  }
+
+  /// The clock may have been set back.
+  public boolean operationIsYoungerThan(Duration age) {
+    return operation()
+        .filter(o -> Duration.between(o.startedAt(), observed.now()).abs().compareTo(age) < 0)
+        .isPresent();
+  }
+
+  /// The voters that have a StoreMember. These are the ones that `spec.replicas` counts.
+  public List<ListedMember> ownVoters() {
+    return voters().stream().filter(listed -> listed.member() != null).toList();
+  }
+
+  public int healthyVoters() {
+    return (int) voters().stream().filter(ListedMember::healthy).count();
+  }
+
+  public boolean hasQuorum() {
+    return healthyVoters() >= quorum(voters().size());
+  }
+
+  public static int quorum(int voters) {
+    return voters / 2 + 1;
+  }
+
+  /// Whether a quorum of the remaining voters is healthy after this voter is removed.
+  public boolean mayLose(ListedMember voter) {
+    int healthyWithout = healthyVoters() - (voter.healthy() ? 1 : 0);
+    return hasQuorum() && healthyWithout >= quorum(voters().size() - 1);
+  }
+
+  /// The leader, according to the first healthy voter.
+  public Optional<ListedMember> leader() {
+    return voters().stream()
+        .filter(ListedMember::healthy)
+        .map(listed -> ((MemberHealth.Up) listed.health()).leaderId())
+        .findFirst()
+        .flatMap(
+            id -> voters().stream().filter(listed -> listed.entry().id().equals(id)).findFirst());
+  }
+
+  public boolean leads(ListedMember listed) {
+    return leader().filter(listed::equals).isPresent();
+  }
+
+  /// The target of a leadership transfer: the newest healthy follower.
+  public Optional<ListedMember> successorOf(ListedMember leader) {
+    return voters().stream()
+        .filter(listed -> listed.healthy() && !listed.equals(leader))
+        .max(
+            Comparator.comparingInt(Situation::serial)
+                .thenComparing(listed -> listed.entry().id()));
+  }
+
+  public static int serial(ListedMember listed) {
+    return listed.member() == null ? 0 : listed.member().serial();
+  }
+
+  public FailureDetector failureDetector() {
+    return new FailureDetector(desired, observed.members(), this::isSuspended);
+  }
+
+  /// Why the voter is unhealthy, and whether it may be replaced.
+  public MemberDiagnosis diagnose(ListedMember listed) {
+    return listed.member() == null
+        ? new MemberDiagnosis.NeverReplaced(
+            "it was not added by the operator and is not responding")
+        : failureDetector().of(listed.member());
+  }
+
+  /// The scheme of the peer URLs in use; a new member starts with it.
+  public Scheme schemeInUse() {
+    return voters().stream()
+        .map(listed -> Scheme.of(listed.entry().peerUrl()))
+        .findFirst()
+        .orElse(desired.peerScheme());
+  }
+
+  /// The scheme of a member's own peer URL.
+  public Scheme schemeOf(ObservedMember member) {
+    ListedMember listed = listingOf(member);
+    return Scheme.of(listed == null ? member.record().peerUrl() : listed.entry().peerUrl());
+  }
+
+  /// Whether the member's Pod was created from an older template.
+  public boolean isOutdated(ObservedMember member, PodState.Present pod) {
+    return !pod.template().equals(desired.templates().of(schemeOf(member)));
+  }
+
+  /// Whether the Pod is outdated and Kubernetes accepts the current template.
+  public boolean needsNewPod(ObservedMember member, PodState.Present pod) {
+    return isOutdated(member, pod) && observed.refused().acceptsPod();
+  }
+
+  /// Why the step is blocked; empty if it is not.
+  public Optional<String> objection(Step step) {
+    return DataSafety.objection(this, step)
+        .or(() -> Optional.ofNullable(observed.refused().steps().get(step.identity())));
+  }
+
+  public ClusterRecord clusterRecord() {
+    return observed.clusterRecord();
+  }
+
+  /// Whether the existing objects belong to a bootstrapped cluster, even if its record was lost.
+  /// Only after a bootstrap does the ConfigMap say `existing`, or a member join.
+  public boolean wasFormedBefore() {
+    if (observed.members().stream().anyMatch(member -> !member.seed())) {
+      return true;
+    }
+    return observed.supports().reportedAsFormed()
+        || observed.supports().bootstrapState() == ObservedState.BootstrapState.EXISTING;
+  }
+
+  public DataOrigin origin() {
+    return clusterRecord().origin();
+  }
+
+  public RestoreJobState job() {
+    return observed.recovery().job();
+  }
+
+  /// Deletes the Job that fills this member's volume, or waits until it is gone.
+  public Step deleteJob(String member, String reason) {
+    return job() instanceof RestoreJobState.Present
+        ? new Step.DeleteJob(member, reason)
+        : new Step.Wait("Job " + Naming.restoreJob(member) + " is being deleted");
+  }
+
+  /// Whether the member's next Pod is to run without the store.
+  public boolean wantsSuspended(ObservedMember member) {
+    return desired.suspendedMembers().contains(member.name())
+        && member.record().phase().votes()
+        && !desired.runsEtcd();
+  }
+
+  /// Whether the member is suspended, or is about to be.
+  public boolean isSuspended(@Nullable ObservedMember member) {
+    return member != null && (member.isSuspended() || wantsSuspended(member));
+  }
+
+  public Optional<ClusterRecord.Operation> operation() {
+    return Optional.ofNullable(clusterRecord().operation());
+  }
+
+  public @Nullable ObservedMember member(String name) {
+    return observed.members().stream().filter(m -> m.name().equals(name)).findFirst().orElse(null);
+  }
+
+  /// Whether a StoreOperation asks to replace the member. Unlike `wasReplaced`, this still holds
+  /// after a later replacement has overwritten `lastReplacement`.
+  public boolean isReplacementRequested(String name) {
+    return observed.requests().stream()
+        .anyMatch(r -> r.type() == OperationType.REPLACE_MEMBER && r.member().equals(name));
+  }
+
+  /// Whether this member is the subject of the latest replacement.
+  public boolean wasReplaced(String name) {
+    ClusterRecord.Replacement latest = clusterRecord().lastReplacement();
+    return latest != null && latest.member().equals(name);
+  }
+
+  public boolean operationIs(ChangeType kind, String target) {
+    return operation().filter(o -> o.type() == kind && o.target().equals(target)).isPresent();
+  }
+
+  /// Returns `step` if its operation is running, and otherwise the step that begins the operation.
+  public Step within(ChangeType kind, String target, String reason, Step step) {
+    return operationIs(kind, target) ? step : begin(kind, target, reason);
+  }
+
+  public Step begin(ChangeType kind, String target, String reason) {
+    return new Step.UpdateClusterState(
+        clusterRecord().begin(kind, target, observed.now(), reason),
+        kind.text() + " begins: " + reason);
+  }
+
+  public Step.CreateVolume createVolume(ObservedMember member) {
+    return new Step.CreateVolume(
+        member.name(), newVolumeBytes(), schemeOf(member), "a new member needs a volume");
+  }
+
+  /// A new volume receives the others' data, so it is at least as large as they are, even if the
+  /// spec has shrunk. A requested size that was not granted does not count.
+  private long newVolumeBytes() {
+    return observed.members().stream()
+        .map(ObservedMember::volume)
+        .mapToLong(volume ->
+            volume instanceof ReadResult.Known<VolumeState>(VolumeState.Present there)
+                ? Math.min(there.bytes(), there.capacity())
+                : 0)
+        .reduce(desired.volumeBytes(), Math::max);
+  }
+
+  /// Whether the member's claim is unbound and larger than a new claim would be. Its size may be
+  /// why it is not bound.
+  public boolean asksForAnotherSize(ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
+        && claim.capacity() == 0
+        && claim.bytes() > newVolumeBytes();
+  }
+
+  /// The record of a bootstrapped cluster. If the record was lost, it also skips the serials that
+  /// are already in use.
+  public ClusterRecord formed(@Nullable String id) {
+    return clusterRecord().formed(id).allocate(nextSerial() - 1);
+  }
+
+  /// The next serial, above all that appear in the record, the members, the member list or
+  /// leftovers.
+  public int nextSerial() {
+    int highest = Math.max(clusterRecord().lastSerial(), observed.leftovers().highestSerial());
+    for (ObservedMember member : observed.members()) {
+      highest = Math.max(highest, member.serial());
+    }
+    for (ListedMember listed : listedMembers) {
+      highest = Math.max(highest, naming().serialOfPeerUrl(listed.entry().peerUrl()).orElse(0));
+    }
+    for (ObservedState.Stray stray : observed.leftovers().pods()) {
+      highest = Math.max(highest, naming().serial(stray.name()).orElse(0));
+    }
+    return highest + 1;
+  }
+
+  /// The name of the current request, for messages.
+  public String requester() {
+    return "StoreOperation " + request().orElseThrow().name();
+  }
+
+  /// The step to take while Kubernetes refuses the desired Pod.
+  public Step awaitAcceptedPod() {
+    return new Step.Wait(Objects.requireNonNull(observed.refused().pod()));
+  }
+
+  /// Whether volumes are all that is left of this very cluster.
+  public boolean hasVolumesWithoutRecord() {
+    return clusterRecord().lastSerial() == 0 && !observed.leftovers().volumes().isEmpty();
+  }
+}

@@ -1,0 +1,281 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.Action;
+import io.kvorum.crds.OperationType;
+import java.util.List;
+import java.util.Optional;
+
+/// The planner's decision: at most one write to Kubernetes or to the store, with its reason.
+public sealed interface Step {
+
+  String reason();
+
+  /// The member that the step is about; empty if it is about the whole cluster.
+  default String member() {
+    return "";
+  }
+
+  /// The step's name in Events, logs and metrics.
+  default Action action() {
+    return switch (this) {
+      case ApplyPeerService _, ApplyClientService _ -> Action.APPLY_SERVICE;
+      case CreateFencedVolume _ -> Action.CREATE_VOLUME;
+      case CreateFencedPod _ -> Action.CREATE_POD;
+      case DeleteService _ -> Action.DELETE_SERVICE;
+      case ApplyDisruptionBudget _ -> Action.APPLY_DISRUPTION_BUDGET;
+      case ApplyBootstrapState _ -> Action.APPLY_BOOTSTRAP_STATE;
+      case AddFinalizer _ -> Action.ADD_FINALIZER;
+      case RemoveFinalizer _ -> Action.REMOVE_FINALIZER;
+      case RepairMetadata _ -> Action.REPAIR_METADATA;
+      case SetVolumeOwner _ -> Action.SET_VOLUME_OWNER;
+      case AdoptMembers _ -> Action.ADOPT_MEMBERS;
+      case UpdateClusterState _ -> Action.UPDATE_CLUSTER_STATE;
+      case CreateStoreMember _ -> Action.CREATE_STORE_MEMBER;
+      case UpdateMemberState _ -> Action.UPDATE_MEMBER_STATE;
+      case DeleteStoreMember _ -> Action.DELETE_STORE_MEMBER;
+      case UpdateOperationStatus _ -> Action.UPDATE_OPERATION_STATUS;
+      case CreateVolume _ -> Action.CREATE_VOLUME;
+      case ExpandVolume _ -> Action.EXPAND_VOLUME;
+      case DeleteVolume _ -> Action.DELETE_VOLUME;
+      case RetireVolume _ -> Action.RETIRE_VOLUME;
+      case CreatePod _ -> Action.CREATE_POD;
+      case DeletePod _ -> Action.DELETE_POD;
+      case LabelPod _ -> Action.LABEL_POD;
+      case FencePod _ -> Action.FENCE_POD;
+      case CreateJob _ -> Action.CREATE_JOB;
+      case DeleteJob _ -> Action.DELETE_JOB;
+      case UpdateCertificates _ -> Action.UPDATE_CERTIFICATES;
+      case RefreshMount _ -> Action.REFRESH_MOUNT;
+      case AddLearner _ -> Action.ADD_LEARNER;
+      case Promote _ -> Action.PROMOTE;
+      case MoveLeader _ -> Action.MOVE_LEADER;
+      case RemoveMember _ -> Action.REMOVE_MEMBER;
+      case UpdatePeerUrl _ -> Action.UPDATE_PEER_URL;
+      case Wait _ -> Action.WAIT;
+      case Done _ -> Action.DONE;
+    };
+  }
+
+  /// What a refusal of this step is remembered by. A record has the time in it, so the next attempt
+  /// to save it is never equal.
+  default Step identity() {
+    return this instanceof UpdateClusterState || this instanceof UpdateMemberState
+        ? new Wait(String.join(" ", action().text(), member(), reason()))
+        : this;
+  }
+
+  /// The member whose copy of the data this step deletes, if any.
+  default Optional<String> deletedCopy() {
+    return Optional.empty();
+  }
+
+  /// Whether the cluster's record must be unchanged since the decision. A late step could delete
+  /// the last copy, rely on a replacement that is gone, or reuse an old name.
+  default boolean mustBeFresh() {
+    return deletedCopy().isPresent()
+        || this instanceof RemoveMember
+        || this instanceof CreateStoreMember
+        || this instanceof CreateVolume
+        || this instanceof CreateJob
+        || this instanceof DeleteJob
+        || this instanceof CreateFencedVolume
+        || this instanceof CreateFencedPod
+        || (this instanceof FencePod fence && fence.fenced())
+        || (this instanceof UpdateOperationStatus save
+            && save.request().type() == OperationType.RECOVER_QUORUM);
+  }
+
+  /// The writes that bring the certificates of a plane up to date, in their usual order.
+  enum CertificateChange {
+    ISSUE_AUTHORITY,
+    ISSUE_CERTIFICATE,
+    REQUEST_CERTIFICATE,
+    TRUST_NEW_AUTHORITY,
+    USE_NEW_CERTIFICATE,
+    COPY_SOURCE,
+    UPDATE_APPLICATION_SECRET
+  }
+
+  /// How a member comes to the cluster.
+  enum Origin {
+    /// It is the first member of a new cluster.
+    FIRST,
+    JOINS,
+    /// Its volume exists already, and holds the member list.
+    EXISTING_VOLUME
+  }
+
+  /// How a member learns whether to bootstrap a cluster or join one.
+  enum StartsAs {
+    /// From the ConfigMap, which is read at each start. It says `new` until the cluster has
+    /// bootstrapped.
+    FROM_CONFIG_MAP,
+    EXISTING
+  }
+
+  /// An entry of `--initial-cluster`.
+  record InitialMember(String name, String peerUrl) {}
+
+  /// The Service by which members reach each other.
+  record ApplyPeerService(String reason) implements Step {}
+
+  record ApplyClientService(String reason) implements Step {}
+
+  record DeleteService(String name, String reason) implements Step {}
+
+  record ApplyDisruptionBudget(int minAvailable, String reason) implements Step {}
+
+  record ApplyBootstrapState(ObservedState.BootstrapState state, String reason) implements Step {}
+
+  record AddFinalizer(String reason) implements Step {}
+
+  record RemoveFinalizer(String reason) implements Step {}
+
+  /// Restores an object's labels, annotations and owner.
+  record RepairMetadata(ObservedState.ObjectName object, String reason) implements Step {}
+
+  /// Kubernetes deletes a volume that a deleted cluster owns.
+  record SetVolumeOwner(String member, boolean owned, String reason) implements Step {}
+
+  record UpdateCertificates(Plane plane, CertificateChange change, String reason) implements Step {}
+
+  /// Makes the kubelet deliver the plane's bundle now. By itself it takes up to 90 seconds.
+  record RefreshMount(String member, Plane plane, String reason) implements Step {}
+
+  /// Adopts the orphaned objects of a previous cluster with the same name.
+  record AdoptMembers(String reason) implements Step {}
+
+  record UpdateClusterState(ClusterRecord clusterRecord, String reason) implements Step {}
+
+  record CreateStoreMember(String member, int serial, Origin origin, String peerUrl, String reason)
+      implements Step {
+    public boolean seed() {
+      return origin != Origin.JOINS;
+    }
+  }
+
+  /// Written only if the StoreMember is unchanged since it was observed.
+  record UpdateMemberState(
+      String member, StoreMemberRecord before, StoreMemberRecord record, String reason)
+      implements Step {}
+
+  record DeleteStoreMember(String member, String reason) implements Step {}
+
+  /// The claim records the scheme of the member's peer URL, in case the StoreMember is lost.
+  record CreateVolume(String member, long bytes, Scheme peerScheme, String reason)
+      implements Step {}
+
+  record ExpandVolume(String member, long bytes, String reason) implements Step {}
+
+  record DeleteVolume(String member, String uid, String reason) implements Step {
+
+    @Override
+    public Optional<String> deletedCopy() {
+      return Optional.of(member);
+    }
+  }
+
+  /// `predecessor` is the member that this one replaces; empty if there is none.
+  record CreatePod(
+      String member,
+      StartsAs startsAs,
+      List<InitialMember> initialCluster,
+      Scheme peerScheme,
+      PodState.Role role,
+      String predecessor,
+      String reason)
+      implements Step {
+
+    /// A Pod that replaces no other member.
+    public CreatePod(
+        String member,
+        StartsAs startsAs,
+        List<InitialMember> initialCluster,
+        Scheme peerScheme,
+        PodState.Role role,
+        String reason) {
+      this(member, startsAs, initialCluster, peerScheme, role, "", reason);
+    }
+  }
+
+  /// `withVolume` means that the claim is or may be terminating, and is lost with the Pod. If it is
+  /// false, the Pod is deleted only if the claim is still not terminating.
+  record DeletePod(String member, String uid, boolean withVolume, String reason) implements Step {
+
+    @Override
+    public Optional<String> deletedCopy() {
+      return withVolume ? Optional.of(member) : Optional.empty();
+    }
+  }
+
+  record LabelPod(String member, String uid, PodState.Role role, String reason) implements Step {}
+
+  /// Creates the Job that fills the member's volume. It copies the volume of `survivor`, as the
+  /// StoreOperation `request` says. If both are empty, it follows `spec.bootstrap.restore`.
+  record CreateJob(String member, String peerUrl, String survivor, String request, String reason)
+      implements Step {}
+
+  record DeleteJob(String member, String reason) implements Step {}
+
+  /// Creates a claim without the cluster's label, so that nothing adopts it.
+  record CreateFencedVolume(CreateVolume volume) implements Step {
+
+    @Override
+    public String member() {
+      return volume.member();
+    }
+
+    @Override
+    public String reason() {
+      return volume.reason();
+    }
+  }
+
+  /// Creates a Pod without the cluster's label, so that no Service selects it.
+  record CreateFencedPod(CreatePod pod) implements Step {
+
+    @Override
+    public String member() {
+      return pod.member();
+    }
+
+    @Override
+    public String reason() {
+      return pod.reason();
+    }
+  }
+
+  /// Removes the cluster's label from a Pod, or adds it. A fenced Pod is in no Service, and is not
+  /// observed.
+  record FencePod(String member, String uid, boolean fenced, String reason) implements Step {}
+
+  /// Labels a claim as that of a former cluster. The operator never uses or deletes it again.
+  record RetireVolume(String member, String formerClusterId, String reason) implements Step {}
+
+  record AddLearner(String member, String peerUrl, String reason) implements Step {}
+
+  record Promote(String member, String id, String reason) implements Step {}
+
+  record MoveLeader(String from, String to, String reason) implements Step {}
+
+  record RemoveMember(String member, String id, String reason) implements Step {}
+
+  record UpdatePeerUrl(String member, String id, String peerUrl, String reason) implements Step {}
+
+  /// Written only if the progress is unchanged since it was observed.
+  record UpdateOperationStatus(OperationRequest request, OperationRequest.Progress progress)
+      implements Step {
+
+    @Override
+    public String reason() {
+      return "StoreOperation %s is %s: %s"
+          .formatted(request.name(), progress.phase().shown().text(), progress.message());
+    }
+  }
+
+  /// Nothing can be done now. The reconciler checks again soon.
+  record Wait(String reason) implements Step {}
+
+  /// Everything is as desired.
+  record Done(String reason) implements Step {}
+}

@@ -1,0 +1,20 @@
+package io.kvorum.operator.model;
+
+/// The result of performing a step.
+public sealed interface StepOutcome {
+
+  /// The write succeeded, now or earlier.
+  record Made() implements StepOutcome {}
+
+  /// Kubernetes rejected the write, and would reject it again.
+  record Refused(String why) implements StepOutcome {}
+
+  /// The object changed or disappeared after it was observed (404, 409).
+  record Conflict(String why) implements StepOutcome {}
+
+  /// The store rejected the call or did not respond, or the observation was stale.
+  record NotMade(String why) implements StepOutcome {}
+
+  /// The step needed no write.
+  record Nothing() implements StepOutcome {}
+}

@@ -1,0 +1,57 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.MemberPhase;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// The operator's persistent state for a member. It is stored in the StoreMember.
+///
+/// Invariant: `memberId` and `volumeUid` never change once set. A member list without that ID means
+/// that the member was removed, and a different volume means that its data is gone. `peerUrl` is
+/// the last value from the member list, for use while no member responds.
+public record StoreMemberRecord(
+    MemberPhase phase,
+    String peerUrl,
+    @Nullable String memberId,
+    @Nullable String volumeUid,
+    @Nullable Outage outage,
+    String reason) {
+
+  public static StoreMemberRecord announced(String peerUrl) {
+    return new StoreMemberRecord(MemberPhase.JOINING, peerUrl, null, null, null, "");
+  }
+
+  /// The member's entry in the last member list that was read; empty if it had none.
+  public Optional<MemberListEntry> entry(String name) {
+    boolean learner = phase == MemberPhase.LEARNER;
+    return Optional.ofNullable(memberId)
+        .filter(_ -> learner || phase.votes())
+        .map(id ->
+            new MemberListEntry(
+                id, name, peerUrl, learner, new MemberHealth.Silent("it was not asked")));
+  }
+
+  /// A period in which every observation found the member down. It restarts after a gap between
+  /// observations, because the member may have been up during the gap.
+  public record Outage(Instant since, Instant seen) {
+
+    /// The longest gap between two observations. A failover of the operator takes less.
+    public static final Duration LONGEST_PAUSE = Duration.ofMinutes(2);
+
+    private static final Duration UPDATE_INTERVAL = Duration.ofMinutes(1);
+
+    /// Extends the outage by one observation. The result changes only once a minute.
+    public static Outage extend(@Nullable Outage before, Instant now) {
+      if (before == null
+          || now.isBefore(before.seen)
+          || now.isAfter(before.seen.plus(LONGEST_PAUSE))) {
+        return new Outage(now, now);
+      }
+      return now.isBefore(before.seen.plus(UPDATE_INTERVAL))
+          ? before
+          : new Outage(before.since, now);
+    }
+  }
+}

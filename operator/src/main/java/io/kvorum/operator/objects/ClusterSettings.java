@@ -1,0 +1,296 @@
+package io.kvorum.operator.objects;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.BootstrapSpec;
+import io.kvorum.crds.DataPolicy;
+import io.kvorum.crds.Defaults;
+import io.kvorum.crds.Engine;
+import io.kvorum.crds.FailurePolicySpec;
+import io.kvorum.crds.MaintenanceWindowSpec;
+import io.kvorum.crds.MetadataSpec;
+import io.kvorum.crds.PodTemplateSpec;
+import io.kvorum.crds.StorageSpec;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.Scheme;
+import java.time.DayOfWeek;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A cluster's spec, and what else decides how its objects look.
+public final class ClusterSettings {
+  private static final KubernetesSerialization JSON = new KubernetesSerialization();
+
+  /// The fields of the spec from which Pods are built, apart from `tls`. An edit restarts the
+  /// members.
+  private static final List<String> POD_FIELDS =
+      List.of("engine", "version", "image", "resources", "config", "podTemplate");
+
+  private record OfPod(ObjectNode spec, String trust) {}
+
+  private final Naming naming;
+  private final String uid;
+  private final StoreClusterSpec spec;
+  private final PodPolicy policy;
+  private final String trust;
+
+  /// Computed on first use, because it requires building and hashing two Pods.
+  private @Nullable DesiredState desired;
+
+  private @Nullable ObjectNode specOfPods;
+
+  private ClusterSettings(
+      Naming naming, String uid, StoreClusterSpec spec, PodPolicy policy, String trust) {
+    this.naming = naming;
+    this.uid = uid;
+    this.spec = spec;
+    this.policy = policy;
+    this.trust = trust;
+  }
+
+  /// The settings with all defaults. `cluster` may have no spec.
+  public static ClusterSettings of(StoreCluster cluster, PodPolicy policy) {
+    var metadata = cluster.getMetadata();
+    return new ClusterSettings(
+        new Naming(metadata.getName(), metadata.getNamespace()),
+        Objects.requireNonNullElse(metadata.getUid(), ""),
+        Defaults.apply(
+            Objects.requireNonNullElse(cluster.getSpec(), Map.of()), StoreClusterSpec.class),
+        policy,
+        "");
+  }
+
+  /// The settings with the hash of the CA certificates that members currently receive.
+  public ClusterSettings withCaHash(String authorities) {
+    String hash = authorities.isEmpty() ? "" : ContentHash.hash(authorities);
+    return hash.equals(trust) ? this : new ClusterSettings(naming, uid, spec, policy, hash);
+  }
+
+  /// Restores the Pod settings of an earlier [DesiredState]. The policy's limits do not apply to
+  /// them. Otherwise a newly added limit would prevent a running cluster from recreating lost Pods.
+  public ClusterSettings withPodSettings(String text) {
+    OfPod pod = JSON.unmarshal(text, OfPod.class);
+    ObjectNode earlier = JSON.convertValue(spec, ObjectNode.class).remove(POD_FIELDS);
+    earlier.setAll(pod.spec());
+    return new ClusterSettings(
+        naming,
+        uid,
+        Defaults.apply(earlier, StoreClusterSpec.class),
+        policy.withoutLimits(),
+        pod.trust());
+  }
+
+  /// The part of the spec that affects Pods. They mount bundles, so the source of certificates is
+  /// irrelevant.
+  ObjectNode specOfPods() {
+    if (specOfPods == null) {
+      ObjectNode fields = JSON.convertValue(spec, ObjectNode.class).retain(POD_FIELDS);
+      ObjectNode tls = fields.putObject("tls");
+      for (Plane plane : Plane.values()) {
+        tls.putObject(plane.text())
+            .put(
+                "source", (encrypts(plane) ? TlsSpec.Source.OPERATOR : TlsSpec.Source.NONE).text());
+      }
+      if (encrypts(Plane.CLIENT)) {
+        tls.withObjectProperty(Plane.CLIENT.text())
+            .put("clientAuth", spec.tls().client().clientAuth().text());
+      }
+      specOfPods = fields;
+    }
+    return specOfPods;
+  }
+
+  /// The hash of the CA certificates for upstream etcd, which loads them only at startup and so
+  /// needs a new Pod when they change. Empty for Kvorum, and while the CAs are unknown.
+  String trustAtStart() {
+    return runsEtcd() ? trust : "";
+  }
+
+  public Naming naming() {
+    return naming;
+  }
+
+  public String uid() {
+    return uid;
+  }
+
+  public StoreClusterSpec spec() {
+    return spec;
+  }
+
+  public PodPolicy policy() {
+    return policy;
+  }
+
+  /// The desired state for the planner.
+  public DesiredState desired() {
+    if (desired == null) {
+      desired = derive();
+    }
+    return desired;
+  }
+
+  private DesiredState derive() {
+    StorageSpec.VolumeRetention retention = spec.storage().retention();
+    FailurePolicySpec failures = spec.failurePolicy();
+    BootstrapSpec.Restore restore = restore();
+    return new DesiredState(
+        naming,
+        replicas(),
+        maxLearners(),
+        spec.paused(),
+        scheme(Plane.PEER),
+        new DesiredState.Templates(
+            PodRevision.hash(this, Scheme.HTTP), PodRevision.hash(this, Scheme.HTTPS)),
+        bytes(spec.storage().size()),
+        new DesiredState.Retention(
+            retention.whenScaled() == DataPolicy.RETAIN,
+            retention.whenReplaced() == DataPolicy.RETAIN,
+            retention.whenDeleted() == DataPolicy.RETAIN),
+        spec.storage().existingVolumes(),
+        windows().map(ClusterSettings::window).toList(),
+        new DesiredState.FailurePolicy(
+            failures.mode() == FailurePolicySpec.Mode.AUTO,
+            GoDuration.parse(failures.replaceAfter()),
+            failures.nodeLost() == FailurePolicySpec.NodeLost.REPLACE,
+            failures.crashLoopRestarts(),
+            GoDuration.parse(failures.minTimeBetweenReplacements())),
+        // The Job starts from the members' Pod, so an edit of that restarts the restore too.
+        restore == null
+            ? null
+            : ContentHash.hash(
+                Arrays.asList(
+                    JSON.convertValue(restore, JsonNode.class), specOfPods(), spec.job())),
+        runsEtcd(),
+        JSON.asJson(new OfPod(specOfPods(), trustAtStart())),
+        Objects.requireNonNullElse(spec.suspendedMembers(), Set.of()),
+        spec.dataLossAcknowledgedFor());
+  }
+
+  /// The backup that a new cluster starts from; null if it starts empty.
+  public BootstrapSpec.@Nullable Restore restore() {
+    return spec.bootstrap() == null ? null : spec.bootstrap().restore();
+  }
+
+  public int replicas() {
+    return spec.replicas();
+  }
+
+  /// Upstream etcd allows one learner by default, and its early versions have no flag to allow
+  /// more.
+  int maxLearners() {
+    return runsEtcd() ? 1 : 2;
+  }
+
+  public boolean runsEtcd() {
+    return spec.engine() == Engine.ETCD;
+  }
+
+  public String image() {
+    String repository =
+        Objects.requireNonNullElse(spec.image().repository(), policy.storeRepository());
+    return spec.image().digest() == null
+        ? repository + ":" + spec.version()
+        : repository + "@" + spec.image().digest();
+  }
+
+  public PodTemplateSpec podTemplate() {
+    return Objects.requireNonNullElse(spec.podTemplate(), PodTemplateSpec.NONE);
+  }
+
+  public MetadataSpec inheritedMetadata() {
+    return Objects.requireNonNullElse(spec.inheritedMetadata(), MetadataSpec.NONE);
+  }
+
+  public String clientService() {
+    return Objects.requireNonNullElse(spec.service().name(), naming.defaultClientService());
+  }
+
+  private Stream<MaintenanceWindowSpec> windows() {
+    return Optional.ofNullable(spec.maintenanceWindows()).stream().flatMap(List::stream);
+  }
+
+  private static MaintenanceWindow window(MaintenanceWindowSpec spec) {
+    return new MaintenanceWindow(
+        spec.days() == null
+            ? Set.of(DayOfWeek.values())
+            : spec.days().stream()
+                .map(day -> DayOfWeek.MONDAY.plus(day.compareTo(MaintenanceWindowSpec.Day.MON)))
+                .collect(Collectors.toUnmodifiableSet()),
+        LocalTime.parse(spec.start()),
+        GoDuration.parse(spec.duration()),
+        isZone(spec.timeZone()) ? ZoneId.of(spec.timeZone()) : ZoneOffset.UTC);
+  }
+
+  private static boolean isZone(String name) {
+    return ZoneId.getAvailableZoneIds().contains(name);
+  }
+
+  /// The unknown time zones in the maintenance windows. UTC is used instead of them.
+  public List<String> unknownZones() {
+    return windows().map(MaintenanceWindowSpec::timeZone).filter(name -> !isZone(name)).toList();
+  }
+
+  public TlsSpec.Issuance tls(Plane plane) {
+    return plane == Plane.PEER ? spec.tls().peer() : spec.tls().client();
+  }
+
+  public boolean encrypts(Plane plane) {
+    return tls(plane).source() != TlsSpec.Source.NONE;
+  }
+
+  public Scheme scheme(Plane plane) {
+    return encrypts(plane) ? Scheme.HTTPS : Scheme.HTTP;
+  }
+
+  /// Whether connections on the plane must present a client certificate.
+  public boolean asksForCertificates(Plane plane) {
+    return encrypts(plane)
+        && (plane == Plane.PEER || spec.tls().client().clientAuth() == TlsSpec.ClientAuth.REQUIRED);
+  }
+
+  /// The DNS names that the members' certificate must include.
+  public List<String> dnsNames(Plane plane) {
+    String domain = "." + policy.clusterDomain();
+    var names = new LinkedHashSet<>(List.of(naming.host("*"), naming.host("*") + domain));
+    if (plane == Plane.CLIENT) {
+      String service = clientService() + "." + naming.namespace();
+      // localhost is for kubectl port-forward.
+      names.addAll(
+          List.of(
+              clientService(), service, service + ".svc", service + ".svc" + domain, "localhost"));
+      names.addAll(Objects.requireNonNullElse(spec.tls().client().extraDNSNames(), Set.of()));
+    }
+    return List.copyOf(names);
+  }
+
+  /// The IP addresses that the members' certificate must include.
+  public List<String> ipAddresses(Plane plane) {
+    Set<String> extra = spec.tls().client().extraIPAddresses();
+    return plane == Plane.PEER || extra == null ? List.of() : List.copyOf(extra);
+  }
+
+  public static long bytes(Quantity quantity) {
+    return quantity.getNumericalAmount().longValue();
+  }
+}

@@ -1,0 +1,197 @@
+package io.kvorum.operator.objects;
+
+import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.EnvVarBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.kvorum.crds.ConfigSpec;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Step;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The etcd flags and environment variables that a member is started with.
+public final class MemberArguments {
+
+  /// The prefix of the flag that lists the initial members: `name=peerURL,...`.
+  public static final String INITIAL_CLUSTER = "--initial-cluster=";
+
+  private static final String LISTEN_TO_PEERS = "--listen-peer-urls=";
+
+  private final ClusterSettings settings;
+  private final Scheme peerScheme;
+
+  MemberArguments(ClusterSettings settings, Scheme peerScheme) {
+    this.settings = settings;
+    this.peerScheme = peerScheme;
+  }
+
+  List<String> flags(Step.CreatePod step) {
+    Naming naming = settings.naming();
+    var flags = new ArrayList<String>();
+    flags.add("--name=" + step.member());
+    flags.add("--data-dir=" + PodTemplate.DATA_DIR);
+    flags.add(LISTEN_TO_PEERS + peerListeners());
+    flags.add("--listen-client-urls=" + clientScheme().text() + "://0.0.0.0:" + Naming.CLIENT_PORT);
+    flags.add("--initial-advertise-peer-urls=" + naming.peerUrl(step.member(), peerScheme));
+    flags.add("--advertise-client-urls=" + naming.clientUrl(step.member(), clientScheme()));
+    flags.add("--initial-cluster-token=" + token(settings));
+    flags.add(
+        INITIAL_CLUSTER
+            + step.initialCluster().stream()
+                .map(member -> member.name() + "=" + member.peerUrl())
+                .collect(Collectors.joining(",")));
+    if (step.startsAs() == Step.StartsAs.EXISTING) {
+      flags.add("--initial-cluster-state=existing");
+    }
+    flags.add("--pre-vote=true");
+    if (settings.maxLearners() > 1) {
+      flags.add("--max-learners=" + settings.maxLearners());
+    }
+    flags.add("--listen-metrics-urls=http://0.0.0.0:" + PodTemplate.METRICS_PORT);
+    flags.addAll(tlsFlags());
+    flags.addAll(configFlags());
+    return flags;
+  }
+
+  /// The flags that come from `spec.config`.
+  private List<String> configFlags() {
+    var flags = new ArrayList<String>();
+    ConfigSpec config = settings.spec().config();
+    Quantity quota = config.quotaBackendBytes();
+    flag(flags, "quota-backend-bytes", quota == null ? null : ClusterSettings.bytes(quota));
+    flag(flags, "heartbeat-interval", GoDuration.parse(config.heartbeatInterval()).toMillis());
+    flag(flags, "election-timeout", GoDuration.parse(config.electionTimeout()).toMillis());
+    flag(flags, "max-request-bytes", config.maxRequestBytes());
+    flag(flags, "max-txn-ops", config.maxTxnOps());
+    flag(flags, "max-feature-level", settings.runsEtcd() ? null : config.maxFeatureLevel());
+    ConfigSpec.AutoCompaction compaction = config.autoCompaction();
+    if (compaction.mode() != ConfigSpec.CompactionMode.NONE) {
+      flag(flags, "auto-compaction-mode", compaction.mode().text().toLowerCase(Locale.ROOT));
+      flag(
+          flags,
+          "auto-compaction-retention",
+          compaction.mode() == ConfigSpec.CompactionMode.PERIODIC
+              ? compaction.retention()
+              : compaction.revisions());
+    }
+    return flags;
+  }
+
+  private static void flag(List<String> flags, String name, @Nullable Object value) {
+    if (value != null) {
+      flags.add("--" + name + "=" + value);
+    }
+  }
+
+  /// A member listens for https before its peer URL switches to https. Upstream etcd cannot serve
+  /// both schemes on one port. It does not need to, because two of its members can communicate if
+  /// either one reaches the other.
+  private String peerListeners() {
+    boolean both = hasFiles(Plane.PEER) && !settings.runsEtcd();
+    return Stream.of(peerScheme, both ? Scheme.HTTPS : peerScheme)
+        .distinct()
+        .map(scheme -> scheme.text() + "://0.0.0.0:" + Naming.PEER_PORT)
+        .collect(Collectors.joining(","));
+  }
+
+  /// Includes the UID, so that a recreated cluster rejects messages from its predecessor.
+  public static String token(ClusterSettings settings) {
+    String uid = settings.uid();
+    return settings.naming().cluster() + "-" + uid.substring(0, Math.min(8, uid.length()));
+  }
+
+  Scheme clientScheme() {
+    return settings.scheme(Plane.CLIENT);
+  }
+
+  /// Whether the Pod needs certificate files. A member with an https peer URL always needs them,
+  /// even if the spec has changed.
+  boolean hasFiles(Plane plane) {
+    return settings.encrypts(plane) || (plane == Plane.PEER && peerScheme == Scheme.HTTPS);
+  }
+
+  private List<String> tlsFlags() {
+    var flags = new ArrayList<String>();
+    if (hasFiles(Plane.PEER)) {
+      String at = PodTemplate.TLS_MOUNT + "peer/";
+      flags.add("--peer-cert-file=" + at + "tls.crt");
+      flags.add("--peer-key-file=" + at + "tls.key");
+      flags.add("--peer-trusted-ca-file=" + at + "ca.crt");
+      flags.add("--peer-client-cert-auth=true");
+    }
+    if (hasFiles(Plane.CLIENT)) {
+      String at = PodTemplate.TLS_MOUNT + "client/";
+      flags.add("--cert-file=" + at + "tls.crt");
+      flags.add("--key-file=" + at + "tls.key");
+      if (settings.asksForCertificates(Plane.CLIENT)) {
+        flags.add("--trusted-ca-file=" + at + "ca.crt");
+        flags.add("--client-cert-auth=true");
+      }
+    }
+    return flags;
+  }
+
+  /// The seed reads its initial cluster state from a ConfigMap at each container start. So after
+  /// bootstrap, a seed that has lost its data cannot bootstrap a second cluster.
+  List<EnvVar> env(Step.CreatePod step) {
+    if (step.startsAs() == Step.StartsAs.EXISTING) {
+      return List.of();
+    }
+    return List.of(
+        new EnvVarBuilder()
+            .withName("ETCD_INITIAL_CLUSTER_STATE")
+            .withNewValueFrom()
+            .withNewConfigMapKeyRef()
+            .withName(settings.naming().bootstrapState())
+            .withKey(PodTemplate.STATE_KEY)
+            .endConfigMapKeyRef()
+            .endValueFrom()
+            .build());
+  }
+
+  /// Tells Kvorum's member its memory request, by which it sizes its caches. The kubelet fills it
+  /// in, because an admission plugin may set or change the request.
+  List<EnvVar> memoryRequest() {
+    if (settings.runsEtcd()) {
+      return List.of();
+    }
+    return List.of(
+        new EnvVarBuilder()
+            .withName("ETCD_MEMORY_REQUEST_BYTES")
+            .withNewValueFrom()
+            .withNewResourceFieldRef()
+            .withResource("requests.memory")
+            .endResourceFieldRef()
+            .endValueFrom()
+            .build());
+  }
+
+  /// Turns off upstream etcd's DNS check of peer addresses, because a new Pod takes a while to
+  /// appear in DNS. The check adds no security, since the operator's CA signs only member
+  /// certificates. etcd ignores variables that it does not know.
+  List<EnvVar> peerCheck() {
+
+    if (!settings.runsEtcd() || settings.tls(Plane.PEER).source() != TlsSpec.Source.OPERATOR) {
+      return List.of();
+    }
+    String prefix =
+        settings.spec().version().matches("v?3\\.[45](\\D.*)?") ? "ETCD_EXPERIMENTAL_" : "ETCD_";
+    return List.of(new EnvVar(prefix + "PEER_SKIP_CLIENT_SAN_VERIFICATION", "true", null));
+  }
+
+  /// Whether the Pod accepts only TLS connections from peers.
+  public static boolean encryptsToPeers(Pod pod) {
+    return pod.getSpec().getContainers().stream()
+        .flatMap(container -> container.getArgs().stream())
+        .anyMatch(argument -> argument.startsWith(LISTEN_TO_PEERS + Scheme.HTTPS.text()));
+  }
+}

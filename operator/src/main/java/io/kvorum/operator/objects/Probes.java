@@ -1,0 +1,61 @@
+package io.kvorum.operator.objects;
+
+import io.fabric8.kubernetes.api.model.Probe;
+import io.fabric8.kubernetes.api.model.ProbeBuilder;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Plane;
+
+/// The startup, liveness and readiness probes of a member.
+///
+/// Liveness checks only the process, because a restart does not help a member that lacks a quorum.
+/// Readiness checks the quorum. Early versions of upstream etcd have no `/livez` and `/readyz`, so
+/// they get a TCP probe and `/health`. The kubelet cannot present a client certificate, so with
+/// client TLS the probes use the metrics port.
+final class Probes {
+
+  /// Seconds a member may take to replay its log before it counts as stuck.
+  private static final int START_LIMIT_SECONDS = 900;
+
+  private final ClusterSettings settings;
+
+  Probes(ClusterSettings settings) {
+    this.settings = settings;
+  }
+
+  Probe startup() {
+    return probe("/livez", Naming.PEER_PORT)
+        .withPeriodSeconds(1)
+        .withTimeoutSeconds(2)
+        .withFailureThreshold(START_LIMIT_SECONDS)
+        .build();
+  }
+
+  Probe liveness() {
+    return probe("/livez", Naming.PEER_PORT)
+        .withPeriodSeconds(10)
+        .withTimeoutSeconds(5)
+        .withFailureThreshold(6)
+        .build();
+  }
+
+  Probe readiness() {
+    ProbeBuilder probe = settings.runsEtcd() ? http("/health") : probe("/readyz", Naming.PEER_PORT);
+    return probe.withPeriodSeconds(2).withTimeoutSeconds(5).withFailureThreshold(3).build();
+  }
+
+  private ProbeBuilder probe(String path, int portOfUpstream) {
+    return settings.runsEtcd()
+        ? new ProbeBuilder().withNewTcpSocket().withNewPort(portOfUpstream).endTcpSocket()
+        : http(path);
+  }
+
+  private ProbeBuilder http(String path) {
+    int port = !settings.encrypts(Plane.CLIENT) ? Naming.CLIENT_PORT : PodTemplate.METRICS_PORT;
+    return new ProbeBuilder()
+        .withNewHttpGet()
+        .withPath(path)
+        .withNewPort(port)
+        .withScheme("HTTP")
+        .endHttpGet();
+  }
+}

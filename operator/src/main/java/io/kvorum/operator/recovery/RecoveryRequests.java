@@ -1,0 +1,324 @@
+package io.kvorum.operator.recovery;
+
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.OperationRequest.Phase;
+import io.kvorum.operator.model.OperationRequest.Progress;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.RestoreJobState;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.VolumeState;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Admits or refuses StoreOperations of type RecoverQuorum, and reports their progress.
+/// [RecoveryRules] does the work.
+///
+/// A recovery does not queue: the operations before it cannot finish without a quorum.
+public final class RecoveryRequests {
+
+  private RecoveryRequests() {}
+
+  /// The request whose recovery is in progress, or else the oldest that may begin one.
+  static Optional<OperationRequest> current(Situation s) {
+    RecoveryRecord recovery = s.origin().recovery();
+    return s.observed().requests().stream()
+        .filter(request -> request.type() == OperationType.RECOVER_QUORUM)
+        .filter(request ->
+            recovery == null
+                ? !isOf(s.origin().lastRecovery(), request)
+                    && refusal(s, request).isEmpty()
+                    && delay(s, request).isEmpty()
+                : isOf(recovery, request))
+        .findFirst();
+  }
+
+  private static boolean isOf(@Nullable RecoveryRecord recovery, OperationRequest request) {
+    return recovery != null && recovery.requestUid().equals(request.uid());
+  }
+
+  /// The end of a request that has to give way to a recovery.
+  public static Optional<Progress> superseded(Situation s, OperationRequest request) {
+    return current(s)
+        .filter(recovery -> !recovery.equals(request))
+        .map(recovery ->
+            request
+                .progress()
+                .to(
+                    Phase.FAILED,
+                    Reason.SUPERSEDED,
+                    "StoreOperation %s recovers the cluster from a lost quorum"
+                        .formatted(recovery.name())));
+  }
+
+  public static Progress progress(Situation s, OperationRequest request) {
+    RecoveryRecord recovery = s.origin().recovery();
+    RecoveryRecord last = s.origin().lastRecovery();
+    if (recovery != null && isOf(recovery, request)) {
+      Finding failure = recovery.failure();
+      return failure == null ? running(request, activity(recovery)) : failed(request, failure);
+    }
+    if (last != null && isOf(last, request)) {
+      return followGrowth(s, request, last);
+    }
+    Optional<Finding> refusal = refusal(s, request);
+    if (refusal.isPresent()) {
+      return failed(request, refusal.get());
+    }
+    Optional<String> delay = recovery == null ? delay(s, request) : Optional.empty();
+    if (delay.isPresent()) {
+      return request.progress().to(Phase.WAITING, Reason.MEMBERS_STARTING, delay.get());
+    }
+    boolean mustWait =
+        recovery != null
+            || s.observed().requests().stream().anyMatch(o -> o.runs() && !o.equals(request));
+    return mustWait && !request.runs()
+        ? request
+            .progress()
+            .to(Phase.WAITING, Reason.QUEUED, "waiting for another operation to end")
+        : running(request, "stopping the old members");
+  }
+
+  private static String activity(RecoveryRecord recovery) {
+    return switch (recovery.stage()) {
+      case STOPPING, UNDOING -> "stopping the old members";
+      case COPYING ->
+          "copying the data of %s to %s".formatted(recovery.survivor(), recovery.member());
+      case STARTING -> "starting " + recovery.member();
+      case SWITCHING, DONE, ACKNOWLEDGED ->
+          recovery.member() + " takes the place of the old members; this cannot be undone";
+    };
+  }
+
+  private static Progress followGrowth(Situation s, OperationRequest request, RecoveryRecord done) {
+    return s.hasQuorum() && s.ownVoters().size() >= s.size()
+        ? request.progress().to(Phase.SUCCEEDED, Reason.SUCCEEDED, done.loss())
+        : running(request, "adding members to " + done.member());
+  }
+
+  /// Why the recovery must not begin.
+  private static Optional<Finding> refusal(Situation s, OperationRequest request) {
+    String id = s.clusterRecord().clusterId();
+    if (!s.clusterRecord().bootstrapped()) {
+      return refuse(Reason.FORMING, "the cluster is not bootstrapped yet");
+    }
+    if (s.desired().runsEtcd()) {
+      return refuse(Reason.UNSUPPORTED, "a recovery needs ctl, which upstream etcd's image lacks");
+    }
+    // Without a recorded ID, only the Job can compare it with the survivor's data.
+    if (id != null && !id.equals(request.confirmedClusterId())) {
+      return refuse(
+          Reason.CLUSTER_ID_MISMATCH,
+          "%s is not the ID of this cluster; kubectl kvorum recover %s shows it"
+              .formatted(request.confirmedClusterId(), s.naming().cluster()));
+    }
+    return quorum(s).or(() -> unusable(s, request.member())).or(() -> endangeredVolume(s));
+  }
+
+  /// Why the recovery must not begin yet. Members that are starting may bring the quorum back, and
+  /// then nothing is lost. Otherwise they soon show their trouble.
+  private static Optional<String> delay(Situation s, OperationRequest request) {
+    List<ObservedMember> starting = voters(s).stream().filter(m -> isStarting(s, m)).toList();
+    return request.runs() || starting.size() < shortfall(s).voters()
+        ? Optional.empty()
+        : Optional.of(
+            ("members that are starting may bring the quorum back: %s; suspend those that never"
+                    + " will, with kubectl kvorum suspend")
+                .formatted(names(starting)));
+  }
+
+  /// One restart is normal, because a node that comes back restarts its containers.
+  private static boolean isStarting(Situation s, ObservedMember member) {
+    if (member.answers()
+        || member.isReady()
+        || s.isSuspended(member)
+        || !DataSafety.hasData(member)) {
+      return false;
+    }
+    return switch (member.pod()) {
+      case PodState.Absent() -> s.observed().refused().equals(ObservedState.Refused.NOTHING);
+      case PodState.Present pod when pod.terminating() || pod.trouble() != PodState.Trouble.NONE ->
+          false;
+      case PodState.Present pod when pod.phase() == PodState.Phase.PENDING ->
+          pod.node().mayBeReady() || pod.node() == PodState.NodeState.UNBOUND;
+      case PodState.Present pod -> pod.node() == PodState.NodeState.READY && pod.restarts() <= 1;
+    };
+  }
+
+  /// The end of a request when the cluster hibernates, if its recovery can no longer be undone.
+  public static Optional<Progress> completed(Situation s, OperationRequest request) {
+    return Optional.ofNullable(s.origin().committedRecovery())
+        .filter(recovery -> isOf(recovery, request))
+        .map(recovery -> request.progress().to(Phase.SUCCEEDED, Reason.SUCCEEDED, recovery.loss()));
+  }
+
+  /// The evidence that the cluster has a quorum, or is about to have one.
+  static Optional<Finding> quorum(Situation s) {
+    List<ObservedMember> members = s.observed().members();
+    if (s.listKnown() || members.stream().anyMatch(ObservedMember::seesLeader)) {
+      return refuse(Reason.QUORUM_AVAILABLE, "the cluster has a leader, so it needs no recovery");
+    }
+    List<ObservedMember> alive = alive(s);
+    if (shortfall(s).voters() > 0) {
+      return Optional.empty();
+    }
+    return alive.stream().allMatch(ObservedMember::answers)
+        ? refuse(
+            Reason.QUORUM_AVAILABLE,
+            "a quorum responds (%s); if it elects no leader, check the network between the members"
+                .formatted(names(alive)))
+        : refuse(
+            Reason.MEMBERS_READY,
+            ("Kubernetes reports a quorum as alive (%s), although the operator cannot reach all of"
+                    + " it; the store may still be serving")
+                .formatted(names(alive)));
+  }
+
+  /// A member that was created for an existing volume counts as a voter until it has responded.
+  private static List<ObservedMember> voters(Situation s) {
+    return s.observed().members().stream()
+        .filter(m -> m.record().phase().votes() || (m.seed() && m.record().memberId() == null))
+        .toList();
+  }
+
+  private static List<ObservedMember> alive(Situation s) {
+    return voters(s).stream().filter(m -> m.answers() || m.isReady()).toList();
+  }
+
+  static RecoveryRecord.Shortfall shortfall(Situation s) {
+    List<ObservedMember> alive = alive(s);
+    return new RecoveryRecord.Shortfall(
+        Situation.quorum(Math.max(voters(s).size(), s.clusterRecord().lastSeen().voters()))
+            - alive.size(),
+        voters(s).stream()
+            .filter(m -> !alive.contains(m) && DataSafety.hasData(m))
+            .filter(m ->
+                m.pod() instanceof PodState.Present pod
+                    && pod.node() == PodState.NodeState.NOT_READY)
+            .map(m -> s.observed().recovery().nodes().getOrDefault(m.name(), ""))
+            .toList());
+  }
+
+  /// The refusal if enough nodes are back for the old members to form a quorum, which loses
+  /// nothing.
+  static Optional<Finding> returnedNodes(Situation s, RecoveryRecord recovery) {
+    List<String> back =
+        recovery.shortfall().lostNodes().stream()
+            .filter(s.observed().recovery().returnedNodes()::contains)
+            .toList();
+    return back.size() < recovery.shortfall().voters()
+        ? Optional.empty()
+        : refuse(
+            Reason.NODES_RETURNED,
+            "enough nodes are ready again for a quorum of the old members: "
+                + String.join(", ", back));
+  }
+
+  /// Why the survivor's data cannot be read.
+  static Optional<Finding> unusable(Situation s, String name) {
+    ObservedMember survivor = s.member(name);
+    if (survivor == null) {
+      return refuse(
+          Reason.NO_SUCH_MEMBER,
+          "the cluster has no member %s; its members are %s"
+              .formatted(name, names(s.observed().members())));
+    }
+    // A claim that cannot be read now is left to the Job.
+    boolean known = survivor.volume() instanceof ReadResult.Known<VolumeState>;
+    return DataSafety.hasLostData(survivor) || (known && !DataSafety.hasData(survivor))
+        ? refuse(
+            Reason.NO_VOLUME,
+            "the volume of %s is gone, empty or being deleted; choose another survivor, or restore a backup"
+                .formatted(name))
+        : Optional.empty();
+  }
+
+  /// A recovery stops every Pod, and must not destroy a sound copy by that.
+  static Optional<Finding> endangeredVolume(Situation s) {
+    return s.observed().members().stream()
+        .filter(member -> member.answers() || member.isSuspended())
+        .filter(DataSafety::losesVolumeWithPod)
+        .findFirst()
+        .flatMap(member ->
+            refuse(
+                Reason.VOLUME_DELETED,
+                ("PersistentVolumeClaim %s was deleted, and only its Pod keeps the data; delete"
+                        + " that Pod first if you can do without it")
+                    .formatted(member.name())));
+  }
+
+  /// Says so if a recovery's new volume exists and its record does not. No guess is safe then: one
+  /// stage deletes the new volume, and another retires the old ones. The survivor's is retired
+  /// last, so as long as anything of the old cluster is left, the recovery can be made again.
+  public static Optional<Finding> lostRecord(Situation s) {
+    boolean oldIsLeft =
+        !s.observed().members().isEmpty() || !s.observed().leftovers().volumes().isEmpty();
+    return s.observed().recovery().unexplainedVolumes().stream()
+        .filter(name -> s.member(name) == null)
+        .findFirst()
+        .map(name ->
+            new Finding(
+                Reason.STATE_LOST,
+                "StoreState %s was lost during a recovery; ".formatted(s.naming().cluster())
+                    + (oldIsLeft
+                        ? "to return to the old members, run kubectl delete pod/%s job/%s pvc/%1$s --ignore-not-found -n %s, and recover again"
+                            .formatted(name, Naming.restoreJob(name), s.naming().namespace())
+                        : "to finish it, run kubectl label pvc/%s kvorum.io/cluster=%s -n %s"
+                            .formatted(name, s.naming().cluster(), s.naming().namespace()))));
+  }
+
+  /// Why a recovery in progress needs the user.
+  public static Optional<String> obstacle(Situation s, RecoveryRecord recovery) {
+    ObservedMember survivor = s.member(recovery.survivor());
+    ObservedMember candidate = s.observed().recovery().candidate();
+    return switch (recovery.stage()) {
+      case STOPPING ->
+          survivor != null
+                  && survivor.pod() instanceof PodState.Present pod
+                  && RecoveryRules.lingers(pod)
+              ? Optional.of(
+                  "the Pod of the survivor %s does not end; check its node"
+                      .formatted(survivor.name()))
+              : Optional.empty();
+      case COPYING ->
+          s.job() instanceof RestoreJobState.Active job
+              ? Optional.ofNullable(job.obstacle())
+              : Optional.empty();
+      case STARTING ->
+          candidate != null
+                  && candidate.pod() instanceof PodState.Present pod
+                  && (pod.restarts() > 0 || pod.trouble() != PodState.Trouble.NONE)
+              ? Optional.of(
+                  "Pod %s does not start; see kubectl describe pod %1$s"
+                      .formatted(candidate.name()))
+              : Optional.empty();
+      case UNDOING, SWITCHING, DONE, ACKNOWLEDGED -> Optional.empty();
+    };
+  }
+
+  private static Optional<Finding> refuse(Reason reason, String message) {
+    return Optional.of(new Finding(reason, message));
+  }
+
+  private static Progress running(OperationRequest request, String message) {
+    return new Progress(Phase.RUNNING, Reason.RUNNING, message, request.member(), "");
+  }
+
+  private static Progress failed(OperationRequest request, Finding why) {
+    return request.progress().to(Phase.FAILED, why.reason(), why.message());
+  }
+
+  private static String names(List<ObservedMember> members) {
+    return members.stream().map(ObservedMember::name).collect(Collectors.joining(", "));
+  }
+}

@@ -1,0 +1,342 @@
+package io.kvorum.operator.recovery;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
+import io.kvorum.operator.members.RecordRules;
+import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.RecoveryRecord.Stage;
+import io.kvorum.operator.model.RestoreJobState;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.VolumeState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Recovers from a lost quorum: the survivor's data becomes the first member of a new cluster.
+///
+/// While these rules have a step, no other rule touches a member. They stop every old Pod, so that
+/// the old cluster cannot serve beside the new one. They never write or delete an old volume.
+///
+/// The new member is fenced until it has started: it has no StoreMember, and its Pod and volume
+/// lack the cluster's label. No Service selects it, and no other rule or later cluster adopts it.
+/// So up to then a recovery is undone by deleting it, and the usual repairs bring the old Pods
+/// back.
+public final class RecoveryRules {
+
+  private RecoveryRules() {}
+
+  public static Optional<Step> next(Situation s) {
+    RecoveryRecord recovery = s.origin().recovery();
+    if (recovery != null) {
+      return Optional.of(proceed(s, recovery));
+    }
+    // A stale cache may still show old members, which no other rule must start or clean up.
+    return Optional.ofNullable(s.origin().lastRecovery())
+        .flatMap(last -> retire(s, last))
+        .or(() -> RecoveryRequests.current(s).filter(OperationRequest::runs).map(r -> begin(s, r)));
+  }
+
+  private static Step begin(Situation s, OperationRequest request) {
+    int serial = s.nextSerial();
+    String name = s.naming().member(serial);
+    String reason =
+        "StoreOperation %s names %s as survivor".formatted(request.name(), request.member());
+    var recovery =
+        new RecoveryRecord(
+            request.uid(),
+            request.member(),
+            request.confirmedClusterId(),
+            name,
+            s.naming().peerUrl(name, s.desired().peerScheme()),
+            RecoveryRequests.shortfall(s),
+            Stage.STOPPING,
+            null,
+            s.observed().recovery().highestRevision(),
+            null);
+    return new Step.UpdateClusterState(
+        s.clusterRecord()
+            .allocate(serial)
+            .begin(ChangeType.RECOVER_QUORUM, name, s.observed().now(), reason)
+            .recovering(recovery),
+        "RecoverQuorum begins with the new member " + name + ": " + reason);
+  }
+
+  private static Step proceed(Situation s, RecoveryRecord recovery) {
+    ObservedMember candidate = Objects.requireNonNull(s.observed().recovery().candidate());
+    // The new cluster gets StoreMembers only after the switch. So this record is an old copy that
+    // somebody
+    // has put back, and undoing the recovery would delete a live volume.
+    if (recovery.stage() != Stage.SWITCHING
+        && s.observed().members().stream()
+            .anyMatch(member -> member.serial() >= candidate.serial())) {
+      return new Step.UpdateClusterState(
+          s.formed(null).recovering(null).finished(), "the recorded recovery ended long ago");
+    }
+    return switch (recovery.stage()) {
+      case STOPPING -> reasonToUndo(s, recovery).orElseGet(() -> stop(s, recovery));
+      case COPYING -> reasonToUndo(s, recovery).orElseGet(() -> copy(s, recovery, candidate));
+      case STARTING -> reasonToUndo(s, recovery).orElseGet(() -> start(s, recovery, candidate));
+      case UNDOING -> undo(s, candidate);
+      case SWITCHING, DONE, ACKNOWLEDGED ->
+          retire(s, recovery).orElseGet(() -> enlist(s, recovery, candidate));
+    };
+  }
+
+  private static Optional<Step> reasonToUndo(Situation s, RecoveryRecord recovery) {
+    if (RecoveryRequests.current(s).isEmpty()) {
+      return Optional.of(fail(s, recovery, Reason.CANCELLED, "its StoreOperation has ended"));
+    }
+    return RecoveryRequests.quorum(s)
+        .or(() -> RecoveryRequests.returnedNodes(s, recovery))
+        .or(() -> RecoveryRequests.endangeredVolume(s))
+        .or(() ->
+            recovery.stage() == Stage.STARTING
+                ? Optional.empty()
+                : RecoveryRequests.unusable(s, recovery.survivor()))
+        .map(why -> fail(s, recovery, why.reason(), why.message()))
+        .or(() ->
+            recovery.stage() == Stage.STOPPING
+                ? Optional.empty()
+                : oldPods(s)
+                    .findFirst()
+                    .map(pod ->
+                        fail(s, recovery, Reason.MEMBER_RETURNED, pod + " has a Pod again")));
+  }
+
+  private static Stream<String> oldPods(Situation s) {
+    return Stream.concat(
+        s.observed().members().stream()
+            .filter(member -> member.pod() instanceof PodState.Present)
+            .map(ObservedMember::name),
+        s.observed().leftovers().pods().stream().map(ObservedState.Stray::name));
+  }
+
+  /// Stops the members that respond last. Until then a quorum that comes back is still noticed.
+  private static Step stop(Situation s, RecoveryRecord recovery) {
+    Stream<Step> strays = s.observed().leftovers().pods().stream().map(RecoveryRules::stop);
+    Stream<Step> members =
+        s.observed().members().stream()
+            .sorted(Comparator.comparing(ObservedMember::answers))
+            .flatMap(member ->
+                member.pod() instanceof PodState.Present pod
+                    ? Stream.of(stop(recovery, member, pod))
+                    : Stream.empty());
+    List<Step> steps = Stream.concat(strays, members).toList();
+    return steps.stream()
+        .filter(step -> !(step instanceof Step.Wait))
+        .findFirst()
+        .or(() -> steps.stream().findFirst())
+        .orElseGet(() -> save(s, recovery.at(Stage.COPYING), "the old members are stopped"));
+  }
+
+  private static Step stop(ObservedState.Stray pod) {
+    return pod.terminating()
+        ? new Step.FencePod(pod.name(), pod.uid(), true, "the Pod belongs to no member")
+        : new Step.DeletePod(pod.name(), pod.uid(), true, "the Pod belongs to no member");
+  }
+
+  /// Nobody confirms the end of a Pod on a lost node, so it is fenced instead. That does not do for
+  /// the survivor, whose volume must be at rest.
+  private static Step stop(RecoveryRecord recovery, ObservedMember member, PodState.Present pod) {
+    if (!pod.terminating()) {
+      return DataSafety.withoutPod(member, pod, "the old members must stop; its volume is kept");
+    }
+    return lingers(pod) && !member.name().equals(recovery.survivor())
+        ? new Step.FencePod(
+            member.name(), pod.uid(), true, "its Pod does not end, so it leaves the Services")
+        : new Step.Wait(member.name() + " is terminating");
+  }
+
+  static boolean lingers(PodState.Present pod) {
+    return pod.node() == PodState.NodeState.NOT_READY
+        || pod.node() == PodState.NodeState.GONE
+        || pod.trouble() == PodState.Trouble.STUCK;
+  }
+
+  private static Step copy(Situation s, RecoveryRecord recovery, ObservedMember candidate) {
+    boolean begins =
+        s.job() instanceof RestoreJobState.Absent
+            && candidate.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Absent _);
+    if (begins) {
+      return new Step.CreateFencedVolume(s.createVolume(candidate));
+    }
+    return withoutVolume(s, recovery, candidate).orElseGet(() -> runJob(s, recovery));
+  }
+
+  private static Step runJob(Situation s, RecoveryRecord recovery) {
+    String job = "Job " + Naming.restoreJob(recovery.member());
+    return switch (s.job()) {
+      case RestoreJobState.Absent() ->
+          new Step.CreateJob(
+              recovery.member(),
+              recovery.peerUrl(),
+              recovery.survivor(),
+              RecoveryRequests.current(s).orElseThrow().name(),
+              "copying the data of " + recovery.survivor() + " to its volume");
+      case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
+      case RestoreJobState.Active _ ->
+          new Step.Wait(job + " is copying the data of " + recovery.survivor());
+      case RestoreJobState.Succeeded(var _, RestoredData data) ->
+          save(
+              s,
+              recovery.copied(data, s.observed().recovery().highestRevision()),
+              "revision " + data.revision() + " is copied");
+      case RestoreJobState.Failed(var _, Reason reason, String message) ->
+          fail(
+              s,
+              recovery,
+              Reason.JOB_FAILED,
+              "%s failed with %s: %s".formatted(job, reason.text(), message));
+    };
+  }
+
+  /// The step to take if the new member's volume cannot be used.
+  private static Optional<Step> withoutVolume(
+      Situation s, RecoveryRecord recovery, ObservedMember candidate) {
+    return switch (candidate.volume()) {
+      case ReadResult.Unknown<VolumeState>(String why) -> Optional.of(new Step.Wait(why));
+      case ReadResult.Known<VolumeState>(VolumeState.Present volume)
+          when !volume.terminating() && !volume.lost() ->
+          Optional.empty();
+      case ReadResult.Known<VolumeState> _ ->
+          Optional.of(
+              fail(
+                  s,
+                  recovery,
+                  Reason.NEW_VOLUME_LOST,
+                  "PersistentVolumeClaim %s was deleted, or belongs to something else; try again"
+                      .formatted(candidate.name())));
+    };
+  }
+
+  private static Step start(Situation s, RecoveryRecord recovery, ObservedMember candidate) {
+    if (s.job() instanceof RestoreJobState.Present) {
+      return s.deleteJob(candidate.name(), "its result is recorded");
+    }
+    return withoutVolume(s, recovery, candidate)
+        .orElseGet(() ->
+            switch (candidate.pod()) {
+              case PodState.Absent() -> createPod(s, recovery);
+              case PodState.Present pod -> await(s, recovery, candidate, pod);
+            });
+  }
+
+  private static Step createPod(Situation s, RecoveryRecord recovery) {
+    return s.observed().refused().acceptsPod()
+        ? new Step.CreateFencedPod(
+            new Step.CreatePod(
+                recovery.member(),
+                Step.StartsAs.EXISTING,
+                List.of(new Step.InitialMember(recovery.member(), recovery.peerUrl())),
+                Scheme.of(recovery.peerUrl()),
+                PodState.Role.VOTER,
+                "it is the first member of the new cluster"))
+        : s.awaitAcceptedPod();
+  }
+
+  private static Step await(
+      Situation s, RecoveryRecord recovery, ObservedMember candidate, PodState.Present pod) {
+    if (candidate.isReady()) {
+      return new Step.UpdateClusterState(
+          s.clusterRecord()
+              .formed(Objects.requireNonNull(recovery.data()).clusterID())
+              .recovering(recovery.at(Stage.SWITCHING)),
+          candidate.name() + " has started and takes the place of the old members");
+    }
+    if (!pod.terminating()
+        && (pod.phase() == PodState.Phase.FINISHED || s.needsNewPod(candidate, pod))) {
+      return DataSafety.withoutPod(candidate, pod, "retrying with the current Pod spec");
+    }
+    return new Step.Wait(candidate.name() + " is starting with the data of " + recovery.survivor());
+  }
+
+  /// Ends only after the StoreOperation has, because that would otherwise begin again.
+  private static Step undo(Situation s, ObservedMember candidate) {
+    String reason = "the recovery is undone";
+    if (s.job() instanceof RestoreJobState.Present) {
+      return s.deleteJob(candidate.name(), reason);
+    }
+    if (candidate.pod() instanceof PodState.Present pod && !pod.terminating()) {
+      return new Step.DeletePod(candidate.name(), pod.uid(), true, reason);
+    }
+    if (candidate.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+        && !volume.terminating()) {
+      return new Step.DeleteVolume(candidate.name(), volume.uid(), reason);
+    }
+    return RecoveryRequests.current(s).isPresent()
+        ? new Step.Wait(reason)
+        : new Step.UpdateClusterState(
+            s.clusterRecord().recovering(null).finished(), reason + ", and the old members return");
+  }
+
+  /// The StoreMembers go first, because the operator restores the labels of their volumes.
+  private static Optional<Step> retire(Situation s, RecoveryRecord recovery) {
+    int first = s.naming().serial(recovery.member()).orElse(0);
+    String reason = "it belongs to the old cluster";
+    Stream<Step> records =
+        s.observed().members().stream()
+            .filter(member -> member.serial() < first)
+            .map(member -> new Step.DeleteStoreMember(member.name(), reason));
+    Stream<Step> volumes =
+        s.observed().leftovers().volumes().keySet().stream()
+            .filter(name -> s.naming().serial(name).orElse(first) < first)
+            .sorted(Comparator.comparing(recovery.survivor()::equals))
+            .map(name ->
+                new Step.RetireVolume(name, recovery.formerClusterId(), reason + " and is kept"));
+    return Stream.concat(records, volumes).findFirst();
+  }
+
+  /// Clients reach the new member only after its volume is on record, like any other.
+  private static Step enlist(Situation s, RecoveryRecord recovery, ObservedMember candidate) {
+    String reason = "it is the first member of the new cluster";
+    ObservedMember seed = s.member(candidate.name());
+    if (seed == null) {
+      return new Step.CreateStoreMember(
+          candidate.name(), candidate.serial(), Step.Origin.FIRST, recovery.peerUrl(), reason);
+    }
+    return RecordRules.remember(s, seed)
+        .findFirst()
+        .orElseGet(() ->
+            seed.pod() instanceof PodState.Absent && candidate.pod() instanceof PodState.Present pod
+                ? new Step.FencePod(seed.name(), pod.uid(), false, reason)
+                : new Step.UpdateClusterState(
+                    s.clusterRecord().recovered(recovery.at(Stage.DONE)).finished(),
+                    "the cluster is recovered: " + recovery.loss()));
+  }
+
+  /// Records that the spec has acknowledged the loss, so that it can be removed again.
+  public static Stream<Step> acknowledge(Situation s) {
+    RecoveryRecord last = s.origin().lastRecovery();
+    return last != null
+            && last.stage() == Stage.DONE
+            && s.clusterRecord().clusterId() != null
+            && s.clusterRecord().clusterId().equals(s.desired().dataLossAcknowledgedFor())
+        ? Stream.of(
+            new Step.UpdateClusterState(
+                s.clusterRecord().recovered(last.at(Stage.ACKNOWLEDGED)),
+                "the possible loss of data is acknowledged"))
+        : Stream.empty();
+  }
+
+  private static Step fail(Situation s, RecoveryRecord recovery, Reason reason, String message) {
+    return save(
+        s, recovery.undone(new Finding(reason, message)), "the recovery is given up: " + message);
+  }
+
+  private static Step save(Situation s, RecoveryRecord recovery, String reason) {
+    return new Step.UpdateClusterState(s.clusterRecord().recovering(recovery), reason);
+  }
+}

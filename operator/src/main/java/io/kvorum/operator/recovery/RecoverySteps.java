@@ -1,0 +1,113 @@
+package io.kvorum.operator.recovery;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.jobs.Jobs;
+import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodTemplate;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Performs the steps of restores and recoveries .
+public final class RecoverySteps {
+
+  private final KubernetesClient client;
+  private final ClusterSettings settings;
+  private final String namespace;
+
+  public RecoverySteps(KubernetesClient client, ClusterSettings settings) {
+    this.client = client;
+    this.settings = settings;
+    this.namespace = settings.naming().namespace();
+  }
+
+  public StepOutcome create(Step.CreateJob step) {
+    return switch (new VolumeJobs(client, settings).fill(step)) {
+      case VolumeJobs.Draft.Impossible(String why) -> new StepOutcome.Refused(why);
+      case VolumeJobs.Draft.Ready(CtlJob job) -> {
+        new Jobs(client, owner()).create(job.build(owner(), Naming.restoreJob(step.member())));
+        yield new StepOutcome.Made();
+      }
+    };
+  }
+
+  public StepOutcome delete(Step.DeleteJob step) {
+    new Jobs(client, owner()).delete(Naming.restoreJob(step.member()));
+    return new StepOutcome.Made();
+  }
+
+  private StoreCluster owner() {
+    var cluster = new StoreCluster();
+    cluster.getMetadata().setName(settings.naming().cluster());
+    cluster.getMetadata().setNamespace(namespace);
+    cluster.getMetadata().setUid(settings.uid());
+    return cluster;
+  }
+
+  public StepOutcome createFenced(Step.CreateVolume step) {
+    return createFenced(
+        ClusterObjects.volume(settings, step.member(), step.bytes(), step.peerScheme()));
+  }
+
+  public StepOutcome createFenced(Step.CreatePod step) {
+    return PodTemplate.fault(settings)
+        .<StepOutcome>map(StepOutcome.Refused::new)
+        .orElseGet(() -> createFenced(ClusterObjects.pod(settings, step)));
+  }
+
+  /// The cluster owns a fenced claim too, because nothing else would ever delete it.
+  private StepOutcome createFenced(HasMetadata object) {
+    object.getMetadata().getLabels().remove(Labels.CLUSTER);
+    object.getMetadata().setOwnerReferences(List.of(ClusterObjects.owner(settings)));
+    client.resource(object).create();
+    return new StepOutcome.Made();
+  }
+
+  public StepOutcome fence(Step.FencePod step) {
+    var labels = new TreeMap<String, @Nullable String>();
+    labels.put(Labels.CLUSTER, step.fenced() ? null : settings.naming().cluster());
+    client
+        .pods()
+        .inNamespace(namespace)
+        .withName(step.member())
+        .patch(KubernetesClients.patch(PatchType.JSON_MERGE), relabel(step.uid(), labels));
+    return new StepOutcome.Made();
+  }
+
+  public StepOutcome retire(Step.RetireVolume step) {
+    var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(step.member());
+    HasMetadata there = claim.get();
+    if (there == null || !Labels.areOf(settings, there.getMetadata().getLabels())) {
+      return new StepOutcome.NotMade(step.member() + " is no longer a volume of this cluster");
+    }
+    var labels = new TreeMap<String, @Nullable String>();
+    labels.put(Labels.CLUSTER, null);
+    labels.put(Labels.CLUSTER_UID, null);
+    labels.put(Labels.RETIRED_FROM, settings.naming().cluster());
+    labels.put(Labels.FORMER_CLUSTER_ID, step.formerClusterId());
+    claim.patch(
+        KubernetesClients.patch(PatchType.JSON_MERGE),
+        relabel(there.getMetadata().getUid(), labels));
+    return new StepOutcome.Made();
+  }
+
+  /// A merge patch that removes the labels whose value is null. The UID guards against races.
+  private static String relabel(String uid, Map<String, @Nullable String> labels) {
+    var patch = JsonNodeFactory.instance.objectNode();
+    var changed = patch.putObject("metadata").put("uid", uid).putObject("labels");
+    labels.forEach(changed::put);
+    return patch.toString();
+  }
+}

@@ -1,0 +1,159 @@
+package io.kvorum.operator.recovery;
+
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
+import io.kvorum.operator.members.RecordRules;
+import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.RestoreJobState;
+import io.kvorum.operator.model.RestoreRecord;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Fills the first member's volume from a backup, before that member has a Pod.
+///
+/// The member then starts as part of an existing cluster, so it cannot form an empty one, whatever
+/// has happened to its volume. Only `BootstrapRules` calls these rules, so they never touch a
+/// cluster that is bootstrapped.
+public final class RestoreRules {
+
+  private RestoreRules() {}
+
+  /// Whether the cluster may start only from restored data.
+  public static boolean applies(Situation s) {
+    return s.desired().restore() != null || s.origin().restore() != null;
+  }
+
+  /// Why no restore can be made with this spec.
+  public static Optional<Finding> obstacle(Situation s) {
+    if (s.clusterRecord().bootstrapped() || !applies(s) || isRestored(s)) {
+      return Optional.empty();
+    }
+    if (s.desired().restore() == null) {
+      return stall(
+          Reason.RESTORE_REMOVED,
+          "spec.bootstrap.restore was removed before the restore had finished; put it back, or"
+              + " delete the StoreCluster and create it again to start empty");
+    }
+    return s.desired().runsEtcd()
+        ? stall(
+            Reason.RESTORE_UNSUPPORTED,
+            "spec.bootstrap.restore needs ctl, which upstream etcd's image lacks; use Kvorum's"
+                + " image")
+        : Optional.empty();
+  }
+
+  private static boolean isRestored(Situation s) {
+    RestoreRecord restore = s.origin().restore();
+    ObservedMember seed = restore == null ? null : s.member(restore.member());
+    return restore != null && restore.data() != null && seed != null && DataSafety.hasData(seed);
+  }
+
+  /// Why the restore is stuck. A failure is reported until a later Job succeeds.
+  public static Optional<Finding> stall(Situation s) {
+    RestoreRecord restore = s.origin().restore();
+    if (obstacle(s).isPresent() || restore == null || s.clusterRecord().bootstrapped()) {
+      return obstacle(s);
+    }
+    if (s.job() instanceof RestoreJobState.Active job && job.obstacle() != null) {
+      return stall(Reason.RESTORE_FAILED, job.obstacle());
+    }
+    RestoreRecord.Failure failure = restore.failure();
+    return failure == null
+        ? Optional.empty()
+        : stall(
+            Reason.RESTORE_FAILED,
+            "Job %s failed with %s: %s; it is retried, and at once if you edit spec.bootstrap.restore"
+                .formatted(
+                    Naming.restoreJob(restore.member()),
+                    failure.reason().text(),
+                    failure.message()));
+  }
+
+  private static Optional<Finding> stall(Reason reason, String why) {
+    return Optional.of(new Finding(reason, why));
+  }
+
+  /// Records that this member is to be restored. The Job of an abandoned member goes first, because
+  /// it keeps that member's volume.
+  public static Optional<Step> assign(Situation s, ObservedMember seed) {
+    RestoreRecord restore = s.origin().restore();
+    if (!applies(s) || (restore != null && restore.member().equals(seed.name()))) {
+      return Optional.empty();
+    }
+    if (restore != null && s.naming().serial(restore.member()).orElse(0) > seed.serial()) {
+      return Optional.of(new Step.Wait(seed.name() + " is being removed"));
+    }
+    if (seed.pod() instanceof PodState.Present pod) {
+      return Optional.of(
+          pod.terminating() || (pod.phase() == PodState.Phase.RUNNING && !s.needsNewPod(seed, pod))
+              ? new Step.Wait(seed.name() + " was started before spec.bootstrap.restore was seen")
+              : DataSafety.withoutPod(seed, pod, "spec.bootstrap.restore was added"));
+    }
+    if (restore != null && !(s.job() instanceof RestoreJobState.Absent)) {
+      return Optional.of(s.deleteJob(restore.member(), "the restore begins again"));
+    }
+    return Optional.of(
+        save(
+            s,
+            new RestoreRecord(
+                seed.name(), Objects.requireNonNull(s.desired().restore()), null, null),
+            seed.name() + " will start from a backup"));
+  }
+
+  /// The next step towards a filled volume; empty once the member may start on it.
+  public static Optional<Step> fill(Situation s, ObservedMember seed) {
+    RestoreRecord restore = s.origin().restore();
+    if (restore == null) {
+      return Optional.empty();
+    }
+    if (restore.data() != null) {
+      return s.job() instanceof RestoreJobState.Present
+          ? Optional.of(s.deleteJob(seed.name(), "its result is recorded"))
+          : Optional.empty();
+    }
+    // A Job may just have finished with the old source, so the new one gets a new volume.
+    boolean holdsOtherData = restore.failure() != null && restore.failure().foundOtherData();
+    return Optional.of(
+        restore.settings().equals(s.desired().restore()) || holdsOtherData
+            ? runJob(s, seed, restore)
+            : RecordRules.startAgain(s, seed, "the spec was edited during the restore"));
+  }
+
+  private static Step runJob(Situation s, ObservedMember seed, RestoreRecord restore) {
+    return switch (s.job()) {
+      case RestoreJobState.Absent() ->
+          new Step.CreateJob(
+              seed.name(), seed.record().peerUrl(), "", "", "restoring the backup to its volume");
+      case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
+      case RestoreJobState.Active _ ->
+          new Step.Wait("Job " + Naming.restoreJob(seed.name()) + " is restoring the backup");
+      case RestoreJobState.Succeeded(var _, RestoredData data) ->
+          save(s, restore.succeeded(data), "revision " + data.revision() + " is restored");
+      case RestoreJobState.Failed failed -> retry(s, restore, failed);
+    };
+  }
+
+  /// The failed Job stays until the next attempt, so that its log can be read.
+  private static Step retry(Situation s, RestoreRecord restore, RestoreJobState.Failed job) {
+    RestoreRecord.Failure failure = restore.failure();
+    if (failure == null || !failure.jobUid().equals(job.uid())) {
+      return save(
+          s,
+          restore.failed(job, s.observed().now()),
+          "the restore failed with " + job.reason().text());
+    }
+    return failure.isDueForRetry(s.observed().now())
+        ? s.deleteJob(restore.member(), "the restore is retried")
+        : new Step.Wait("the restore failed with " + job.reason().text() + " and will be retried");
+  }
+
+  private static Step save(Situation s, RestoreRecord restore, String reason) {
+    return new Step.UpdateClusterState(s.clusterRecord().restoring(restore), reason);
+  }
+}

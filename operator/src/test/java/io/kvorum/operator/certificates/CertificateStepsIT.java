@@ -1,0 +1,375 @@
+package io.kvorum.operator.certificates;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.PodResource;
+import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
+import io.kvorum.node.net.tls.Trust;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The certificates that members get from each source, over their lifetime.
+@EnableKubernetesMockClient(https = false, crud = true)
+@Tag("kubernetes")
+final class CertificateStepsIT {
+
+  private static final Certificates EMPTY = new Certificates("any", Map.of());
+  private static final String OWN = "{peer: {source: Secret, secretRef: {name: own}}}";
+  private static final String BOTH = "{client: {source: Operator}}";
+  private static final int MOST_STEPS = 20;
+  private static final String BUNDLE = "demo-peer-bundle";
+  private static final List<String> HOSTS = List.of("*.demo-peer.default.svc");
+
+  @SuppressWarnings("NullAway.Init") // The extension fills it in.
+  private KubernetesClient client;
+
+  private final Instant now = Instant.now();
+
+  private static ClusterSettings settings(String tls) {
+    return Demo.settings("tls: " + tls);
+  }
+
+  @BeforeEach
+  void createPod() {
+    client.resource(Demo.pod(settings(OWN))).create();
+  }
+
+  private PodResource pod() {
+    return client.pods().inNamespace("default").withName("demo-1");
+  }
+
+  /// The Pod gets an address at which nobody answers.
+  private void silencePod() {
+    pod().edit(pod -> pod.edit().withNewStatus().withPodIP("127.255.255.254").endStatus().build());
+  }
+
+  private CertificateState keep(String tls, int daysAgo) {
+    return keep(settings(tls), now.minus(Duration.ofDays(daysAgo)));
+  }
+
+  /// Takes steps until none is left.
+  private CertificateState keep(ClusterSettings settings, Instant time) {
+    for (int steps = 0; step(settings, time); steps++) {
+      assertThat(steps).isLessThan(MOST_STEPS);
+    }
+    return new CertificateObserver(client).observe(settings, List.of(pod().get()), time);
+  }
+
+  /// Takes the next step, and returns whether there was one.
+  private boolean step(ClusterSettings settings, Instant time) {
+    var observer = new CertificateObserver(client);
+    ObservedState observed = Demo.observed(observer.observe(settings, List.of(pod().get()), time));
+    Optional<Step> next =
+        CertificateRules.next(new Situation(settings.desired(), observed)).findFirst();
+    next.ifPresent(step ->
+        assertThat(
+                step instanceof Step.RefreshMount refresh
+                    ? observer.steps(settings).perform(refresh, _ -> {})
+                    : observer.steps(settings).perform((Step.UpdateCertificates) step))
+            .isEqualTo(new StepOutcome.Made()));
+    return next.isPresent();
+  }
+
+  private static void assertTrust(Certificates server, Certificates caller)
+      throws CertificateException {
+    Trust.in(server.chain("ca.crt"), _ -> {})
+        .checkClientTrusted(caller.chain("tls.crt").toArray(X509Certificate[]::new), "EC");
+    assertThat(caller.chain("ca.crt"))
+        .anyMatch(each -> CertificateCheck.isTrustAnchorOf(each, server));
+  }
+
+  private Certificates read(String name) {
+    return new Secrets(client, settings(OWN)).read(name);
+  }
+
+  private Certificates issued(List<String> hosts) throws GeneralSecurityException {
+    return OperatorCa.of(EMPTY, now).issue(EMPTY, "member", hosts);
+  }
+
+  private void secret(String name, Certificates content) {
+    var secret =
+        new SecretBuilder().withNewMetadata().withName(name).withNamespace("default").endMetadata();
+    content
+        .pems()
+        .forEach((key, pem) ->
+            secret.addToData(
+                key, Base64.getEncoder().encodeToString(pem.getBytes(StandardCharsets.UTF_8))));
+    client.resource(secret.build()).createOr(existing -> existing.update());
+  }
+
+  @Test
+  void applicationsCertificate_opensNoPeerPort() throws Exception {
+    assertThat(keep(BOTH, 0).usable()).isTrue();
+
+    X509Certificate[] app =
+        read("demo-client-app").chain("tls.crt").toArray(X509Certificate[]::new);
+    Trust.in(read("demo-client-bundle").chain("ca.crt"), _ -> {}).checkClientTrusted(app, "EC");
+    assertThatThrownBy(
+            () -> Trust.in(read(BUNDLE).chain("ca.crt"), _ -> {}).checkClientTrusted(app, "EC"))
+        .isInstanceOf(CertificateException.class);
+  }
+
+  @Test
+  void applicationsAndMembers_trustEachOtherAtEveryStep() throws Exception {
+    keep(BOTH, 0);
+    Certificates first = read("demo-client-app");
+    client.secrets().inNamespace("default").withName("demo-client-ca").delete();
+
+    Certificates members = read("demo-client-bundle");
+    while (step(settings(BOTH), now)) {
+      assertTrust(members, read("demo-client-app"));
+      members = read("demo-client-bundle");
+    }
+    assertThat(read("demo-client-app").chain("ca.crt"))
+        .doesNotContainAnyElementsOf(first.chain("ca.crt"));
+  }
+
+  @Test
+  void members_trustEachOther_wheneverTheSourceChanges_andEndWithIt() throws Exception {
+    var sources = new ArrayList<Certificates>();
+    for (int i = 0; i < 3; i++) {
+      OperatorCa authority = OperatorCa.of(EMPTY, now);
+      sources.add(authority.issue(EMPTY, "one", HOSTS));
+      Certificates second = authority.issue(EMPTY, "two", HOSTS);
+      sources.add(second.with("ca.crt", second.pem("ca.crt") + sources.getFirst().pem("ca.crt")));
+    }
+    secret("own", sources.getFirst());
+    keep(OWN, 0);
+    var random = new SplittableRandom(1);
+    for (int i = 0; i < 60; i++) {
+      Certificates before = read(BUNDLE);
+      if (random.nextInt(3) == 0) {
+        secret("own", sources.get(random.nextInt(sources.size())));
+      }
+      step(settings(OWN), now);
+      assertTrust(before, read(BUNDLE));
+    }
+    keep(OWN, 0);
+    assertThat(read(BUNDLE).pems()).isEqualTo(read("own").pems());
+  }
+
+  @Test
+  void newAuthority_waitsForNoPodThatIsBeingDeleted() {
+    keep("{}", 0);
+    client.secrets().inNamespace("default").withName("demo-peer-ca").delete();
+    silencePod();
+    assertThat(CertificateRules.progress(keep("{}", 0))).get().asString().contains("demo-1");
+
+    pod().edit(pod -> pod.edit().editMetadata().addToFinalizers("other/one").endMetadata().build());
+    pod().delete();
+    assertThat(CertificateRules.progress(keep("{}", 0))).isEmpty();
+  }
+
+  @Test
+  void podThatIsWaitedFor_isChanged_soThatItsKubeletBringsTheFiles() throws Exception {
+    keep("{}", 0);
+    client.secrets().inNamespace("default").withName("demo-peer-ca").delete();
+    silencePod();
+    String key = Labels.AWAITED_BUNDLE + "peer";
+    while (read(BUNDLE).chain("ca.crt").size() == 1) {
+      assertThat(step(settings("{}"), now)).isTrue();
+    }
+    assertThat(pod().get().getMetadata().getAnnotations())
+        .as("the kubelet must have seen the Secret first")
+        .doesNotContainKey(key);
+    keep("{}", 0);
+    assertThat(pod().get().getMetadata().getAnnotations()).containsKey(key);
+  }
+
+  @Test
+  void secret_getsItsLabelsBack() {
+    keep("{}", 0);
+    var bundle = client.secrets().inNamespace("default").withName(BUNDLE);
+    Map<String, String> labels = bundle.get().getMetadata().getLabels();
+    bundle.edit(
+        secret -> secret.edit().editMetadata().removeFromLabels(Labels.CLUSTER).and().build());
+
+    assertThat(keep("{}", 0).fault()).isNull();
+    assertThat(bundle.get().getMetadata().getLabels()).isEqualTo(labels);
+  }
+
+  @Test
+  void certificate_isRenewedAfterTwoThirds_evenIfAMemberIsSilent() {
+    silencePod();
+    Instant first = Objects.requireNonNull(keep("{}", 61).expiries().get(Plane.PEER));
+
+    assertThat(keep("{}", 2).expiries().get(Plane.PEER)).isEqualTo(first);
+    assertThat(keep("{}", 0).expiries().get(Plane.PEER)).isEqualTo(first.plus(Duration.ofDays(61)));
+  }
+
+  @Test
+  void expiry_isToldByPlane() {
+    assertThat(keep(BOTH, 0).expiries()).containsOnlyKeys(Plane.PEER, Plane.CLIENT);
+  }
+
+  @Test
+  void expiry_isStillTold_whenItIsPast() throws Exception {
+    Certificates expired =
+        OperatorCa.of(EMPTY, now.minus(Duration.ofDays(100))).issue(EMPTY, "member", HOSTS);
+    new Secrets(client, settings(OWN)).write(new Certificates(BUNDLE, expired.pems()), null);
+    secret("own", expired);
+
+    assertThat(keep(OWN, 0).expiries().get(Plane.PEER)).isBefore(now);
+  }
+
+  @Test
+  void expiry_isThatOfTheAuthority_whenItEndsFirst() throws Exception {
+    Certificates authority = OperatorCa.of(EMPTY, now.minus(Duration.ofDays(3_645))).own();
+    secret("own", new OperatorCa(authority, now).issue(EMPTY, "member", HOSTS));
+
+    assertThat(keep(OWN, 0).expiries().get(Plane.PEER))
+        .isBetween(now.plus(Duration.ofDays(4)), now.plus(Duration.ofDays(6)));
+  }
+
+  @Test
+  void clusterThatSleptForYears_isTrustedByItsOldClients() throws Exception {
+    assertThat(keep("{}", 3_000).usable()).isFalse();
+    X509Certificate old = read("demo-peer-ca").chain("ca.crt").getFirst();
+
+    assertThat(keep("{}", 0).usable()).isTrue();
+    assertThat(read(BUNDLE).chain("ca.crt")).doesNotContain(old);
+    assertThat(CertificateCheck.isTrustAnchorOf(old, read(BUNDLE))).isTrue();
+  }
+
+  @Test
+  void whatASecretLacks_isTold_andReachesNoMember() throws Exception {
+    assertThat(keep(OWN, 0).fault())
+        .isEqualTo("spec.tls.peer: Secret own does not exist or is empty");
+    Certificates good = issued(HOSTS);
+    Certificates other = issued(List.of("elsewhere"));
+    secret("own", good);
+    assertThat(keep(OWN, 0).fault()).isNull();
+
+    Map.of(
+            "Secret own has no ca.crt", good.with("ca.crt", ""),
+            "cannot be verified", good.with("ca.crt", other.pem("ca.crt")),
+            "does not match", good.with("tls.key", other.pem("tls.key")),
+            "holds no private key", good.with("tls.key", "key"),
+            "is not valid for demo-1.demo-peer.default.svc", other)
+        .forEach((words, content) -> {
+          secret("own", content);
+          CertificateState found = keep(OWN, 0);
+          assertThat(found.fault()).contains(words);
+          assertThat(found.usable()).isTrue();
+          assertThat(read(BUNDLE).pems()).isEqualTo(good.pems());
+        });
+  }
+
+  @Test
+  void certificateWithoutClientUse_isRefusedWhereItIsShownToServers(@TempDir Path folder)
+      throws Exception {
+    var files = new io.kvorum.testkit.Certificates(folder);
+    files.issue("tls", "DNS:any");
+    Files.writeString(
+        folder.resolve("ext"),
+        "subjectAltName=DNS:" + HOSTS.getFirst() + "\nextendedKeyUsage=serverAuth\n");
+    files.openssl(
+        "x509 -req -in tls.csr -CA ca.crt -CAkey ca.key -CAcreateserial -extfile ext -out tls.crt"
+            .split(" ", -1));
+    Certificates content = EMPTY;
+    for (String key : Certificates.KEYS) {
+      content = content.with(key, Files.readString(folder.resolve(key)));
+    }
+    secret("own", content);
+
+    assertThat(keep(OWN, 0).fault()).contains("clientAuth");
+    assertThat(keep(OWN.replace("peer", "client"), 0).fault()).contains("clientAuth");
+    assertThat(keep(OWN.replace("peer: {", "client: {clientAuth: None, "), 0).fault()).isNull();
+  }
+
+  @Test
+  void secretOfSomebodyElse_isLeftAlone() throws Exception {
+    Certificates theirs = issued(HOSTS);
+    secret(BUNDLE, theirs);
+
+    assertThat(keep("{}", 0).fault())
+        .endsWith(BUNDLE + " already exists and does not belong to this cluster");
+    assertThat(read(BUNDLE).pems()).isEqualTo(theirs.pems());
+  }
+
+  @Test
+  void membersThatEncrypt_keepTheirPods_whenTheSpecSaysNone() {
+    assertThat(keep("{peer: {source: None}}", 0).fault()).contains("cannot be turned off");
+  }
+
+  @Test
+  void certManager_isAsked_andWaitedForAWhile() throws Exception {
+    String tls = "{peer: {source: CertManager, issuerRef: {name: team}}}";
+    String name = "demo-peer-cert-manager";
+    keep(tls, 0);
+    var observer = new CertificateObserver(client);
+    assertThat(CertificateRules.progress(observer.observe(settings(tls), List.of(), now)))
+        .get()
+        .asString()
+        .contains("has not issued");
+    assertThat(observer.observe(settings(tls), List.of(), now.plusSeconds(60)).fault())
+        .contains(name);
+    new Secrets(client, settings(tls)).write(new Certificates(name, issued(HOSTS).pems()), null);
+    assertThat(keep(tls.replace("team", "company"), 0).usable()).isTrue();
+
+    GenericKubernetesResource asked =
+        client
+            .genericKubernetesResources(CertManagerRequest.CERTIFICATES)
+            .inNamespace("default")
+            .withName(name)
+            .get();
+    assertThat(asked.<String>get("spec", "issuerRef", "name")).isEqualTo("company");
+    assertThat(asked.<List<String>>get("spec", "dnsNames")).containsAll(HOSTS);
+  }
+
+  @Test
+  void newNames_areCertified_once() throws Exception {
+    keep(BOTH, 0);
+    var policy = new PodPolicy("store", List.of(), true, false, "corp.example");
+    var fields = new StringBuilder("source: Operator");
+    for (String more :
+        List.of(
+            "",
+            ", extraDNSNames: [db.example]",
+            ", extraIPAddresses: [10.0.0.1, '2001:DB8::1', '::1']")) {
+      Certificates before = read("demo-client-bundle");
+      keep(
+          ClusterSettings.of(
+              Demo.cluster("tls: {client: {%s}}".formatted(fields.append(more))), policy),
+          now);
+      assertThat(read("demo-client-bundle")).isNotEqualTo(before);
+    }
+    X509Certificate leaf = read("demo-client-bundle").chain("tls.crt").getFirst();
+    assertThat(
+            List.of(
+                "demo-client.default.svc.corp.example", "db.example", "10.0.0.1", "2001:db8::1"))
+        .allMatch(host -> Trust.isFor(host, leaf));
+  }
+}

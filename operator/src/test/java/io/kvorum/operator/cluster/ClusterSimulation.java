@@ -1,0 +1,1046 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.RunPhase;
+import io.kvorum.crds.StorageSpec;
+import io.kvorum.operator.cluster.FakeKubernetes.Pod;
+import io.kvorum.operator.cluster.FakeKubernetes.Recorded;
+import io.kvorum.operator.cluster.FakeKubernetes.Volume;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.FailureDetector;
+import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.MemberListEntry;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.ObservedState.BootstrapState;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.model.VolumeState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A Kubernetes and a store in one thread under one clock, in which steps have their effects.
+///
+/// Invariants, checked at each effect: one cluster for life; no name announced twice; a membership
+/// change leaves a quorum of healthy voters where there was one; a Pod is taken from a healthy
+/// voter only while the others are a quorum; a volume is deleted only after its member has left the
+/// voters; where a quorum of the copies of the data exists, one exists after any step.
+public final class ClusterSimulation {
+
+  static final Duration CONNECTED_AFTER = Duration.ofSeconds(5);
+
+  final FakeKubernetes kubernetes = new FakeKubernetes();
+  final FakeStore store = new FakeStore();
+  final FakeRecovery recoveries = new FakeRecovery(this);
+  final FakeCertificates certificates = new FakeCertificates(kubernetes);
+  private final Set<String> namesAnnounced = new HashSet<>();
+
+  /// Whether members are upstream etcd's: they have an older rule for adding members, listen for
+  /// one scheme, and talk as long as one of two reaches the other.
+  private final boolean upstream;
+
+  private final RejectedSteps refusals = new RejectedSteps();
+  private final Map<String, Instant> silentSince = new HashMap<>();
+
+  /// Who answered again at the last look, and since when they had been silent.
+  private final Map<String, Instant> recovered = new HashMap<>();
+
+  /// The IDs of the members whose replacement was asked for and begun.
+  private final Set<String> givenUp = new HashSet<>();
+
+  private int requestsMade;
+
+  private Instant lastLook = Instant.EPOCH;
+  public DesiredState desired;
+
+  /// The latest spec whose Pods Kubernetes took.
+  private DesiredState accepted;
+
+  /// What the members take, whatever the operator believes.
+  int maxLearners;
+
+  public Instant now = Instant.EPOCH;
+
+  /// How far the operator's clock is ahead.
+  Duration skew = Duration.ZERO;
+
+  public ClusterSimulation(int replicas, boolean upstream) {
+    this.upstream = upstream;
+    this.maxLearners = upstream ? 1 : 2;
+    this.desired = desired(replicas, maxLearners);
+    this.accepted = desired;
+  }
+
+  private static DesiredState desired(int replicas, int maxLearners) {
+    return new DesiredState(
+        new Naming("demo", "default"),
+        replicas,
+        maxLearners,
+        false,
+        Scheme.HTTP,
+        new DesiredState.Templates("t1", "t1s"),
+        100,
+        new DesiredState.Retention(false, false, true),
+        StorageSpec.ExistingVolumes.WAIT,
+        List.of(),
+        new DesiredState.FailurePolicy(
+            true, Duration.ofMinutes(2), true, 5, Duration.ofMinutes(10)),
+        null,
+        false,
+        "pod",
+        Set.of(),
+        null);
+  }
+
+  public void scale(int replicas) {
+    desire(replicas, desired.peerScheme(), desired.templates(), desired.volumeBytes());
+  }
+
+  public void grow(long bytes) {
+    desire(desired.replicas(), desired.peerScheme(), desired.templates(), bytes);
+  }
+
+  public void use(Scheme scheme, DesiredState.Templates templates) {
+    desire(desired.replicas(), scheme, templates, desired.volumeBytes());
+  }
+
+  private void desire(int replicas, Scheme scheme, DesiredState.Templates templates, long bytes) {
+    desired = with(desired.existingVolumes(), replicas, scheme, templates, bytes);
+  }
+
+  public void decide(StorageSpec.ExistingVolumes existing) {
+    desired =
+        with(
+            existing,
+            desired.replicas(),
+            desired.peerScheme(),
+            desired.templates(),
+            desired.volumeBytes());
+  }
+
+  private DesiredState with(
+      StorageSpec.ExistingVolumes existing,
+      int replicas,
+      Scheme scheme,
+      DesiredState.Templates templates,
+      long bytes) {
+    return new DesiredState(
+        desired.naming(),
+        replicas,
+        desired.maxLearners(),
+        desired.paused(),
+        scheme,
+        templates,
+        bytes,
+        desired.retention(),
+        existing,
+        desired.maintenanceWindows(),
+        desired.failurePolicy(),
+        desired.restore(),
+        desired.runsEtcd(),
+        desired.podSettings(),
+        desired.suspendedMembers(),
+        desired.dataLossAcknowledgedFor());
+  }
+
+  void follow(boolean keepOnClusterDelete, List<MaintenanceWindow> windows) {
+    desired =
+        new DesiredState(
+            desired.naming(),
+            desired.replicas(),
+            desired.maxLearners(),
+            desired.paused(),
+            desired.peerScheme(),
+            desired.templates(),
+            desired.volumeBytes(),
+            new DesiredState.Retention(false, false, keepOnClusterDelete),
+            desired.existingVolumes(),
+            windows,
+            desired.failurePolicy(),
+            desired.restore(),
+            desired.runsEtcd(),
+            desired.podSettings(),
+            desired.suspendedMembers(),
+            desired.dataLossAcknowledgedFor());
+  }
+
+  /// Sets `spec.bootstrap.restore`, or removes it if the source is null.
+  void restoreFrom(@Nullable String source) {
+    recoveries.mustRestore = true;
+    edit(source, desired.suspendedMembers(), desired.dataLossAcknowledgedFor());
+  }
+
+  void suspend(String member) {
+    edit(
+        desired.restore(),
+        Stream.concat(desired.suspendedMembers().stream(), Stream.of(member))
+            .collect(Collectors.toSet()),
+        desired.dataLossAcknowledgedFor());
+  }
+
+  void resumeAll() {
+    edit(desired.restore(), Set.of(), desired.dataLossAcknowledgedFor());
+  }
+
+  void acknowledgeDataLoss() {
+    edit(desired.restore(), desired.suspendedMembers(), clusterId());
+  }
+
+  private void edit(
+      @Nullable String restore, Set<String> suspended, @Nullable String acknowledged) {
+    desired =
+        new DesiredState(
+            desired.naming(),
+            desired.replicas(),
+            desired.maxLearners(),
+            desired.paused(),
+            desired.peerScheme(),
+            desired.templates(),
+            desired.volumeBytes(),
+            desired.retention(),
+            desired.existingVolumes(),
+            desired.maintenanceWindows(),
+            desired.failurePolicy(),
+            restore,
+            false,
+            desired.podSettings(),
+            suspended,
+            acknowledged);
+  }
+
+  /// Every status is wiped. An operation that has begun has a copy of its own.
+  void wipeStatuses() {
+    kubernetes.reportedAsFormed = false;
+    kubernetes.requests.replaceAll((_, r) ->
+        r.progress().phase().shown() == RunPhase.PENDING
+            ? new OperationRequest(
+                r.name(),
+                r.uid(),
+                r.type(),
+                r.member(),
+                OperationRequest.Progress.NONE,
+                null,
+                r.confirmedClusterId())
+            : r);
+  }
+
+  /// The StoreState is deleted. Nothing then knows the names of members that have left.
+  void loseState() {
+    kubernetes.clusterRecord = ClusterRecord.NONE;
+    kubernetes.stateVersion++;
+    recoveries.forgetOrigin();
+    namesAnnounced.removeIf(name -> store.byUrl(url(name)).isEmpty());
+  }
+
+  String clusterId() {
+    return recoveries.clusterId;
+  }
+
+  private boolean volumesFollowThePolicy() {
+    return !kubernetes.volumesAreOwned
+        && kubernetes.hasFinalizer != desired.retention().keepOnClusterDelete();
+  }
+
+  /// The StoreCluster is deleted and applied again, which begins to count again.
+  public void startOver(boolean orphan) {
+    kubernetes.startOver(orphan);
+
+    namesAnnounced.removeIf(name -> store.byUrl(url(name)).isEmpty());
+  }
+
+  /// Creates a StoreOperation, and returns its name.
+  public String ask(OperationType type, String member) {
+    return ask(type, member, "");
+  }
+
+  void askForRecovery(String survivor, String confirmedClusterId) {
+    ask(OperationType.RECOVER_QUORUM, survivor, confirmedClusterId);
+  }
+
+  private String ask(OperationType type, String member, String confirmedClusterId) {
+    requestsMade++;
+    String name = "op" + requestsMade;
+    kubernetes.requests.put(
+        name,
+        new OperationRequest(
+            name, name, type, member, OperationRequest.Progress.NONE, null, confirmedClusterId));
+    return name;
+  }
+
+  // ---- what moves by itself
+
+  public void tick(Duration time) {
+    now = now.plus(time);
+    kubernetes.tick(now);
+    recoveries.tick();
+    kubernetes.pods.forEach(this::run);
+    certificates.tick(now);
+    store.elect(runningVoters(Duration.ZERO));
+  }
+
+  private void run(String name, Pod pod) {
+    Volume volume = kubernetes.volumes.get(name);
+    if (pod.running && (volume == null || volume.identity == null)) {
+      stop(pod, 1);
+    }
+    if (pod.role == PodState.Role.SUSPENDED) {
+      return;
+    }
+    if (pod.running || pod.finished || pod.terminating || !kubernetes.nodeAlive(pod)) {
+      return;
+    }
+    if (volume != null && pod.mounted && !now.isBefore(pod.next)) {
+      start(name, pod, volume);
+    }
+  }
+
+  private void start(String name, Pod pod, Volume volume) {
+    if (volume.identity == null && !takeIdentity(name, pod, volume)) {
+      return;
+    }
+    if (volume.damaged) {
+      stop(pod, 66);
+      return;
+    }
+    String identity = volume.identity;
+    if (identity != null && store.wasRemoved(identity)) {
+      stop(pod, 65);
+      return;
+    }
+    pod.running = true;
+    pod.runningSince = now;
+    pod.restarts = 0;
+    pod.exitCode = OptionalInt.empty();
+  }
+
+  private boolean takeIdentity(String name, Pod pod, Volume volume) {
+    String url = desired.naming().peerUrl(name, pod.scheme);
+    boolean forms =
+        pod.startsAs == Step.StartsAs.FROM_CONFIG_MAP
+            && kubernetes.bootstrapState == BootstrapState.NEW;
+    boolean restored = recoveries.startsRestored(volume, url);
+    if (forms && !restored) {
+      assertThat(recoveries.mustRestore)
+          .as("an empty cluster in place of a restored one")
+          .isFalse();
+      store.form(url);
+    }
+    if (forms || restored) {
+      namesAnnounced.add(name);
+      volume.identity = store.byUrl(url).orElseThrow().id();
+      return true;
+    }
+    var entry = store.byUrl(url);
+    boolean findsNobody =
+        pod.initialPeerUrls.stream()
+            .noneMatch(other -> !other.equals(url) && store.byUrl(other).isPresent());
+    if (entry.isEmpty() || store.leader() == null || findsNobody) {
+      stop(pod, 1);
+      return false;
+    }
+    if (entry.get().started()) {
+      stop(pod, FailureDetector.EXIT_IDENTITY_LOST);
+      return false;
+    }
+    if (!store.entries().stream()
+        .map(FakeStore.Entry::url)
+        .collect(Collectors.toSet())
+        .equals(pod.initialPeerUrls)) {
+      stop(pod, 1);
+      return false;
+    }
+    store.started(entry.get().id());
+    volume.identity = entry.get().id();
+    return true;
+  }
+
+  void stop(Pod pod, int exitCode) {
+    pod.running = false;
+    pod.restarts++;
+    pod.exitCode = OptionalInt.of(exitCode);
+    pod.next = now.plusSeconds(Math.min(300, 1L << Math.min(8, pod.restarts)));
+  }
+
+  private boolean runs(String name) {
+    Pod pod = kubernetes.pods.get(name);
+    return pod != null && pod.running && !pod.terminating;
+  }
+
+  /// The IDs of voters that run and are linked with a quorum of them.
+  private List<String> runningVoters(Duration since) {
+    List<String> running =
+        kubernetes.volumes.keySet().stream().filter(name -> runsAsVoter(name, since)).toList();
+    int quorum = Situation.quorum(store.voters().size());
+    return running.stream()
+        .filter(name ->
+            running.stream().filter(other -> areLinked(name, other)).limit(quorum).count()
+                >= quorum)
+        .map(this::identity)
+        .toList();
+  }
+
+  private boolean runsAsVoter(String name, Duration since) {
+    Pod pod = kubernetes.pods.get(name);
+    return pod != null
+        && runs(name)
+        && !pod.runningSince.plus(since).isAfter(now)
+        && store.byId(identity(name)).filter(e -> !e.learner()).isPresent();
+  }
+
+  private boolean areLinked(String one, String other) {
+    return one.equals(other)
+        || (upstream
+            ? canDial(one, other) || canDial(other, one)
+            : canDial(one, other) && canDial(other, one));
+  }
+
+  /// A member is dialled as its URL in the list says.
+  private boolean canDial(String from, String to) {
+    Pod dialling = kubernetes.pods.get(from);
+    Pod dialled = kubernetes.pods.get(to);
+    Scheme scheme = Scheme.of(url(to));
+    return dialling != null
+        && dialled != null
+        && (dialled.scheme == scheme || (!upstream && scheme == Scheme.HTTPS))
+        && (scheme == Scheme.HTTP || (dialling.hasFiles && dialled.hasFiles));
+  }
+
+  boolean hasQuorum() {
+    return !store.voters().isEmpty()
+        && runningVoters(Duration.ZERO).size() >= Situation.quorum(store.voters().size());
+  }
+
+  int silentVoters() {
+    return store.voters().size() - runningVoters(Duration.ZERO).size();
+  }
+
+  String url(String name) {
+    for (FakeStore.Entry entry : store.entries()) {
+      if (desired.naming().isPeerUrlOf(name, entry.url())) {
+        return entry.url();
+      }
+    }
+    return desired.naming().peerUrl(name, desired.peerScheme());
+  }
+
+  // ---- what is seen
+
+  public ObservedState observe() {
+    followSilence();
+    if (!kubernetes.refused.contains(desired.templates().http())) {
+      accepted = desired;
+    }
+    var members = new ArrayList<ObservedMember>();
+    kubernetes.records.entrySet().stream()
+        .filter(named -> !kubernetes.earlier.contains(named.getKey()))
+        .sorted((a, b) -> Integer.compare(a.getValue().serial(), b.getValue().serial()))
+        .forEach(named -> members.add(member(named.getKey(), named.getValue())));
+    ReadResult<List<MemberListEntry>> list =
+        store.leader() == null || !kubernetes.earlier.isEmpty()
+            ? new ReadResult.Unknown<>("no member answers a linearizable read")
+            : new ReadResult.Known<>(store.entries().stream().map(this::listed).toList());
+
+    return new ObservedState(
+        now.plus(skew),
+        kubernetes.clusterRecord,
+        new ObservedState.Supports(
+            kubernetes.peerService,
+            kubernetes.clientService,
+            List.of(),
+            kubernetes.budget,
+            kubernetes.bootstrapState,
+            kubernetes.hasFinalizer,
+            kubernetes.volumesAreOwned || !recoveries.unlabelled().isEmpty()
+                ? List.of(
+                    new ObservedState.ObjectName(ObservedState.ObjectName.Kind.VOLUME, "a volume"))
+                : List.of(),
+            kubernetes.reportedAsFormed),
+        members,
+        list,
+        clusterId(),
+        leftovers(),
+        new ObservedState.Refused(
+            kubernetes.refused.contains(desired.templates().http()) ? "invalid label" : null,
+            refusals.at(now.plus(skew))),
+        unfinishedRequests(),
+        recoveries.observe(kubernetes.clusterRecord),
+        certificates.observe(),
+        List.of());
+  }
+
+  public List<OperationRequest> unfinishedRequests() {
+    return kubernetes.requests.values().stream()
+        .filter(request -> !request.progress().phase().isFinal())
+        .toList();
+  }
+
+  /// Since when each voter was silent at every look, and its Pod was not put to sleep. A cluster
+  /// does not sleep before all data is on volumes that stay.
+  private void followSilence() {
+    boolean hibernates =
+        desired.replicas() == 0
+            && kubernetes.volumes.values().stream().noneMatch(volume -> volume.terminating);
+    if (now.isAfter(lastLook.plus(StoreMemberRecord.Outage.LONGEST_PAUSE))) {
+      silentSince.clear();
+    }
+    if (hibernates) {
+      silentSince.keySet().removeIf(id -> !kubernetes.pods.containsKey(nameOf(id)));
+    }
+    lastLook = now;
+    List<String> running = runningVoters(Duration.ZERO);
+    recovered.clear();
+    running.stream()
+        .filter(silentSince::containsKey)
+        .forEach(id -> recovered.put(id, silentSince.remove(id)));
+    store.voters().stream()
+        .map(FakeStore.Entry::id)
+        .filter(id -> !running.contains(id))
+        .forEach(id -> silentSince.putIfAbsent(id, now));
+  }
+
+  /// The operator could not write down who had recovered at the last look: its caches were behind.
+  void missRecoveries() {
+    silentSince.putAll(recovered);
+  }
+
+  /// A member that may come back is given up only after it was waited for, and when somebody else
+  /// has started on a node that Kubernetes takes for ready, unless its own container runs and
+  /// fails.
+  private void checkPatience(Step.RemoveMember remove) {
+    boolean surplus = store.voters().size() > Math.max(1, desired.replicas());
+    Volume volume = volumeOf(remove.id());
+    if (surplus
+        || volume == null
+        || volume.terminating
+        || store.byId(remove.id()).filter(e -> !e.learner()).isEmpty()) {
+      return;
+    }
+    if (givenUp.contains(remove.id())) {
+      assertThat(silentSince)
+          .as("a healthy member leaves only after another has joined: %s", remove)
+          .containsKey(remove.id());
+      return;
+    }
+    Duration silent = Duration.between(silentSince.getOrDefault(remove.id(), now), now);
+    assertThat(silent)
+        .as("how long %s was waited for", remove)
+        .isGreaterThanOrEqualTo(desired.failurePolicy().replaceAfter());
+    Pod own = kubernetes.pods.get(nameOf(remove.id()));
+    boolean crashes = volume.damaged || (own != null && own.mounted && own.restarts > 0);
+    assertThat(
+            crashes
+                || kubernetes.pods.entrySet().stream()
+                    .anyMatch(named ->
+                        store.byUrl(url(named.getKey())).isEmpty()
+                            && named.getValue().mounted
+                            && kubernetes.node(named.getValue(), now) == PodState.NodeState.READY))
+        .as("another has a node before %s", remove)
+        .isTrue();
+  }
+
+  /// The name that the next member is to have.
+  String nextName() {
+    return desired.naming().member(kubernetes.clusterRecord.lastSerial() + 1);
+  }
+
+  private boolean losesItsVolume(String name) {
+    Volume volume = kubernetes.volumes.get(name);
+    return volume == null || volume.terminating;
+  }
+
+  private @Nullable Volume volumeOf(String id) {
+    return kubernetes.volumes.values().stream()
+        .filter(volume -> id.equals(volume.identity))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /// The voters whose data exists somewhere: on a volume that stays, or that a Pod still holds.
+  int copies() {
+    int copies = 0;
+    for (FakeStore.Entry voter : store.voters()) {
+      copies +=
+          (int)
+              recoveries.fencedVolumes.values().stream()
+                  .filter(v -> voter.id().equals(v.identity))
+                  .count();
+      for (var named : kubernetes.volumes.entrySet()) {
+        Pod pod = kubernetes.pods.get(named.getKey());
+        boolean held = pod != null && !pod.terminating && pod.node >= 0;
+        boolean stays = !named.getValue().terminating || held;
+        copies += stays && voter.id().equals(named.getValue().identity) ? 1 : 0;
+      }
+    }
+    return copies;
+  }
+
+  private MemberListEntry listed(FakeStore.Entry e) {
+    int serial = desired.naming().serialOfPeerUrl(e.url()).orElse(0);
+    String name = desired.naming().member(serial);
+    return new MemberListEntry(e.id(), e.started() ? name : "", e.url(), e.learner(), health(name));
+  }
+
+  private ObservedState.Leftovers leftovers() {
+    var strays = new ArrayList<ObservedState.Stray>();
+    kubernetes.pods.forEach((name, pod) -> {
+      if (isLeftOver(name)) {
+        strays.add(new ObservedState.Stray(name, pod.uid, pod.terminating));
+      }
+    });
+    int highest = 0;
+    for (String name : kubernetes.volumes.keySet()) {
+      highest = Math.max(highest, desired.naming().serial(name).orElseThrow());
+    }
+    var volumes = new TreeMap<String, Scheme>();
+    kubernetes.volumes.forEach((name, volume) -> {
+      if (isLeftOver(name) && mayHoldData(name)) {
+        volumes.put(name, volume.peerScheme);
+      }
+    });
+    return new ObservedState.Leftovers(
+        strays,
+        volumes,
+        highest,
+        new ObservedState.Earlier(
+            kubernetes.earlier.stream().filter(this::isEnding).toList(),
+            kubernetes.earlier.stream().anyMatch(kubernetes.records::containsKey),
+            Stream.of(kubernetes.earlier.stream().filter(this::mayHoldData).toList())
+                .filter(names -> !names.isEmpty())
+                .toList()));
+  }
+
+  private boolean isLeftOver(String name) {
+    return !kubernetes.records.containsKey(name) && !kubernetes.earlier.contains(name);
+  }
+
+  private boolean mayHoldData(String name) {
+    Volume volume = kubernetes.volumes.get(name);
+    return volume != null && !volume.terminating && volume.capacity > 0;
+  }
+
+  private boolean isEnding(String name) {
+    Pod pod = kubernetes.pods.get(name);
+    return pod != null && pod.terminating;
+  }
+
+  private ObservedMember member(String name, Recorded recorded) {
+    return new ObservedMember(
+        name,
+        recorded.serial(),
+        recorded.seed(),
+        recorded.createdAt(),
+        recorded.record(),
+        podState(name),
+        new ReadResult.Known<>(volumeState(name)),
+        health(name));
+  }
+
+  VolumeState volumeState(String name) {
+    Volume volume = recoveries.volume(name);
+    if (kubernetes.foreign.contains(name)) {
+      return new VolumeState.Foreign();
+    }
+    return volume == null
+        ? new VolumeState.Absent()
+        : new VolumeState.Present(
+            volume.uid, volume.terminating, false, volume.bytes, volume.capacity);
+  }
+
+  private PodState podState(String name) {
+    Pod pod = kubernetes.pods.get(name);
+    return podState(pod, pod != null && pod.running && store.leader() != null);
+  }
+
+  PodState podState(@Nullable Pod pod, boolean ready) {
+    if (pod == null) {
+      return new PodState.Absent();
+    }
+    PodState.Phase phase =
+        pod.finished
+            ? PodState.Phase.FINISHED
+            : pod.mounted ? PodState.Phase.RUNNING : PodState.Phase.PENDING;
+    return new PodState.Present(
+        pod.uid,
+        pod.terminating,
+        phase,
+        ready,
+        pod.template,
+        pod.role,
+        kubernetes.node(pod, now),
+        pod.trouble,
+        pod.restarts,
+        pod.exitCode,
+        pod.initialPeerUrls,
+        "");
+  }
+
+  private MemberHealth health(String name) {
+    Volume volume = kubernetes.volumes.get(name);
+    if (!runs(name) || volume == null || volume.identity == null) {
+      return new MemberHealth.Silent("connection refused");
+    }
+    String id = volume.identity;
+    boolean learner = store.byId(id).map(FakeStore.Entry::learner).orElse(false);
+    String leader = store.leader();
+    return new MemberHealth.Up(
+        id, leader != null && areLinked(name, nameOf(leader)) ? leader : "", learner);
+  }
+
+  // ---- what is done
+
+  /// Carries out a step decided on an observation of that record version, perhaps a while ago.
+  void perform(Step step, long stateVersion) {
+    boolean quorumBefore = hasQuorum();
+    boolean dataBefore = copies() >= Situation.quorum(store.voters().size());
+    try {
+      write(step, stateVersion);
+    } catch (FakeKubernetes.Forbidden refusal) {
+      refusals.add(step, String.valueOf(refusal.getMessage()), now.plus(skew));
+      throw refusal;
+    }
+    store.elect(runningVoters(Duration.ZERO));
+    check(step, quorumBefore);
+    if (dataBefore) {
+      assertThat(copies())
+          .as("copies of the data after %s", step)
+          .isGreaterThanOrEqualTo(Situation.quorum(store.voters().size()));
+    }
+  }
+
+  private void write(Step step, long stateVersion) {
+    if (step.mustBeFresh() && stateVersion != kubernetes.stateVersion) {
+      throw new FakeStore.Refused("the StoreState changed in the meantime");
+    }
+    switch (step) {
+      case Step.ApplyPeerService _ -> kubernetes.peerService = true;
+      case Step.ApplyClientService _ -> kubernetes.clientService = true;
+      case Step.ApplyDisruptionBudget apply ->
+          kubernetes.budget = OptionalInt.of(apply.minAvailable());
+      case Step.ApplyBootstrapState apply -> kubernetes.bootstrapState = apply.state();
+      case Step.AddFinalizer _ -> kubernetes.hasFinalizer = true;
+      case Step.RemoveFinalizer _ -> kubernetes.hasFinalizer = false;
+      case Step.RepairMetadata _ -> {
+        kubernetes.volumesAreOwned = false;
+        recoveries.label();
+      }
+      case Step.UpdateCertificates update -> certificates.update(update.change(), stateVersion);
+      case Step.RefreshMount refresh -> certificates.refresh(refresh.member());
+      case Step.DeleteService _, Step.SetVolumeOwner _ ->
+          throw new AssertionError("nothing here calls for " + step);
+      case Step.AdoptMembers _ -> kubernetes.inherit();
+      case Step.UpdateClusterState(ClusterRecord clusterRecord, var _) ->
+          save(clusterRecord, stateVersion);
+      case Step.CreateStoreMember create -> create(create);
+      case Step.UpdateMemberState save -> save(save);
+      case Step.UpdateOperationStatus save -> save(save);
+      case Step.DeleteStoreMember(var name, var _) -> kubernetes.records.remove(name);
+      case Step.CreateVolume create -> create(create);
+      case Step.ExpandVolume(var name, var bytes, var _) -> growVolume(name, bytes);
+      case Step.DeleteVolume(var name, var uid, var _) -> deleteVolume(name, uid);
+      case Step.CreatePod create -> {
+        recoveries.beforeCreatePod(create.member(), stateVersion);
+        create(create, kubernetes.pods);
+      }
+      case Step.CreateJob create -> recoveries.create(create);
+      case Step.DeleteJob delete -> recoveries.delete(delete);
+      case Step.CreateFencedVolume(var volume) -> recoveries.createFenced(volume);
+      case Step.CreateFencedPod(var pod) -> create(pod, recoveries.fencedPods);
+      case Step.FencePod fence -> recoveries.fence(fence);
+      case Step.RetireVolume retire -> recoveries.retire(retire.member());
+      case Step.DeletePod delete -> deletePod(delete);
+      case Step.LabelPod(var name, var uid, var role, var _) -> label(name, uid, role);
+      case Step.AddLearner(var name, var url, var _) -> addLearner(name, url);
+      case Step.Promote(var _, var id, var _) -> store.promote(id, follows(id));
+      case Step.MoveLeader(var _, var to, var _) -> moveLeader(to);
+      case Step.RemoveMember(var _, var id, var _) ->
+          store.remove(id, runningVoters(Duration.ZERO));
+      case Step.UpdatePeerUrl(var _, var id, var url, var _) -> store.update(id, url);
+      case Step.Wait _ -> {}
+      case Step.Done _ -> {}
+    }
+  }
+
+  private void create(Step.CreateVolume create) {
+    String name = create.member();
+    if (kubernetes.foreign.contains(name)) {
+      throw new FakeKubernetes.Forbidden("the claim is somebody else's");
+    }
+    kubernetes.volumes.computeIfAbsent(
+        name, _ -> new Volume(kubernetes.newUid(), create.bytes(), create.peerScheme()));
+  }
+
+  private void growVolume(String name, long bytes) {
+    if (!kubernetes.volumesGrow) {
+      throw new FakeKubernetes.Forbidden("the storage class does not allow it");
+    }
+    Volume volume = kubernetes.volumes.get(name);
+    if (volume != null) {
+      volume.bytes = bytes;
+    }
+  }
+
+  /// As `perform`, by the operator that leads: it is patient with members that are down.
+  void performInTime(Step step, long stateVersion) {
+    boolean refused = step.mustBeFresh() && stateVersion != kubernetes.stateVersion;
+    if (!refused) {
+      recoveries.check(step);
+    }
+    if (step instanceof Step.RemoveMember remove && !refused) {
+      checkPatience(remove);
+    }
+    if (step instanceof Step.UpdateClusterState(ClusterRecord next, var _)
+        && stateVersion == kubernetes.stateVersion
+        && next.operation() != null
+        && next.operation().type() == ChangeType.UPDATE_MEMBER
+        && !next.operation().equals(kubernetes.clusterRecord.operation())) {
+      assertThat(MaintenanceWindow.isOpen(desired.maintenanceWindows(), now))
+          .as("a window is open for %s", step)
+          .isTrue();
+    }
+    perform(step, stateVersion);
+  }
+
+  private void check(Step step, boolean quorumBefore) {
+    boolean changesMembers =
+        step instanceof Step.RemoveMember
+            || step instanceof Step.Promote
+            || step instanceof Step.AddLearner;
+    if (changesMembers && quorumBefore) {
+      assertThat(hasQuorum()).as("a quorum is well after %s", step).isTrue();
+    }
+  }
+
+  private void save(ClusterRecord clusterRecord, long version) {
+    if (version != kubernetes.stateVersion) {
+      throw new FakeStore.Refused("409 Conflict");
+    }
+    assertThat(clusterRecord.bootstrapped() || !kubernetes.clusterRecord.bootstrapped())
+        .as("bootstrapped stays true")
+        .isTrue();
+    assertThat(clusterRecord.lastSerial())
+        .isGreaterThanOrEqualTo(kubernetes.clusterRecord.lastSerial());
+    recoveries.beforeSave(clusterRecord);
+    kubernetes.clusterRecord = clusterRecord;
+    kubernetes.reportedAsFormed |= clusterRecord.clusterId() != null;
+    kubernetes.stateVersion++;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // The instance stands for the resource version.
+  private void save(Step.UpdateMemberState save) {
+    Recorded old = kubernetes.records.get(save.member());
+    if (old == null || old.record() != save.before()) {
+      throw new FakeStore.Refused("409 Conflict");
+    }
+    Volume volume = kubernetes.volumes.get(save.member());
+    if (volume != null && !save.record().peerUrl().equals(save.before().peerUrl())) {
+      volume.peerScheme = Scheme.of(save.record().peerUrl());
+    }
+    kubernetes.records.put(
+        save.member(), new Recorded(old.serial(), old.seed(), old.createdAt(), save.record()));
+  }
+
+  private void save(Step.UpdateOperationStatus save) {
+    OperationRequest there = kubernetes.requests.get(save.request().name());
+    OperationRequest.Progress next = save.progress();
+    if (there == null || !there.progress().equals(save.request().progress())) {
+      throw new FakeStore.Refused("409 Conflict");
+    }
+    assertThat(next.phase()).as("%s", save).isGreaterThanOrEqualTo(there.progress().phase());
+    kubernetes.requests.put(there.name(), there.at(next, now.plus(skew)));
+    assertThat(unfinishedRequests()).filteredOn(OperationRequest::runs).hasSizeLessThan(2);
+    if (there.type() == OperationType.REPLACE_MEMBER) {
+      givenUp.add(next.memberId());
+      if (next.phase() == OperationRequest.Phase.SUCCEEDED) {
+        assertThat(store.byId(next.memberId())).as("the old member after %s", save).isEmpty();
+      }
+    }
+  }
+
+  private void create(Step.CreateStoreMember create) {
+    if (kubernetes.records.containsKey(create.member())) {
+      return;
+    }
+    boolean listed =
+        store.entries().stream()
+            .anyMatch(e -> desired.naming().isPeerUrlOf(create.member(), e.url()));
+    boolean hasVolume = kubernetes.volumes.containsKey(create.member());
+    if (namesAnnounced.contains(create.member()) && !listed && !hasVolume) {
+      throw new AssertionError("the name " + create.member() + " is used a second time");
+    }
+    kubernetes.records.put(
+        create.member(),
+        new Recorded(
+            create.serial(), create.seed(), now, StoreMemberRecord.announced(create.peerUrl())));
+  }
+
+  private void create(Step.CreatePod create, Map<String, Pod> pods) {
+    DesiredState spec =
+        kubernetes.refused.contains(desired.templates().http()) ? accepted : desired;
+    String template = spec.templates().of(create.peerScheme());
+    boolean hasFiles = spec.peerScheme() == Scheme.HTTPS || create.peerScheme() == Scheme.HTTPS;
+    if (kubernetes.pods.size() >= kubernetes.mostPods) {
+      throw new FakeKubernetes.Forbidden("exceeded quota");
+    }
+    pods.computeIfAbsent(
+        create.member(), _ -> new Pod(kubernetes.newUid(), template, hasFiles, create, now));
+  }
+
+  private void deleteVolume(String name, String uid) {
+    Volume volume = recoveries.volume(name);
+    if (volume != null && volume.uid.equals(uid)) {
+      String identity = String.valueOf(volume.identity);
+      assertThat(store.byId(identity).filter(entry -> !entry.learner()))
+          .as("the vote of %s, whose volume is deleted", name)
+          .isEmpty();
+      volume.terminating = true;
+    }
+  }
+
+  private void deletePod(Step.DeletePod delete) {
+    String name = delete.member();
+    Pod pod = kubernetes.pods.getOrDefault(name, recoveries.fencedPods.get(name));
+    if (pod == null || !pod.uid.equals(delete.uid())) {
+      return;
+    }
+    Volume volume = kubernetes.volumes.get(name);
+    if (!delete.withVolume() && volume != null && volume.terminating) {
+      throw new FakeStore.Refused("its volume claim is being deleted by now");
+    }
+    boolean hadQuorum = hasQuorum();
+    boolean voted = runningVoters(Duration.ZERO).contains(identity(name));
+    if (voted && desired.replicas() > 0) {
+      assertThat(kubernetes.refused)
+          .as("templates refused when the Pod of %s makes room for one", name)
+          .doesNotContain(desired.templates().of(pod.scheme));
+    }
+    pod.terminating = true;
+    pod.running = false;
+    if (voted && hadQuorum && desired.replicas() > 0 && store.voters().size() > 2) {
+      assertThat(hasQuorum()).as("a quorum is well without the Pod of %s", name).isTrue();
+    }
+  }
+
+  private String identity(String name) {
+    Volume volume = kubernetes.volumes.get(name);
+    return volume == null || volume.identity == null ? "" : volume.identity;
+  }
+
+  String nameOf(String id) {
+    return kubernetes.volumes.entrySet().stream()
+        .filter(named -> id.equals(named.getValue().identity))
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .orElse("");
+  }
+
+  private boolean follows(String id) {
+    String name = nameOf(id);
+    return runs(name) && areLinked(name, nameOf(String.valueOf(store.leader())));
+  }
+
+  private void label(String name, String uid, PodState.Role role) {
+    Pod pod = kubernetes.pods.get(name);
+    if (pod != null && pod.uid.equals(uid)) {
+      pod.role = role;
+    }
+  }
+
+  private void addLearner(String name, String url) {
+    if (!kubernetes.records.containsKey(name)) {
+      throw new FakeStore.Refused("its record is gone");
+    }
+    desired
+        .naming()
+        .serialOfPeerUrl(url)
+        .ifPresent(serial -> namesAnnounced.add(desired.naming().member(serial)));
+    store.addLearner(url, runningVoters(CONNECTED_AFTER), upstream, maxLearners);
+  }
+
+  private void moveLeader(String to) {
+    if (!runningVoters(Duration.ZERO).contains(to)) {
+      throw new FakeStore.Refused("etcdserver: bad leader transferee");
+    }
+    store.moveLeader(to);
+  }
+
+  /// Evicts a Pod as a drain does. False if the budget does not allow it.
+  boolean evict(String name) {
+    Pod pod = Objects.requireNonNull(kubernetes.pods.get(name));
+    long othersReady =
+        kubernetes.pods.values().stream()
+            .filter(
+                other -> !other.equals(pod) && other.role == PodState.Role.VOTER && other.running)
+            .count();
+    if (pod.running && othersReady < kubernetes.budget.orElse(0)) {
+      return false;
+    }
+    pod.terminating = true;
+    pod.running = false;
+    store.elect(runningVoters(Duration.ZERO));
+    return true;
+  }
+
+  /// Whether everything is as desired, seen from outside.
+  boolean converged() {
+    int replicas = desired.replicas();
+    return store.voters().size() == replicas
+        && store.entries().size() == replicas
+        && runningVoters(Duration.ZERO).size() == replicas
+        && kubernetes.records.size() == replicas
+        && kubernetes.pods.values().stream().filter(p -> kubernetes.nodeAlive(p)).count()
+            == replicas
+        && kubernetes.clusterRecord.operation() == null
+        && unfinishedRequests().isEmpty()
+        && kubernetes.clientService
+        && volumesFollowThePolicy()
+        && kubernetes.records.keySet().stream().noneMatch(this::losesItsVolume)
+        && kubernetes.budget.isPresent()
+        && kubernetes.bootstrapState == BootstrapState.EXISTING;
+  }
+
+  /// The node of a member's Pod, counted from 0.
+  public int nodeOf(String member) {
+    return Objects.requireNonNull(kubernetes.pods.get(member)).node;
+  }
+
+  public void loseNodeOf(String member) {
+    kubernetes.deadNodes.put(nodeOf(member), now);
+  }
+
+  public List<String> members() {
+    return List.copyOf(kubernetes.records.keySet());
+  }
+
+  /// Performs a step that was decided just now. Returns false if the store refuses it.
+  public boolean perform(Step step) {
+    try {
+      perform(step, kubernetes.stateVersion);
+      return true;
+    } catch (FakeStore.Refused _) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,166 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.Step;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The peer certificates of a [ClusterSimulation]. A CA is a number, and a certificate is the
+/// number of its CA. Kubelets deliver the bundle late, each at its own time.
+///
+/// Invariant: any two running members trust each other.
+final class FakeCertificates {
+  private static final int NONE = 0;
+
+  private record Bundle(Set<Integer> trusted, int shown) {}
+
+  /// What a Pod has, and when it next gets the bundle.
+  private record Mount(Bundle bundle, Instant next) {}
+
+  private final FakeKubernetes kubernetes;
+  private final Map<String, Mount> mounts = new HashMap<>();
+  private final Map<String, Bundle> refreshed = new HashMap<>();
+  private int authorities;
+  private int authority;
+  private int certificate;
+  private @Nullable Bundle bundle;
+
+  /// Without it the cluster has no TLS.
+  boolean inUse;
+
+  FakeCertificates(FakeKubernetes kubernetes) {
+    this.kubernetes = kubernetes;
+  }
+
+  void deleteAuthority() {
+    authority = NONE;
+    kubernetes.stateVersion++;
+  }
+
+  boolean isSettled() {
+    return authority != NONE && source().equals(bundle);
+  }
+
+  private Bundle source() {
+    return new Bundle(Set.of(authority), authority);
+  }
+
+  void tick(Instant now) {
+    Bundle current = bundle;
+    if (current == null) {
+      return;
+    }
+    kubernetes.pods.forEach((name, pod) ->
+        mounts.compute(
+            pod.uid,
+            (_, old) ->
+                old != null && pod.running && now.isBefore(old.next())
+                    ? old
+                    : new Mount(
+                        current,
+                        now.plusSeconds(30 + Math.floorMod(pod.uid.hashCode() * 17, 60)))));
+    List<Bundle> running =
+        kubernetes.pods.values().stream()
+            .filter(pod -> pod.running)
+            .map(pod -> Objects.requireNonNull(mounts.get(pod.uid)).bundle())
+            .toList();
+    assertThat(
+            running.stream()
+                .allMatch(one ->
+                    running.stream().allMatch(other -> one.trusted().contains(other.shown()))))
+        .as("members trust each other: %s", running)
+        .isTrue();
+  }
+
+  CertificateState observe() {
+    if (!inUse) {
+      return CertificateState.NONE;
+    }
+    CertificateState.Source source =
+        authority == NONE
+            ? CertificateState.Source.NEEDS_AUTHORITY
+            : certificate != authority
+                ? CertificateState.Source.NEEDS_CERTIFICATE
+                : CertificateState.Source.READY;
+    return new CertificateState(
+        List.of(
+            new CertificateState.OfPlane(
+                Plane.PEER,
+                source,
+                source == CertificateState.Source.READY && bundle != null
+                    ? compare(bundle)
+                    : null)),
+        null,
+        bundle != null,
+        "",
+        Map.of());
+  }
+
+  private CertificateState.Bundle compare(Bundle stored) {
+    boolean shows = stored.shown() == authority;
+    boolean equal = stored.equals(source());
+    List<String> behind =
+        kubernetes.pods.entrySet().stream()
+            .filter(named -> !equal && !named.getValue().terminating && named.getValue().mounted)
+            .filter(named -> {
+              Mount mount = mounts.get(named.getValue().uid);
+              return mount == null
+                  || !named.getValue().running
+                  || (shows
+                      ? mount.bundle().shown() != authority
+                      : !mount.bundle().trusted().contains(authority));
+            })
+            .map(Map.Entry::getKey)
+            .toList();
+    return new CertificateState.Bundle(
+        stored.trusted().contains(authority),
+        shows,
+        equal,
+        behind,
+        behind.stream().filter(name -> !stored.equals(refreshed.get(name))).toList(),
+        true);
+  }
+
+  /// The Secrets share the StoreState's version, which stands for their optimistic locking.
+  void update(Step.CertificateChange change, long version) {
+    if (version != kubernetes.stateVersion) {
+      throw new FakeStore.Refused("409 Conflict");
+    }
+    kubernetes.stateVersion++;
+    switch (change) {
+      case ISSUE_AUTHORITY -> authority = ++authorities;
+      case ISSUE_CERTIFICATE -> certificate = authority;
+      case TRUST_NEW_AUTHORITY ->
+          bundle =
+              new Bundle(
+                  Stream.concat(
+                          Objects.requireNonNull(bundle).trusted().stream(), Stream.of(authority))
+                      .collect(Collectors.toSet()),
+                  bundle.shown());
+      case USE_NEW_CERTIFICATE ->
+          bundle = new Bundle(Objects.requireNonNull(bundle).trusted(), authority);
+      case COPY_SOURCE -> bundle = source();
+      case REQUEST_CERTIFICATE, UPDATE_APPLICATION_SECRET ->
+          throw new AssertionError("nothing here calls for " + change);
+    }
+  }
+
+  /// Only some kubelets hurry when they are asked to.
+  void refresh(String member) {
+    FakeKubernetes.Pod pod = kubernetes.pods.get(member);
+    refreshed.put(member, Objects.requireNonNull(bundle));
+    if (pod != null && pod.node % 2 == 0) {
+      mounts.computeIfPresent(pod.uid, (_, old) -> new Mount(old.bundle(), Instant.MIN));
+    }
+  }
+}

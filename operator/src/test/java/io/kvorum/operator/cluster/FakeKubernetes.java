@@ -1,0 +1,271 @@
+package io.kvorum.operator.cluster;
+
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ObservedState.BootstrapState;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.PodState.NodeState;
+import io.kvorum.operator.model.PodState.Role;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Pods, volumes, nodes and records, with the ways they move by themselves.
+final class FakeKubernetes {
+
+  static final Duration NODE_NOT_READY_AFTER = Duration.ofSeconds(40);
+  static final Duration NODE_EVICTS_AFTER = Duration.ofSeconds(340);
+  private static final int NODES = 5;
+
+  /// The storage system has no room for a larger volume, though the API takes its claim.
+  static final long LARGEST_VOLUME = 1_000;
+
+  private static final Duration STUCK_AFTER = Duration.ofMinutes(5);
+
+  /// A Pod; mutable, because it lives.
+  static final class Pod {
+    final String uid;
+    final String template;
+    final Step.StartsAs startsAs;
+    final Scheme scheme;
+
+    /// Whether it has what TLS between members takes.
+    final boolean hasFiles;
+
+    final Set<String> initialPeerUrls;
+    Role role;
+    boolean terminating;
+    boolean finished;
+    int node = -1;
+    Instant scheduledAt = Instant.EPOCH;
+    boolean mounted;
+    Instant next;
+    boolean running;
+    Instant runningSince;
+    int restarts;
+    OptionalInt exitCode = OptionalInt.empty();
+    PodState.Trouble trouble = PodState.Trouble.NONE;
+
+    Pod(String uid, String template, boolean hasFiles, Step.CreatePod step, Instant now) {
+      this.uid = uid;
+      this.template = template;
+      this.startsAs = step.startsAs();
+      this.scheme = step.peerScheme();
+      this.hasFiles = hasFiles;
+      this.initialPeerUrls =
+          step.initialCluster().stream()
+              .map(Step.InitialMember::peerUrl)
+              .collect(Collectors.toSet());
+      this.role = step.role();
+      this.next = now.plusSeconds(2);
+      this.runningSince = now;
+    }
+  }
+
+  /// A volume claim; `identity` is the member ID written on it, once one was.
+  static final class Volume {
+    final String uid;
+    long bytes;
+    long capacity;
+    Scheme peerScheme;
+    boolean terminating;
+
+    /// A member that starts on it finds its data damaged.
+    boolean damaged;
+
+    /// No node can mount it.
+    boolean unmountable;
+
+    int node = -1;
+    @Nullable String identity;
+
+    Volume(String uid, long bytes, Scheme peerScheme) {
+      this.peerScheme = peerScheme;
+      this.uid = uid;
+      this.bytes = bytes;
+    }
+  }
+
+  /// Why the API refused a write: it judges objects, and would say the same again.
+  static final class Forbidden extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Forbidden(String message) {
+      super(message);
+    }
+  }
+
+  /// A StoreMember.
+  record Recorded(int serial, boolean seed, Instant createdAt, StoreMemberRecord record) {}
+
+  final TreeMap<String, Pod> pods = new TreeMap<>();
+  final TreeMap<String, Volume> volumes = new TreeMap<>();
+  final TreeMap<String, Recorded> records = new TreeMap<>();
+
+  /// The StoreOperations by name, in the order of their creation; finished ones too.
+  final Map<String, OperationRequest> requests = new LinkedHashMap<>();
+
+  final Map<Integer, Instant> deadNodes = new HashMap<>();
+
+  /// Templates whose Pods no node takes, and those the API does not.
+  final Set<String> unplaceable = new HashSet<>();
+
+  final Set<String> refused = new HashSet<>();
+
+  /// Names of volume claims that other people have.
+  final Set<String> foreign = new HashSet<>();
+
+  /// Names whose objects an earlier cluster left.
+  final TreeSet<String> earlier = new TreeSet<>();
+
+  private BootstrapState earlierState = BootstrapState.ABSENT;
+
+  /// What a quota allows.
+  int mostPods = Integer.MAX_VALUE;
+
+  boolean volumesGrow = true;
+
+  /// As an earlier operator left them: Kubernetes would delete them with the cluster.
+  boolean volumesAreOwned;
+
+  boolean hasFinalizer;
+  boolean reportedAsFormed;
+  boolean peerService;
+  boolean clientService;
+  OptionalInt budget = OptionalInt.empty();
+  BootstrapState bootstrapState = BootstrapState.ABSENT;
+  ClusterRecord clusterRecord = ClusterRecord.NONE;
+  long stateVersion;
+  private int uids;
+
+  /// The StoreCluster is deleted, with its objects or without, and applied again. Volumes stay.
+  void startOver(boolean orphan) {
+    earlier.addAll(volumes.keySet());
+    earlierState = orphan ? bootstrapState : BootstrapState.ABSENT;
+    if (orphan) {
+      earlier.addAll(records.keySet());
+    } else {
+      records.clear();
+      pods.values()
+          .forEach(pod -> {
+            pod.terminating = true;
+            pod.running = false;
+          });
+    }
+    reportedAsFormed = false;
+    peerService = false;
+    clientService = false;
+    budget = OptionalInt.empty();
+    bootstrapState = BootstrapState.ABSENT;
+    clusterRecord = ClusterRecord.NONE;
+    stateVersion++;
+  }
+
+  void inherit() {
+    if (!earlier.isEmpty()) {
+      earlier.clear();
+      bootstrapState = earlierState;
+    }
+  }
+
+  String newUid() {
+    uids++;
+    return "uid" + uids;
+  }
+
+  NodeState node(Pod pod, Instant now) {
+    if (pod.node < 0) {
+      return NodeState.UNBOUND;
+    }
+    Instant dead = deadNodes.get(pod.node);
+    return dead != null && now.isAfter(dead.plus(NODE_NOT_READY_AFTER))
+        ? NodeState.NOT_READY
+        : NodeState.READY;
+  }
+
+  boolean nodeAlive(Pod pod) {
+    return pod.node >= 0 && !deadNodes.containsKey(pod.node);
+  }
+
+  /// Scheduling, eviction from dead nodes, and the end of what is terminating.
+  void tick(Instant now) {
+    volumes.values().stream()
+        .filter(volume -> volume.bytes <= LARGEST_VOLUME)
+        .forEach(volume -> volume.capacity = volume.bytes);
+    for (var named : pods.entrySet()) {
+      schedule(named.getKey(), named.getValue(), now);
+      mount(named.getKey(), named.getValue(), now);
+      Instant dead = deadNodes.get(named.getValue().node);
+      if (dead != null) {
+        named.getValue().running = false;
+        if (now.isAfter(dead.plus(NODE_EVICTS_AFTER))) {
+          named.getValue().terminating = true;
+        }
+      }
+    }
+    pods.values().removeIf(p -> p.terminating && (p.node < 0 || !deadNodes.containsKey(p.node)));
+    volumes.entrySet().removeIf(v -> v.getValue().terminating && !pinsVolume(v.getKey()));
+  }
+
+  /// Whether a Pod on a node uses the volume, which then stays although it is being deleted.
+  private boolean pinsVolume(String name) {
+    Pod pod = pods.get(name);
+    return pod != null && pod.node >= 0;
+  }
+
+  private void schedule(String name, Pod pod, Instant now) {
+    Volume volume = volumes.get(name);
+    if (pod.node >= 0 || pod.terminating || volume == null) {
+      return;
+    }
+    int node = volume.node >= 0 ? volume.node : emptiestNode();
+    boolean nowhere =
+        node < 0
+            || unplaceable.contains(pod.template)
+            || volume.terminating
+            || volume.capacity == 0;
+    if (nowhere || deadNodes.containsKey(node)) {
+      pod.trouble = PodState.Trouble.UNSCHEDULABLE;
+      return;
+    }
+    pod.trouble = PodState.Trouble.NONE;
+    pod.node = node;
+    pod.scheduledAt = now;
+    volume.node = node;
+  }
+
+  private void mount(String name, Pod pod, Instant now) {
+    Volume volume = volumes.get(name);
+    if (pod.node >= 0 && !pod.mounted && volume != null) {
+      pod.mounted = !volume.unmountable;
+      boolean stuck = !pod.mounted && now.isAfter(pod.scheduledAt.plus(STUCK_AFTER));
+      pod.trouble = stuck ? PodState.Trouble.STUCK : PodState.Trouble.NONE;
+    }
+  }
+
+  int emptiestNode() {
+    int best = -1;
+    long fewest = Long.MAX_VALUE;
+    for (int node = 0; node < NODES; node++) {
+      int candidate = node;
+      long there = pods.values().stream().filter(p -> p.node == candidate).count();
+      if (!deadNodes.containsKey(node) && there < fewest) {
+        best = node;
+        fewest = there;
+      }
+    }
+    return best;
+  }
+}

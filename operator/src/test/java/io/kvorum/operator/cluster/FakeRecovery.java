@@ -1,0 +1,337 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
+import io.kvorum.operator.cluster.FakeKubernetes.Pod;
+import io.kvorum.operator.cluster.FakeKubernetes.Volume;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.RecoveryState;
+import io.kvorum.operator.model.RestoreJobState;
+import io.kvorum.operator.model.RestoreRecord;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// What a [ClusterSimulation] has for restores, recoveries and suspensions: Jobs, and the Pods and
+/// volumes that lack the cluster's label.
+///
+/// Invariants: no empty cluster is formed in place of a restored one; no Job writes over data or
+/// reads a volume in use; no member is stopped for a recovery while there is a quorum; members of
+/// two clusters never run behind the Services; a recovery deletes no old volume; a suspended member
+/// is not removed.
+final class FakeRecovery {
+
+  /// A restore from a source with this prefix fails.
+  static final String BAD_SOURCE = "bad";
+
+  private static final Duration JOB_TIME = Duration.ofSeconds(8);
+
+  /// A Job; `source` is the hash of the restore's settings, or the survivor.
+  private static final class Job {
+    final String uid;
+    final Step.CreateJob step;
+    final String source;
+    final Instant end;
+    RestoreJobState state;
+
+    Job(String uid, Step.CreateJob step, String source, Instant end) {
+      this.uid = uid;
+      this.step = step;
+      this.source = source;
+      this.end = end;
+      this.state = new RestoreJobState.Active(uid, null);
+    }
+  }
+
+  private final ClusterSimulation world;
+  private final FakeKubernetes kubernetes;
+  private final Map<String, Job> jobs = new TreeMap<>();
+
+  final Map<String, Pod> fencedPods = new TreeMap<>();
+  final Map<String, Volume> fencedVolumes = new TreeMap<>();
+  final Map<String, Volume> retired = new TreeMap<>();
+
+  /// The volumes that a Job has filled and no member has started on, with their source.
+  private final Map<Volume, String> filled = new HashMap<>();
+
+  String clusterId = "c1";
+  boolean nextJobFails;
+
+  /// Whether the cluster was created with a restore.
+  boolean mustRestore;
+
+  /// What the cluster was formed from; empty if it began empty.
+  String restoredFrom = "";
+
+  /// The version of the StoreState that last changed the record of restores and recoveries.
+  private long originVersion;
+
+  FakeRecovery(ClusterSimulation world) {
+    this.world = world;
+    this.kubernetes = world.kubernetes;
+  }
+
+  // ---- what is seen
+
+  /// Jobs and a recovery's new member are read from the API server, for the record at hand.
+  RecoveryState observe(ClusterRecord clusterRecord) {
+    RecoveryRecord recovery = clusterRecord.origin().recovery();
+    RestoreRecord restore = clusterRecord.bootstrapped() ? null : clusterRecord.origin().restore();
+    Job job =
+        jobs.get(recovery != null ? recovery.member() : restore != null ? restore.member() : "");
+    var nodes = new TreeMap<String, String>();
+    kubernetes.pods.forEach((name, pod) -> nodes.put(name, "node-" + pod.node));
+    var ready =
+        new TreeSet<>(recovery == null ? List.<String>of() : recovery.shortfall().lostNodes());
+    kubernetes.deadNodes.keySet().forEach(node -> ready.remove("node-" + node));
+    return new RecoveryState(
+        job == null ? new RestoreJobState.Absent() : job.state,
+        recovery == null ? null : candidate(recovery),
+        0,
+        nodes,
+        ready,
+        fencedVolumes.keySet().stream()
+            .filter(name ->
+                clusterRecord.equals(ClusterRecord.NONE)
+                    && !Objects.requireNonNull(fencedVolumes.get(name)).terminating)
+            .toList());
+  }
+
+  private ObservedMember candidate(RecoveryRecord recovery) {
+    String name = recovery.member();
+    Pod pod = fencedPods.getOrDefault(name, kubernetes.pods.get(name));
+    return new ObservedMember(
+        name,
+        world.desired.naming().serial(name).orElseThrow(),
+        true,
+        Instant.EPOCH,
+        StoreMemberRecord.announced(recovery.peerUrl()),
+        world.podState(pod, pod != null && pod.running),
+        new ReadResult.Known<>(world.volumeState(name)),
+        new MemberHealth.Silent("it was not asked"));
+  }
+
+  @Nullable Volume volume(String name) {
+    return kubernetes.volumes.getOrDefault(name, fencedVolumes.get(name));
+  }
+
+  /// The fenced volumes that a StoreMember has on record, and that so get their labels back.
+  Set<String> unlabelled() {
+    var names = new TreeSet<>(fencedVolumes.keySet());
+    names.removeIf(name -> {
+      FakeKubernetes.Recorded recorded = kubernetes.records.get(name);
+      return recorded == null || recorded.record().volumeUid() == null;
+    });
+    return names;
+  }
+
+  boolean hasJobs() {
+    return !jobs.isEmpty();
+  }
+
+  // ---- what moves by itself
+
+  void tick() {
+    jobs.values().stream()
+        .filter(job -> job.state instanceof RestoreJobState.Active)
+        .forEach(job -> job.state = run(job));
+    fencedPods
+        .values()
+        .removeIf(pod -> pod.terminating && !kubernetes.deadNodes.containsKey(pod.node));
+    fencedVolumes
+        .entrySet()
+        .removeIf(named -> named.getValue().terminating && !fencedPods.containsKey(named.getKey()));
+    fencedPods.forEach(this::runFenced);
+    kubernetes.pods.forEach((name, pod) -> {
+      Volume volume = kubernetes.volumes.getOrDefault(name, retired.get(name));
+      assertThat(
+              volume != null && !pod.terminating && world.store.isOfFormerCluster(volume.identity))
+          .as("two clusters: %s of the old one has a Pod", name)
+          .isFalse();
+    });
+  }
+
+  private RestoreJobState run(Job job) {
+    Volume target = volume(job.step.member());
+    Volume survivor = volume(job.step.survivor());
+    boolean recovers = !job.step.survivor().isEmpty();
+    if (!canMount(target) || (recovers && !canMount(survivor))) {
+      return new RestoreJobState.Active(job.uid, "its volume cannot be mounted");
+    }
+    if (world.now.isBefore(job.end)) {
+      return new RestoreJobState.Active(job.uid, null);
+    }
+    if (nextJobFails
+        || job.source.startsWith(BAD_SOURCE)
+        || (survivor != null && survivor.damaged)) {
+      nextJobFails = false;
+      return new RestoreJobState.Failed(job.uid, Reason.DAMAGED, "the source is damaged");
+    }
+    assertThat(Objects.requireNonNull(target).identity).as("the data under %s", job.step).isNull();
+    assertThat(kubernetes.pods)
+        .as("the Pods beside %s", job.step)
+        .doesNotContainKey(job.step.survivor());
+    if (!filled.computeIfAbsent(target, _ -> job.source).equals(job.source)) {
+      return new RestoreJobState.Failed(
+          job.uid, Reason.DATA_DIR_NOT_EMPTY, "it holds another restore");
+    }
+    return new RestoreJobState.Succeeded(
+        job.uid, new RestoredData(job.source, 42, null, "c-" + job.step.member(), "1s", null));
+  }
+
+  private boolean canMount(@Nullable Volume volume) {
+    return volume != null
+        && !volume.terminating
+        && !volume.unmountable
+        && volume.capacity > 0
+        && !kubernetes.deadNodes.containsKey(volume.node);
+  }
+
+  private void runFenced(String name, Pod pod) {
+    Volume volume = volume(name);
+    if (pod.terminating || pod.running || volume == null || world.now.isBefore(pod.next)) {
+      return;
+    }
+    pod.node = kubernetes.emptiestNode();
+    pod.mounted = true;
+    pod.running = filled.containsKey(volume) || volume.identity != null;
+    volume.node = pod.node;
+  }
+
+  /// Forms the cluster if the volume holds a restore.
+  boolean startsRestored(Volume volume, String url) {
+    String source = filled.remove(volume);
+    if (source != null) {
+      world.store.form(url);
+      restoredFrom = source;
+    }
+    return source != null;
+  }
+
+  void forgetOrigin() {
+    originVersion = kubernetes.stateVersion;
+  }
+
+  void loseJobs() {
+    jobs.clear();
+  }
+
+  // ---- what is done
+
+  void create(Step.CreateJob step) {
+    boolean restores = step.survivor().isEmpty();
+    assertThat(restores && world.store.formed()).as("a second restore by %s", step).isFalse();
+    RestoreRecord restore = kubernetes.clusterRecord.origin().restore();
+    String source = restores ? Objects.requireNonNull(restore).settings() : step.survivor();
+    jobs.computeIfAbsent(
+        step.member(), _ -> new Job(kubernetes.newUid(), step, source, world.now.plus(JOB_TIME)));
+  }
+
+  void delete(Step.DeleteJob step) {
+    jobs.remove(step.member());
+  }
+
+  void createFenced(Step.CreateVolume step) {
+    var volume = new Volume(kubernetes.newUid(), step.bytes(), step.peerScheme());
+    volume.capacity = step.bytes() <= FakeKubernetes.LARGEST_VOLUME ? step.bytes() : 0;
+    fencedVolumes.putIfAbsent(step.member(), volume);
+  }
+
+  void fence(Step.FencePod step) {
+    Map<String, Pod> from = step.fenced() ? kubernetes.pods : fencedPods;
+    Pod pod = from.get(step.member());
+    if (pod != null && pod.uid.equals(step.uid())) {
+      (step.fenced() ? fencedPods : kubernetes.pods).put(step.member(), pod);
+      from.remove(step.member());
+    }
+  }
+
+  void retire(String name) {
+    Volume volume = kubernetes.volumes.remove(name);
+    if (volume != null) {
+      assertThat(kubernetes.records)
+          .as("the StoreMembers of retired volumes")
+          .doesNotContainKey(name);
+      retired.put(name, volume);
+    }
+  }
+
+  void label() {
+    unlabelled()
+        .forEach(name ->
+            kubernetes.volumes.put(name, Objects.requireNonNull(fencedVolumes.remove(name))));
+  }
+
+  /// Refuses as the executor does. A fenced Pod of that name gets its label back.
+  void beforeCreatePod(String name, long version) {
+    if (version < originVersion) {
+      throw new FakeStore.Refused("a restore or recovery has moved on in the meantime");
+    }
+    Pod fenced = fencedPods.remove(name);
+    if (fenced != null) {
+      kubernetes.pods.put(name, fenced);
+      throw new FakeStore.Refused("409 Conflict");
+    }
+  }
+
+  /// At the point of no return the store becomes the new cluster.
+  void beforeSave(ClusterRecord next) {
+    DataOrigin before = kubernetes.clusterRecord.origin();
+    RecoveryRecord committed = next.origin().committedRecovery();
+    if (!next.origin().equals(before)) {
+      originVersion = kubernetes.stateVersion + 1;
+    }
+    if (committed != null
+        && !Objects.equals(next.clusterId(), kubernetes.clusterRecord.clusterId())) {
+      assertThat(kubernetes.pods).as("two clusters: the old Pods at the switch").isEmpty();
+      Volume volume = Objects.requireNonNull(fencedVolumes.get(committed.member()));
+      assertThat(filled.remove(volume))
+          .as("the data of the new cluster")
+          .isEqualTo(committed.survivor());
+      clusterId = Objects.requireNonNull(next.clusterId());
+      volume.identity = world.store.formAnew(committed.peerUrl());
+    }
+  }
+
+  /// Checks a step of the operator that leads.
+  void check(Step step) {
+    RecoveryRecord recovery = kubernetes.clusterRecord.origin().recovery();
+    if (recovery != null
+        && step instanceof Step.DeletePod
+        && kubernetes.pods.containsKey(step.member())
+        && world.desired.replicas() > 0) {
+      assertThat(world.hasQuorum()).as("a quorum answers at %s", step).isFalse();
+    }
+    Volume volume = kubernetes.volumes.getOrDefault(step.member(), retired.get(step.member()));
+    if (step instanceof Step.DeleteVolume && volume != null) {
+      assertThat(recovery != null || world.store.isOfFormerCluster(volume.identity))
+          .as("an old volume is deleted by %s", step)
+          .isFalse();
+    }
+    Pod pod = kubernetes.pods.get(step.member());
+    if (step instanceof Step.RemoveMember
+        && pod != null
+        && world.desired.suspendedMembers().contains(step.member())) {
+      assertThat(pod.role)
+          .as("a suspended member at %s", step)
+          .isNotEqualTo(PodState.Role.SUSPENDED);
+    }
+  }
+}

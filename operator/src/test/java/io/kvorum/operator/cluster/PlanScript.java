@@ -1,0 +1,387 @@
+package io.kvorum.operator.cluster;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StorageSpec;
+import io.kvorum.operator.cluster.status.Stall;
+import io.kvorum.operator.members.SuspensionRules;
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.MemberListEntry;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.PodState.NodeState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryState;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.model.VolumeState;
+import io.kvorum.testkit.Golden;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Reads one observation as text and answers with the step the planner takes on it, and with what a
+/// person has to do.
+///
+/// `desired`, `cluster` and `list` lines change the defaults, which are a formed cluster of three
+/// that nothing is done to; an `operation` line is a StoreOperation; every other line is a member:
+/// its name, then words.
+final class PlanScript {
+
+  private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));
+
+  private final Map<String, String> desired = new HashMap<>();
+  private final Map<String, String> cluster = new HashMap<>();
+  private final List<ObservedMember> members = new ArrayList<>();
+  private final List<MemberListEntry> listed = new ArrayList<>();
+  private final List<OperationRequest> requests = new ArrayList<>();
+  private final Naming naming = new Naming("demo", "default");
+  private String unknown = "";
+  private String leader = "";
+
+  private PlanScript() {}
+
+  static String plan(Golden.Case command) {
+    var script = new PlanScript();
+    List<Map<String, String>> lines = new ArrayList<>();
+    for (String line : command.input().lines().toList()) {
+      lines.add(words(line));
+    }
+    return script.step(lines) + "\n";
+  }
+
+  private static Map<String, String> words(String line) {
+    var words = new HashMap<String, String>();
+    String[] parts = line.trim().split(" +", -1);
+    words.put("", parts[0]);
+    for (int i = 1; i < parts.length; i++) {
+      int equals = parts[i].indexOf('=');
+      words.put(
+          equals < 0 ? parts[i] : parts[i].substring(0, equals),
+          equals < 0 ? "" : parts[i].substring(equals + 1));
+    }
+    return words;
+  }
+
+  private String step(List<Map<String, String>> lines) {
+    for (var line : lines) {
+      if (line.containsKey("leader")) {
+        leader = id(line);
+      }
+    }
+    for (var line : lines) {
+      switch (line.getOrDefault("", "")) {
+        case "desired" -> desired.putAll(line);
+        case "cluster" -> cluster.putAll(line);
+        case "list" -> unknown = "the call timed out";
+        case "operation" -> requests.add(request(line));
+        default -> member(line);
+      }
+    }
+    return StepText.of(Planner.next(desired(), observed()).step())
+        + Stall.of(desired(), observed())
+            .map(stall -> "\nStalled %s — %s".formatted(stall.reason().text(), stall.why()))
+            .orElse("")
+        + SuspensionRules.refusal(desired(), observed())
+            .map("\nSuspensionRefused — "::concat)
+            .orElse("");
+  }
+
+  /// `replace=MEMBER` or `move=MEMBER`; `running` or `waiting`, with its age. Or `recover=MEMBER`.
+  private OperationRequest request(Map<String, String> line) {
+    if (line.containsKey("recover")) {
+      String name = "op" + (requests.size() + 1);
+      return new OperationRequest(
+          name,
+          name,
+          OperationType.RECOVER_QUORUM,
+          line.getOrDefault("recover", ""),
+          OperationRequest.Progress.NONE,
+          null,
+          line.getOrDefault("confirm", "c1"));
+    }
+    boolean moves = line.containsKey("move");
+    String member = line.getOrDefault(moves ? "move" : "replace", "");
+    String age = line.getOrDefault("running", line.get("waiting"));
+    String doing = moves ? "transferring leadership to " : "a new member is replacing ";
+    return new OperationRequest(
+        "op" + (requests.size() + 1),
+        "u",
+        moves ? OperationType.MOVE_LEADER : OperationType.REPLACE_MEMBER,
+        member,
+        line.containsKey("running")
+            ? new OperationRequest.Progress(
+                OperationRequest.Phase.RUNNING,
+                Reason.RUNNING,
+                doing + member,
+                member,
+                id(Map.of("", member)))
+            : OperationRequest.Progress.NONE,
+        age == null ? null : ago(age),
+        "");
+  }
+
+  private static String id(Map<String, String> line) {
+    String name = line.getOrDefault("", "");
+    return line.getOrDefault("id", "id" + name.substring(name.lastIndexOf('-') + 1));
+  }
+
+  private DesiredState desired() {
+    return new DesiredState(
+        naming,
+        Integer.parseInt(desired.getOrDefault("replicas", "3")),
+        Integer.parseInt(desired.getOrDefault("maxLearners", "2")),
+        desired.containsKey("paused"),
+        desired.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP,
+        new DesiredState.Templates("t1", "t1s"),
+        Long.parseLong(desired.getOrDefault("volume", "100")),
+        new DesiredState.Retention(
+            desired.containsKey("keepOnScaleDown"), desired.containsKey("keepOnReplace"), true),
+        StorageSpec.ExistingVolumes.valueOf(desired.getOrDefault("existingVolumes", "WAIT")),
+        desired.containsKey("window") ? List.of(window()) : List.of(),
+        new DesiredState.FailurePolicy(
+            !desired.containsKey("manual"),
+            Duration.ofMinutes(5),
+            !desired.containsKey("waitForNode"),
+            5,
+            Duration.ofMinutes(10)),
+        desired.get("restore"),
+        desired.containsKey("upstream"),
+        "pod",
+        Optional.ofNullable(cluster.get("suspend")).stream()
+            .flatMap(names -> Stream.of(names.split(",", -1)))
+            .collect(Collectors.toSet()),
+        null);
+  }
+
+  /// An hour of a day, of which the present moment is the first.
+  private MaintenanceWindow window() {
+    DayOfWeek day = DayOfWeek.valueOf(desired.getOrDefault("window", ""));
+    return new MaintenanceWindow(
+        Set.of(day), LocalTime.MIDNIGHT, Duration.ofHours(1), ZoneOffset.UTC);
+  }
+
+  private ObservedState observed() {
+    boolean formed = !cluster.containsKey("new");
+    int voters = (int) listed.stream().filter(l -> !l.learner()).count();
+    int most = Math.max(voters, Math.max(1, desired().replicas()));
+    int budget = Math.min(Situation.quorum(most), most - 1);
+    return new ObservedState(
+        NOW,
+        clusterRecord(formed, voters),
+        new ObservedState.Supports(
+            true,
+            true,
+            Optional.ofNullable(cluster.get("formerService")).stream().toList(),
+            OptionalInt.of(Integer.parseInt(cluster.getOrDefault("budget", "" + budget))),
+            ObservedState.BootstrapState.valueOf(
+                cluster.getOrDefault("configMap", formed ? "EXISTING" : "NEW")),
+            false,
+            List.of(),
+            false),
+        members,
+        unknown.isEmpty() ? new ReadResult.Known<>(listed) : new ReadResult.Unknown<>(unknown),
+        "c1",
+        leftovers(),
+        new ObservedState.Refused(
+            Optional.ofNullable(cluster.get("podRefused"))
+                .map(why -> why.replace('_', ' '))
+                .orElse(null),
+            Map.of()),
+        requests,
+        RecoveryState.NONE,
+        CertificateState.NONE,
+        Optional.ofNullable(cluster.get("rolloutAhead")).stream().toList());
+  }
+
+  private ObservedState.Leftovers leftovers() {
+    String stray = cluster.get("stray");
+    String volume = cluster.get("orphan");
+    return new ObservedState.Leftovers(
+        stray == null ? List.of() : List.of(new ObservedState.Stray(stray, "u", false)),
+        new TreeMap<>(volume == null ? Map.of() : Map.of(volume, Scheme.HTTP)),
+        Integer.parseInt(cluster.getOrDefault("highestVolume", "0")),
+        new ObservedState.Earlier(
+            List.of(),
+            false,
+            Stream.of(cluster.getOrDefault("earlier", "").split(";", -1))
+                .filter(volumes -> !volumes.isEmpty())
+                .map(volumes -> List.of(volumes.split(",", -1)))
+                .toList()));
+  }
+
+  private ClusterRecord clusterRecord(boolean formed, int voters) {
+    String[] operation = cluster.getOrDefault("op", "").split(":", -1);
+    String[] replaced = cluster.getOrDefault("replaced", "").split(":", -1);
+    return new ClusterRecord(
+        formed,
+        formed ? "c1" : null,
+        Integer.parseInt(cluster.getOrDefault("serial", "3")),
+        operation.length < 2
+            ? null
+            : new ClusterRecord.Operation(
+                1,
+                ChangeType.valueOf(operation[0]),
+                operation[1],
+                ago(operation.length > 2 ? operation[2] : "0m"),
+                "test"),
+        replaced.length < 2
+            ? null
+            : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test"),
+        1,
+        DataOrigin.NONE,
+        new ClusterRecord.LastSeen(
+            Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
+            desired().replicas() > 0,
+            "pod",
+            0));
+  }
+
+  private static Instant ago(String minutes) {
+    return NOW.minus(Duration.ofMinutes(Long.parseLong(minutes.replace("m", ""))));
+  }
+
+  private void member(Map<String, String> line) {
+    String name = line.getOrDefault("", "");
+    boolean learner = line.containsKey("learner");
+    MemberHealth health = health(line, learner);
+    Scheme scheme = line.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP;
+    boolean foreign = naming.serial(name).isEmpty();
+    if (!line.containsKey("unlisted")) {
+      String url = foreign ? "http://" + name + ":2380" : naming.peerUrl(name, scheme);
+      listed.add(
+          new MemberListEntry(
+              id(line), line.containsKey("unstarted") ? "" : name, url, learner, health));
+    }
+    if (!foreign && !line.containsKey("norecord")) {
+      members.add(
+          new ObservedMember(
+              name,
+              naming.serial(name).orElseThrow(),
+              line.containsKey("seed"),
+              ago(line.getOrDefault("age", "60m")),
+              record(line, learner),
+              pod(line),
+              volume(line),
+              health));
+    }
+  }
+
+  private MemberHealth health(Map<String, String> line, boolean learner) {
+    if (line.containsKey("silent")) {
+      return new MemberHealth.Silent("refused");
+    }
+    if (line.containsKey("wrongCluster")) {
+      return new MemberHealth.WrongCluster("c9");
+    }
+    return new MemberHealth.Up(
+        line.getOrDefault("answersAs", id(line)),
+        line.containsKey("leaderless") ? "" : leader,
+        learner);
+  }
+
+  private StoreMemberRecord record(Map<String, String> line, boolean learner) {
+    String url =
+        naming.peerUrl(
+            line.getOrDefault("", ""), line.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP);
+    @Nullable String memberId = line.containsKey("noId") ? null : id(line);
+    @Nullable String volume = line.containsKey("noVolume") ? null : "v";
+    if (line.containsKey("suspect")) {
+      return new StoreMemberRecord(
+          MemberPhase.UNREACHABLE,
+          url,
+          memberId,
+          volume,
+          new StoreMemberRecord.Outage(ago(line.getOrDefault("suspect", "")), NOW),
+          line.getOrDefault("because", "").replace('_', ' '));
+    }
+    if (line.containsKey("gone")) {
+      return new StoreMemberRecord(
+          MemberPhase.REMOVED, url, memberId, volume, null, "it is no longer in the member list");
+    }
+    MemberPhase phase =
+        memberId == null ? MemberPhase.JOINING : learner ? MemberPhase.LEARNER : MemberPhase.VOTER;
+    return new StoreMemberRecord(phase, url, memberId, volume, null, "");
+  }
+
+  private static ReadResult<VolumeState> volume(Map<String, String> line) {
+    long bytes = Long.parseLong(line.getOrDefault("bytes", "100"));
+    long capacity = Long.parseLong(line.getOrDefault("capacity", "" + bytes));
+    return switch (line.getOrDefault("volume", "ok")) {
+      case "unknown" -> new ReadResult.Unknown<>("the call timed out");
+      case "gone" -> new ReadResult.Known<>(new VolumeState.Absent());
+      case "other" ->
+          new ReadResult.Known<>(new VolumeState.Present("w", false, false, bytes, capacity));
+      case "foreign" -> new ReadResult.Known<>(new VolumeState.Foreign());
+      case "lost" ->
+          new ReadResult.Known<>(new VolumeState.Present("v", false, true, bytes, capacity));
+      case "deleting" ->
+          new ReadResult.Known<>(new VolumeState.Present("v", true, false, bytes, capacity));
+      default ->
+          new ReadResult.Known<>(new VolumeState.Present("v", false, false, bytes, capacity));
+    };
+  }
+
+  private static PodState.Role role(Map<String, String> line) {
+    if (line.containsKey("suspended")) {
+      return PodState.Role.SUSPENDED;
+    }
+    return line.containsKey("learner") || line.containsKey("labelledLearner")
+        ? PodState.Role.LEARNER
+        : PodState.Role.VOTER;
+  }
+
+  private PodState pod(Map<String, String> line) {
+    String pod = line.getOrDefault("pod", line.containsKey("silent") ? "running" : "ready");
+    if (pod.equals("none")) {
+      return new PodState.Absent();
+    }
+    PodState.Phase phase =
+        switch (pod) {
+          case "pending" -> PodState.Phase.PENDING;
+          case "finished" -> PodState.Phase.FINISHED;
+          default -> PodState.Phase.RUNNING;
+        };
+    String exit = line.get("exit");
+    return new PodState.Present(
+        "u",
+        line.containsKey("terminating"),
+        phase,
+        pod.equals("ready"),
+        line.getOrDefault("template", line.containsKey("https") ? "t1s" : "t1"),
+        role(line),
+        NodeState.valueOf(line.getOrDefault("node", "READY")),
+        PodState.Trouble.valueOf(line.getOrDefault("trouble", "NONE")),
+        Integer.parseInt(line.getOrDefault("restarts", "0")),
+        exit == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(exit)),
+        Stream.of(line.getOrDefault("toldOf", "demo-1,demo-2,demo-3").split(",", -1))
+            .map(name ->
+                naming.peerUrl(name, line.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP))
+            .collect(Collectors.toSet()),
+        line.getOrDefault("zone", ""));
+  }
+}

@@ -1,0 +1,188 @@
+package io.kvorum.operator.cluster;
+
+import static io.kvorum.operator.cluster.PlannerSimulationTest.sound;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.testkit.Seeds;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+/// Seeded simulations of restores, recoveries and suspensions, and the planted bugs that they find.
+final class RecoverySimulationTest {
+
+  private static final int SEEDS = 12;
+  private static final int SEEDS_FOR_A_BUG = 300;
+
+  @Test
+  void restore_endsInAWholeClusterWithTheData() {
+    Seeds.forEach(
+        SEEDS, random -> new RecoveryScenario(random, PlannerSimulationTest::sound).restore());
+  }
+
+  @Test
+  void lostQuorum_endsInOneWholeCluster() {
+    Seeds.forEach(
+        SEEDS, random -> new RecoveryScenario(random, PlannerSimulationTest::sound).recover());
+  }
+
+  @Test
+  void lostQuorum_endsInOneWholeClusterThoughTheStoreStateIsLost() {
+    Seeds.forEach(
+        SEEDS,
+        random ->
+            new RecoveryScenario(random, PlannerSimulationTest::sound).recoverWithLostState());
+  }
+
+  @Test
+  void suspendedMember_staysAMember() {
+    Seeds.forEach(
+        SEEDS, random -> new RecoveryScenario(random, PlannerSimulationTest::sound).suspend());
+  }
+
+  /// It found a resumed Pod on a lost node that kept its member from being replaced.
+  @Test
+  void rareSuspension_ends() {
+    new RecoveryScenario(new SplittableRandom(332), PlannerSimulationTest::sound).suspend();
+  }
+
+  /// `sign` is a part of the violation that the bug must cause.
+  private record Bug(
+      String name,
+      Consumer<RecoveryScenario> scenario,
+      BiFunction<DesiredState, ObservedState, Step> planner,
+      String sign) {}
+
+  @TestFactory
+  Stream<DynamicTest> plantedBugsAreFound() {
+    return Stream.of(
+            new Bug(
+                "a restore ends with its spec",
+                RecoveryScenario::restore,
+                RecoverySimulationTest::forgetsRestore,
+                "an empty cluster"),
+            new Bug(
+                "the old members are not stopped",
+                RecoveryScenario::recover,
+                RecoverySimulationTest::leavesPodsRunning,
+                "the Pods beside"),
+            new Bug(
+                "a quorum that returns is not noticed",
+                RecoveryScenario::recover,
+                RecoverySimulationTest::deaf,
+                "a quorum answers"),
+            new Bug(
+                "old volumes are cleaned up",
+                RecoveryScenario::recover,
+                RecoverySimulationTest::cleansUp,
+                "an old volume is deleted"),
+            new Bug(
+                "a suspended member counts as failed",
+                RecoveryScenario::suspend,
+                RecoverySimulationTest::replacesSuspended,
+                "a suspended member"))
+        .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug)));
+  }
+
+  private static void assertFound(Bug bug) {
+    for (int seed = 1; seed <= SEEDS_FOR_A_BUG; seed++) {
+      try {
+        bug.scenario().accept(new RecoveryScenario(new SplittableRandom(seed), bug.planner()));
+      } catch (AssertionError found) {
+        if (String.valueOf(found.getMessage()).contains(bug.sign())) {
+          // It is the bug that was found only if the same world is passed without it.
+          bug.scenario()
+              .accept(
+                  new RecoveryScenario(new SplittableRandom(seed), PlannerSimulationTest::sound));
+          return;
+        }
+      }
+    }
+    fail("%d seeds did not find it", SEEDS_FOR_A_BUG);
+  }
+
+  private static Step forgetsRestore(DesiredState desired, ObservedState o) {
+    ClusterRecord r = o.clusterRecord();
+    ClusterRecord forgot = r.with(DataOrigin.NONE);
+    return sound(
+        desired,
+        desired.restore() == null
+            ? PlannerSimulationTest.with(o, o.members(), forgot, o.membership())
+            : o);
+  }
+
+  private static Step leavesPodsRunning(DesiredState desired, ObservedState o) {
+    return sound(
+        desired,
+        o.clusterRecord().origin().recovery() == null
+            ? o
+            : BuggyPlanners.withMembers(o, m -> withPod(m, new PodState.Absent())));
+  }
+
+  private static Step deaf(DesiredState desired, ObservedState o) {
+    if (o.clusterRecord().origin().recovery() == null) {
+      return sound(desired, o);
+    }
+    List<ObservedMember> down =
+        o.members().stream()
+            .map(m -> PlannerSimulationTest.with(m, new MemberHealth.Silent("not asked")))
+            .toList();
+    ObservedState unheard =
+        PlannerSimulationTest.with(
+            o, down, o.clusterRecord(), new ReadResult.Unknown<>("not asked"));
+    return sound(desired, BuggyPlanners.withPods(unheard, RecoverySimulationTest::unready));
+  }
+
+  private static PodState.Present unready(PodState.Present p) {
+    return new PodState.Present(
+        p.uid(),
+        p.terminating(),
+        p.phase(),
+        false,
+        p.template(),
+        p.role(),
+        p.node(),
+        p.trouble(),
+        p.restarts(),
+        p.exitCode(),
+        p.initialPeerUrls(),
+        p.zone());
+  }
+
+  private static Step cleansUp(DesiredState desired, ObservedState o) {
+    Step step = sound(desired, o);
+    return step instanceof Step.RetireVolume
+        ? new Step.DeleteVolume(step.member(), "", "tidy")
+        : step;
+  }
+
+  private static Step replacesSuspended(DesiredState desired, ObservedState o) {
+    var s = new Situation(desired, o);
+    return s.ownVoters().stream()
+        .filter(
+            listed -> listed.member() != null && listed.member().isSuspended() && s.mayLose(listed))
+        .findFirst()
+        .<Step>map(listed -> new Step.RemoveMember(listed.name(), listed.entry().id(), "hasty"))
+        .orElseGet(() -> sound(desired, o));
+  }
+
+  private static ObservedMember withPod(ObservedMember m, PodState pod) {
+    return new ObservedMember(
+        m.name(), m.serial(), m.seed(), m.createdAt(), m.record(), pod, m.volume(), m.health());
+  }
+}

@@ -1,0 +1,57 @@
+package io.kvorum.operator.cluster;
+
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.Step;
+import java.util.stream.Collectors;
+
+/// A step as golden scripts show it.
+final class StepText {
+
+  private StepText() {}
+
+  static String of(Step step) {
+    return subject(step) + " — " + step.reason();
+  }
+
+  private static String subject(Step step) {
+    return switch (step) {
+      case Step.ApplyDisruptionBudget s -> "ApplyDisruptionBudget " + s.minAvailable();
+      case Step.ApplyBootstrapState s -> "ApplyBootstrapState " + s.state();
+      case Step.UpdateClusterState s -> "UpdateClusterState " + clusterRecord(s.clusterRecord());
+      case Step.CreateStoreMember s ->
+          "CreateStoreMember " + s.member() + (s.seed() ? " seed " : " ") + s.peerUrl();
+      case Step.UpdateMemberState s ->
+          "UpdateMemberState " + s.member() + " " + s.record().phase().text();
+      case Step.UpdateOperationStatus s -> "UpdateOperationStatus " + s.progress().reason().text();
+
+      case Step.ExpandVolume s -> "ExpandVolume " + s.member() + " to " + s.bytes();
+
+      case Step.CreatePod s ->
+          "CreatePod %s %s %s [%s]%s"
+              .formatted(
+                  s.member(),
+                  s.role().text(),
+                  s.startsAs() == Step.StartsAs.EXISTING ? "existing" : "as-told",
+                  s.initialCluster().stream()
+                      .map(i -> i.name() + "=" + i.peerUrl().replaceFirst("://.*", ""))
+                      .collect(Collectors.joining(" ")),
+                  s.predecessor().isEmpty() ? "" : " for " + s.predecessor());
+
+      case Step.LabelPod s -> "LabelPod " + s.member() + " " + s.role().text();
+
+      case Step.CreateFencedVolume s -> subject(s.volume()) + " fenced";
+      case Step.CreateFencedPod s -> subject(s.pod()) + " fenced";
+      case Step.FencePod s -> (s.fenced() ? "FencePod " : "UnfencePod ") + s.member();
+
+      case Step.MoveLeader s -> "MoveLeader " + s.from() + " to " + s.to();
+
+      case Step.UpdatePeerUrl s -> "UpdatePeerUrl " + s.member() + " " + s.peerUrl();
+      default -> (step.action().text() + " " + step.member()).strip();
+    };
+  }
+
+  private static String clusterRecord(ClusterRecord clusterRecord) {
+    ClusterRecord.Operation operation = clusterRecord.operation();
+    return operation == null ? "no operation" : operation.type().text() + " " + operation.target();
+  }
+}

@@ -1,0 +1,182 @@
+package io.kvorum.operator.cluster.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.Decision;
+import io.kvorum.operator.model.MemberDetails;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.MemberListEntry;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.PodState.Trouble;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.objects.ClusterSettings;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// The status of a cluster with one healthy voter and one learner.
+final class StatusBuilderTest {
+
+  private static final ClusterSettings SETTINGS = Demo.settings("replicas: 2");
+
+  @Test
+  void degraded_staysFalse_whileLearnerTakesItsTime() {
+    assertThat(degraded(0, Trouble.NONE)).isEqualTo("False AsExpected no member has a problem");
+  }
+
+  @Test
+  void degraded_names_learnerWhoseContainerEndsAgainAndAgain() {
+    assertThat(degraded(2, Trouble.NONE))
+        .isEqualTo("True Restarting Pod demo-2: it has not started; see kubectl logs demo-2");
+  }
+
+  @Test
+  void degraded_names_learnerWithoutImage() {
+    assertThat(degraded(0, Trouble.IMAGE)).startsWith("True ImagePullFailed Pod demo-2: ");
+  }
+
+  @Test
+  void zoneThatHoldsAQuorum_isNamed() {
+    assertThat(status(0, Trouble.NONE).warnings())
+        .contains(
+            new Finding(
+                Reason.QUORUM_IN_ONE_ZONE,
+                "zone north has 1 of 1 voters; the cluster loses quorum if that zone fails"));
+  }
+
+  @Test
+  void whatTurnsBad_isNewsOnce() {
+    StoreClusterStatus well = status(0, Trouble.NONE);
+    StoreClusterStatus bad = status(0, Trouble.IMAGE);
+    assertThat(StatusBuilder.news(well, bad))
+        .containsExactly(
+            ConditionList.finding(bad.conditions(), ConditionType.STALLED).orElseThrow());
+    assertThat(StatusBuilder.news(bad, bad)).isEmpty();
+    assertThat(StatusBuilder.news(bad, well)).isEmpty();
+  }
+
+  @Test
+  void storeThatAsksTheOperatorForAUser_isStalled() {
+    var refused = new MemberHealth.Silent("INVALID_ARGUMENT: etcdserver: user name is empty");
+    var members = List.of(member(1, MemberPhase.VOTER, pod(0, Trouble.NONE), refused));
+
+    assertThat(
+            condition(
+                ConditionType.STALLED,
+                status(
+                    members,
+                    new ReadResult.Unknown<>("no voter answers"),
+                    Map.of(),
+                    refused.why())))
+        .startsWith("True Authentication")
+        .contains("etcdctl auth disable");
+  }
+
+  @Test
+  void degraded_staysFalse_ifAClusterIsWokenWhileItsOldPodTerminates() {
+    var silent = new MemberHealth.Silent("refused");
+    var members = List.of(member(1, MemberPhase.VOTER, pod(0, Trouble.NONE, true), silent));
+    var old = new MemberDetails(null, null, 0, 0, List.of(), null, Instant.EPOCH.minusSeconds(600));
+
+    assertThat(
+            condition(
+                ConditionType.DEGRADED,
+                status(
+                    members, new ReadResult.Unknown<>("no answer"), Map.of("demo-1", old), null)))
+        .startsWith("False");
+  }
+
+  private static String degraded(int restarts, Trouble trouble) {
+    return condition(ConditionType.DEGRADED, status(restarts, trouble));
+  }
+
+  private static StoreClusterStatus status(int restarts, Trouble trouble) {
+    var up = new MemberHealth.Up("1", "1", false);
+    var silent = new MemberHealth.Silent("refused");
+    var members =
+        List.of(
+            member(1, MemberPhase.VOTER, pod(0, Trouble.NONE), up),
+            member(2, MemberPhase.LEARNER, pod(restarts, trouble), silent));
+    var list =
+        List.of(
+            new MemberListEntry("1", "demo-1", url(1), false, up),
+            new MemberListEntry("2", "", url(2), true, silent));
+    return status(members, new ReadResult.Known<>(list), Map.of(), null);
+  }
+
+  private static StoreClusterStatus status(
+      List<ObservedMember> members,
+      ReadResult<List<MemberListEntry>> list,
+      Map<String, MemberDetails> details,
+      @Nullable String accessDenied) {
+    var decision = new Decision(new Step.Wait("demo-2 starts as a learner"), List.of());
+    return StatusBuilder.of(
+        Demo.cluster(""),
+        SETTINGS,
+        Demo.observed(
+            ClusterRecord.NONE.formed("c1").allocate(2), members, list, CertificateState.NONE),
+        details,
+        new StepResult(decision, new StepOutcome.Nothing(), accessDenied));
+  }
+
+  private static String condition(ConditionType type, StoreClusterStatus status) {
+    Condition found = ConditionList.find(status.conditions(), type).orElseThrow();
+    return "%s %s %s".formatted(found.getStatus(), found.getReason(), found.getMessage());
+  }
+
+  private static ObservedMember member(
+      int serial, MemberPhase phase, PodState pod, MemberHealth health) {
+    return new ObservedMember(
+        "demo-" + serial,
+        serial,
+        serial == 1,
+        Instant.EPOCH,
+        new StoreMemberRecord(phase, url(serial), "" + serial, "v", null, ""),
+        pod,
+        new ReadResult.Known<>(new VolumeState.Present("v", false, false, 100, 100)),
+        health);
+  }
+
+  private static PodState pod(int restarts, Trouble trouble) {
+    return pod(restarts, trouble, false);
+  }
+
+  private static PodState pod(int restarts, Trouble trouble, boolean terminating) {
+    return new PodState.Present(
+        "u",
+        terminating,
+        PodState.Phase.RUNNING,
+        restarts == 0 && trouble == Trouble.NONE,
+        "t",
+        PodState.Role.VOTER,
+        PodState.NodeState.READY,
+        trouble,
+        restarts,
+        OptionalInt.empty(),
+        Set.of(url(1), url(2)),
+        "north");
+  }
+
+  private static String url(int serial) {
+    return SETTINGS.naming().peerUrl("demo-" + serial, SETTINGS.desired().peerScheme());
+  }
+}

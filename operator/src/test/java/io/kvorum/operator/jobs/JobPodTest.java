@@ -1,0 +1,114 @@
+package io.kvorum.operator.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.JobSpec;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodPolicy;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/// A Job's Pod starts from the members' settings.
+final class JobPodTest {
+  private static final String MEMBERS =
+      """
+      resources: {requests: {memory: 2Gi}},
+      podTemplate: {metadata: {labels: {from: members, team: a}}, spec: {
+        nodeSelector: {from: members, pool: db}, securityContext: {runAsUser: 7}, affinity: null,
+        initContainers: [{name: prepare, image: busybox, volumeMounts: [{name: data, mountPath: /data}]}],
+        containers: [{name: agent, image: agent}, {name: store, env: [{name: PROXY, value: p}]}]}}
+      """;
+
+  private static CtlJob job(PodPolicy policy, String cluster, String own) {
+    return new CtlJob(
+        ClusterSettings.of(Demo.cluster(cluster), policy),
+        Serialization.unmarshal("---\n{" + own + "}", JobSpec.class),
+        List.of("inspect"));
+  }
+
+  private static io.fabric8.kubernetes.api.model.PodTemplateSpec pod(String cluster, String own) {
+    return job(PodPolicy.DEFAULT, cluster, own)
+        .build(Demo.cluster(cluster), "job")
+        .getSpec()
+        .getTemplate();
+  }
+
+  @Test
+  void job_followsTheMembers_withoutTheirSidecars() {
+    PodSpec pod = pod(MEMBERS, "").getSpec();
+    assertThat(pod.getNodeSelector()).containsEntry("pool", "db");
+    assertThat(pod.getSecurityContext().getRunAsUser()).isEqualTo(7);
+    assertThat(pod.getInitContainers()).map(Container::getName).containsExactly("prepare");
+    assertThat(pod.getVolumes())
+        .filteredOn(each -> each.getName().equals("data"))
+        .singleElement()
+        .as("what the init container mounts")
+        .matches(each -> each.getEmptyDir() != null);
+    assertThat(pod.getContainers())
+        .singleElement()
+        .extracting(Serialization::asJson)
+        .asString()
+        .contains("\"store\"", "PROXY", "2Gi");
+  }
+
+  @Test
+  void whatWouldBreakAJob_isLeftOut_andTheRestStays() {
+    var pod =
+        pod(
+            """
+            podTemplate: {metadata: {labels: {app: x, team: a}}, spec: {
+              restartPolicy: Always, nodeSelector: {pool: db},
+              affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [
+                {topologyKey: host, labelSelector: {matchLabels: {app: x}}}]}},
+              containers: [{name: store, env: [{name: ETCDCTL_CACERT, value: c}, {name: RESULT_FILE, value: r}]}]}}
+            """,
+            "");
+    assertThat(pod.getMetadata().getLabels()).containsKey("team").doesNotContainKey("app");
+    assertThat(pod.getSpec().getRestartPolicy()).isEqualTo("Never");
+    assertThat(pod.getSpec().getNodeSelector()).containsKey("pool");
+    assertThat(Serialization.asJson(pod.getSpec()))
+        .contains("RESULT_FILE")
+        .doesNotContain("ETCDCTL");
+  }
+
+  @Test
+  void laterLayer_wins() {
+    String layer =
+        "resources: {requests: {memory: %s}}, podTemplate: {metadata: {labels: {from: %2$s}}, spec: {nodeSelector: {from: %2$s}}}";
+    String cluster =
+        MEMBERS + ", job: {image: tools, %s}".formatted(layer.formatted("3Gi", "cluster"));
+    assertThat(pod(cluster, "").getSpec().getNodeSelector()).containsEntry("from", "cluster");
+    var pod = pod(cluster, layer.formatted("4Gi", "own"));
+    assertThat(pod.getMetadata().getLabels())
+        .containsEntry("from", "own")
+        .containsEntry("team", "a");
+    assertThat(pod.getSpec().getNodeSelector()).isEqualTo(Map.of("from", "own", "pool", "db"));
+    assertThat(Serialization.asJson(pod.getSpec().getContainers())).contains("\"tools\"", "4Gi");
+  }
+
+  @Test
+  void limitsOfTheOperator_applyToEveryLayer() {
+    var strict = new PodPolicy("store", List.of(), false, false, "local");
+    String admin = "podTemplate: {spec: {serviceAccountName: admin}}";
+    assertThat(job(strict, admin, "").refusal())
+        .get()
+        .asString()
+        .endsWith("StoreCluster's spec.podTemplate.spec.serviceAccountName");
+    assertThat(job(strict, "job: {" + admin + "}", "").refusal())
+        .get()
+        .asString()
+        .endsWith("spec.job.podTemplate.spec.serviceAccountName");
+    assertThat(job(strict, "", "podTemplate: {spec: {nodeSelector: {a: b}}}").refusal()).isEmpty();
+    assertThat(
+            job(new PodPolicy("store", List.of("store"), true, false, "local"), MEMBERS, "")
+                .refusal())
+        .get()
+        .asString()
+        .startsWith("the image busybox");
+  }
+}

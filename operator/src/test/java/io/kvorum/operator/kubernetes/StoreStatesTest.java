@@ -1,0 +1,128 @@
+package io.kvorum.operator.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupType;
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
+import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.crds.StoreState;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.backup.ArchiveCoverage;
+import io.kvorum.operator.backup.ScheduleMemory;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.RestoreRecord;
+import io.kvorum.testkit.Golden;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/// Later operators must read what this one stores. If a rename changes a golden file here, keep the
+/// old name with `@JsonProperty`.
+final class StoreStatesTest {
+  private static final Instant TIME = Instant.parse("2026-01-01T00:00:00.5Z");
+  private static final Finding FAILURE = new Finding(Reason.ACCESS_DENIED, "bad key");
+
+  @Test
+  void recordOfACluster() {
+    var data = new RestoredData("s3://safe", 7, TIME, "b2", "1500ms", "a warning");
+    var recovery =
+        new RecoveryRecord(
+            "u",
+            "demo-1",
+            "a1",
+            "demo-4",
+            "https://p",
+            new RecoveryRecord.Shortfall(1, List.of("n2")),
+            RecoveryRecord.Stage.UNDOING,
+            data,
+            9,
+            FAILURE);
+    var restore =
+        new RestoreRecord(
+            "demo-1",
+            "hash",
+            new RestoreRecord.Failure("j", Reason.DAMAGED, "x.db", 2, TIME),
+            data);
+    assertStored(
+        "cluster",
+        new ClusterRecord(
+            true,
+            "c1",
+            4,
+            new ClusterRecord.Operation(5, ChangeType.REPLACE_MEMBER, "demo-2", TIME, "it is down"),
+            new ClusterRecord.Replacement("demo-2", TIME, "it is down"),
+            5,
+            new DataOrigin(
+                restore, recovery, recovery.copied(data, 9).at(RecoveryRecord.Stage.DONE)),
+            new ClusterRecord.LastSeen(3, true, Demo.settings("").desired().podSettings(), 8)));
+  }
+
+  @Test
+  void memoryOfASchedule() {
+    var newest =
+        new StoreBackupStatus(
+            null,
+            null,
+            null,
+            null,
+            null,
+            StoreBackupStatus.Saved.FULL,
+            "c1",
+            "7-a",
+            "s3://safe/7-a.db",
+            4096L,
+            "sum",
+            7L,
+            TIME,
+            "a gap",
+            1L,
+            TIME,
+            new BackupProof(7L, TIME, "1500ms"),
+            "a warning");
+    var served = new ScheduleMemory.Turn(TIME, null);
+    assertStored(
+        "schedule",
+        new ScheduleMemory(
+            2,
+            new ArchiveCoverage("c1", "s3://safe", newest, new ArchiveCoverage.Gap(7, "a gap")),
+            Map.of(
+                BackupType.FULL,
+                served,
+                BackupType.DELTA,
+                served,
+                BackupType.VERIFIED,
+                new ScheduleMemory.Turn(TIME, new ScheduleMemory.Failure(2, TIME, FAILURE))),
+            TIME,
+            new ScheduleMemory.Current("run", BackupType.DELTA, TIME, "c1", "s3://safe")));
+  }
+
+  @Test
+  void stagesOfARecovery() {
+    assertThat(
+            StoreStates.spec("u", Map.of("all", RecoveryRecord.Stage.values())).data().path("all"))
+        .map(JsonNode::asText)
+        .contains(
+            "STOPPING", "COPYING", "STARTING", "UNDOING", "SWITCHING", "DONE", "ACKNOWLEDGED");
+  }
+
+  private static void assertStored(String name, Record record) {
+    String json = StoreStates.spec("u", record).data().toPrettyString();
+    Golden.file(Path.of("src/test/resources/state/" + name + ".json"), json + "\n");
+
+    StoreState state =
+        Serialization.unmarshal(
+            "{\"spec\": {\"ownerUID\": \"u\", \"data\": %s}}".formatted(json), StoreState.class);
+    assertThat(StoreStates.read(state, "u", record.getClass())).get().isEqualTo(record);
+    assertThat(StoreStates.read(state, "a restored owner", record.getClass())).isEmpty();
+  }
+}

@@ -1,0 +1,108 @@
+package io.kvorum.operator.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Status;
+import io.fabric8.kubernetes.api.model.StatusBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
+import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.objects.ClusterSettings;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Kubernetes is asked about the next Pod before an older one makes room for it.
+@EnableKubernetesMockClient(https = false)
+final class PodDryRunTest {
+
+  private static final String QUOTA =
+      "pods \"demo-0\" is forbidden: exceeded quota: team, requested: cpu=500m,pods=1,"
+          + " used: cpu=3,pods=3, limited: cpu=3,pods=3";
+
+  @SuppressWarnings("NullAway.Init") // The extension fills both in.
+  private KubernetesMockServer server;
+
+  @SuppressWarnings("NullAway.Init")
+  private KubernetesClient client;
+
+  @BeforeEach
+  void askOnce() {
+    client.getConfiguration().setRequestRetryBackoffLimit(0);
+  }
+
+  private static ClusterSettings settings(String cpu) {
+    return Demo.settings("resources: {requests: {cpu: '%s'}}".formatted(cpu));
+  }
+
+  private void answer(int code, String message) {
+    answer(new StatusBuilder().withCode(code).withMessage(message).build());
+  }
+
+  private void answer(Status status) {
+    server
+        .expect()
+        .post()
+        .withPath("/api/v1/namespaces/default/pods?fieldValidation=Strict&dryRun=All")
+        .andReturn(status.getCode(), status)
+        .once();
+  }
+
+  /// What is said when members run with one CPU and shall have this much.
+  private Optional<String> refusal(String cpu) {
+    return new PodDryRun(client)
+        .refusal(settings(cpu), List.of(Demo.pod(settings("1"))), Instant.EPOCH);
+  }
+
+  @Test
+  void nobodyIsAsked_whileEveryPodIsAsWanted() {
+    assertThat(refusal("1")).isEmpty();
+    assertThat(server.getRequestCount()).isZero();
+  }
+
+  @Test
+  void refusedPod_isToldInKubernetesWords() {
+    answer(422, "Pod \"demo-0\" is invalid");
+    assertThat(refusal("2")).hasValue("Pod \"demo-0\" is invalid");
+  }
+
+  @Test
+  void fullQuota_stopsAPodThatAsksForMore_andNoOther() {
+    answer(403, QUOTA);
+    assertThat(refusal("2")).hasValue(QUOTA);
+    answer(403, QUOTA);
+    assertThat(refusal("500m")).isEmpty();
+  }
+
+  @Test
+  void webhookThatCannotBeAsked_stopsNothing() {
+    answer(400, "admission webhook \"a.b\" does not support dry run");
+    assertThat(refusal("2")).isEmpty();
+  }
+
+  @Test
+  void quotaThatIsBelowWhatIsUsed_stopsEveryPod() {
+    for (String limits : List.of("cpu=2,pods=3", "cpu=3,pods=2")) {
+      String words = QUOTA.replace("limited: cpu=3,pods=3", "limited: " + limits);
+      answer(403, words);
+      assertThat(refusal("500m")).hasValue(words);
+    }
+  }
+
+  @Test
+  void podOfSomebodyElseWithTheTrialsName_stopsNothing() {
+    answer(new StatusBuilder().withCode(409).withReason("AlreadyExists").build());
+    assertThat(refusal("2")).isEmpty();
+  }
+
+  @Test
+  void clusterWithoutPods_asksToo() {
+    answer(422, "invalid");
+
+    assertThat(new PodDryRun(client).refusal(settings("1"), List.of(), Instant.EPOCH))
+        .hasValue("invalid");
+  }
+}

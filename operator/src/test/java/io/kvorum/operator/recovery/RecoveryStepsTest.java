@@ -1,0 +1,214 @@
+package io.kvorum.operator.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
+import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.cluster.StepExecutorTest;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.objects.Labels;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/// What the steps of restores, recoveries and suspensions write to Kubernetes.
+@EnableKubernetesMockClient(https = false)
+final class RecoveryStepsTest {
+
+  private static final String CORE = "/api/v1/namespaces/default/";
+  private static final String OURS = "/apis/kvorum.io/v1beta1/namespaces/default/";
+  private static final String JOBS = "/apis/batch/v1/namespaces/default/jobs";
+  private static final String BUCKET = "destination: {s3: {bucket: old, prefix: prod}}";
+
+  private static final Step RESTORE = new Step.CreateJob("demo-1", "https://p", "", "", "");
+  private static final Step RECOVER = new Step.CreateJob("demo-4", "https://p", "demo-1", "op", "");
+
+  @SuppressWarnings("NullAway.Init") // The extension fills both in.
+  private KubernetesMockServer server;
+
+  @SuppressWarnings("NullAway.Init")
+  private KubernetesClient client;
+
+  private void has(String path, String yaml) {
+    server
+        .expect()
+        .get()
+        .withPath(path)
+        .andReturn(200, Serialization.unmarshal(yaml, Map.class))
+        .always();
+  }
+
+  /// The step was decided when the cluster had no StoreState.
+  private StepOutcome perform(String restore, Step step) {
+    for (String path : List.of(JOBS, CORE + "pods", CORE + "persistentvolumeclaims")) {
+      server.expect().post().withPath(path).andReturn(201, "{\"metadata\":{}}").once();
+    }
+    return StepExecutorTest.perform(
+        client, Demo.settings("bootstrap: {restore: {%s}}".formatted(restore)), step);
+  }
+
+  private String lastBody() throws InterruptedException {
+    return server.getLastRequest().getUtf8Body();
+  }
+
+  private PodSpec podOfJob() throws InterruptedException {
+    return Serialization.unmarshal(lastBody(), Job.class).getSpec().getTemplate().getSpec();
+  }
+
+  private static List<String> arguments(PodSpec pod) {
+    return pod.getContainers().getFirst().getArgs();
+  }
+
+  @Test
+  void restore_fillsTheDataDirectoryOfTheFirstMember() throws InterruptedException {
+    perform(BUCKET + ", clusterID: a1, at: {revision: 7}, bumpRevision: 100", RESTORE);
+    assertThat(String.join(" ", arguments(podOfJob())))
+        .isEqualTo(
+            "restore s3://old/prod --revision=7 --bump-revision=100 --mark-compacted=true"
+                + " --cluster-id=a1 --data-dir=/var/lib/kvorum/data --work-dir=/var/lib/kvorum-work"
+                + " --name=demo-1 --initial-cluster=demo-1=https://p"
+                + " --initial-advertise-peer-urls=https://p --initial-cluster-token=demo-7b1e0a52"
+                + " --if-missing=true --result-file=/dev/termination-log");
+  }
+
+  @Test
+  void restoreOfAFile_namesIt() throws InterruptedException {
+    perform(BUCKET + ", file: etcd/x.db", RESTORE);
+    assertThat(arguments(podOfJob()))
+        .contains("s3://old/prod/etcd/x.db")
+        .noneMatch(each -> each.contains("bump"));
+  }
+
+  @Test
+  void restoreOfABackup_waitsUntilThatHasSucceeded() throws InterruptedException {
+    String backup = "spec: {" + BUCKET + "}\nstatus: {phase: %s, clusterID: a1, backupName: n7}";
+    has(OURS + "storebackups/running", backup.formatted("Running"));
+    has(OURS + "storebackups/done", backup.formatted("Succeeded"));
+
+    assertThat(perform("backupRef: {name: typo}", RESTORE))
+        .asString()
+        .contains("Refused", "typo does not exist");
+    assertThat(perform("backupRef: {name: running}", RESTORE))
+        .asString()
+        .contains("Refused", "has not succeeded");
+    perform("backupRef: {name: done}", RESTORE);
+    assertThat(arguments(podOfJob())).contains("s3://old/prod", "--cluster-id=a1", "--backup=n7");
+  }
+
+  @Test
+  void recovery_readsTheSurvivor_andSavesItWhereTheScheduleDoes() throws InterruptedException {
+    has(OURS + "storeoperations/op", "spec: {recoverQuorum: {confirmClusterID: a1}}");
+    has(
+        OURS + "storebackupschedules",
+        """
+        items:
+          - {apiVersion: kvorum.io/v1beta1, kind: StoreBackupSchedule, metadata: {name: a}, spec: {clusterRef: {name: other}}}
+          - {apiVersion: kvorum.io/v1beta1, kind: StoreBackupSchedule, metadata: {name: b}, spec: {clusterRef: {name: demo}, %s, job: {podTemplate: {spec: {serviceAccountName: s3}}}}}
+        """
+            .formatted(BUCKET));
+    perform("", RECOVER);
+
+    PodSpec pod = podOfJob();
+    assertThat(arguments(pod))
+        .startsWith(
+            "restore", "/mnt/survivor/data", "--from-data-dir=true", "--expect-cluster-id=a1")
+        .contains("--save-to=s3://old/prod", "--bump-revision=1000000000", "--mark-compacted=true");
+    assertThat(pod.getServiceAccountName()).isEqualTo("s3");
+    assertThat(pod.getVolumes())
+        .filteredOn(volume -> volume.getPersistentVolumeClaim() != null)
+        .extracting(volume ->
+            volume.getPersistentVolumeClaim().getClaimName()
+                + " "
+                + volume.getPersistentVolumeClaim().getReadOnly())
+        .containsExactly("demo-1 true", "demo-4 null");
+  }
+
+  @Test
+  void recovery_mayDoWithoutSavingAndRaising() throws InterruptedException {
+    has(OURS + "storeoperations/op", "spec: {recoverQuorum: {savePolicy: Never, bumpRevision: 0}}");
+    perform("", RECOVER);
+    assertThat(arguments(podOfJob())).noneMatch(each -> each.matches("--(save|bump|mark).*"));
+  }
+
+  private static Step.CreatePod pod(PodState.Role role) {
+    return new Step.CreatePod("demo-4", Step.StartsAs.EXISTING, List.of(), Scheme.HTTP, role, "");
+  }
+
+  @Test
+  void fencedObjects_areOwned_butLackTheClustersLabel() throws InterruptedException {
+    var volume = new Step.CreateFencedVolume(new Step.CreateVolume("demo-4", 1, Scheme.HTTP, ""));
+    for (Step step : List.of(volume, new Step.CreateFencedPod(pod(PodState.Role.VOTER)))) {
+      perform("", step);
+      HasMetadata created = Serialization.unmarshal(lastBody(), GenericKubernetesResource.class);
+      assertThat(created.getMetadata().getLabels())
+          .containsKey(Labels.CLUSTER_UID)
+          .doesNotContainKey(Labels.CLUSTER);
+      assertThat(created.getMetadata().getOwnerReferences()).hasSize(1);
+    }
+  }
+
+  @Test
+  void retiredVolume_losesBothLabelsOfTheCluster() throws InterruptedException {
+    String path = CORE + "persistentvolumeclaims/demo-1";
+    has(
+        path,
+        "metadata: {name: demo-1, uid: v, labels: {kvorum.io/cluster-uid: %s}}"
+            .formatted(Demo.UID));
+    server.expect().patch().withPath(path).andReturn(200, "{}").once();
+    perform("", new Step.RetireVolume("demo-1", "a1", ""));
+    assertThat(lastBody().replace('"', '\''))
+        .isEqualTo(
+            "{'metadata':{'uid':'v','labels':{'kvorum.io/cluster':null,'kvorum.io/cluster-uid':null,"
+                + "'kvorum.io/former-cluster-id':'a1','kvorum.io/retired-from':'demo'}}}");
+  }
+
+  @Test
+  void stepsDecidedBeforeARecovery_startNothing() {
+    var recovery =
+        new RecoveryRecord(
+            "u",
+            "demo-1",
+            "a1",
+            "demo-4",
+            "p",
+            new RecoveryRecord.Shortfall(1, List.of()),
+            RecoveryRecord.Stage.STOPPING,
+            null,
+            0,
+            null);
+    server
+        .expect()
+        .get()
+        .withPath(OURS + "storestates/demo")
+        .andReturn(200, Demo.state(ClusterRecord.NONE.recovering(recovery)))
+        .always();
+    for (Step step : List.of(pod(PodState.Role.VOTER), RESTORE)) {
+      assertThat(perform(BUCKET, step)).isInstanceOf(StepOutcome.NotMade.class);
+    }
+  }
+
+  @Test
+  void suspendedPod_hasNoProbeThatKills_andGetsNoClients() throws InterruptedException {
+    perform("", pod(PodState.Role.SUSPENDED));
+    Pod pod = Serialization.unmarshal(lastBody(), Pod.class);
+    Container store = pod.getSpec().getContainers().getFirst();
+    assertThat(store.getArgs()).containsExactly("suspend");
+    assertThat(store.getStartupProbe()).isNull();
+    assertThat(store.getLivenessProbe()).isNull();
+    assertThat(pod.getMetadata().getLabels()).containsEntry(Labels.ROLE, "suspended");
+  }
+}
