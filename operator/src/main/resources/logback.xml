@@ -7,7 +7,7 @@
   </appender>
   <logger name="io.fabric8" level="WARN"/>
   <logger name="io.javaoperatorsdk" level="WARN"/>
-  <!-- It warns at each start that our own API is called v1alpha1. -->
+  <!-- It warns at each start that our own API is called v1beta1. -->
   <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
   <root level="INFO">
     <appender-ref ref="STDERR"/>
