@@ -63,14 +63,14 @@ final class OfflineProcessesIT {
   }
 
   @Test
-  void hold_ignoresItsFlags_andEndsWithSigterm() {
-    try (Program held =
+  void suspend_ignoresItsFlags_andEndsWithSigterm() {
+    try (Program suspended =
         node("suspend", "--data-dir=" + folder.resolve("data"), "--unknown")
             .environment("ETCD_HEARTBEAT_INTERVAL", "nonsense")
             .start()) {
-      held.awaitLine("kubectl kvorum release", BOUND);
-      held.terminate();
-      assertThat(held.awaitExit(BOUND)).isZero();
+      suspended.awaitLine("kubectl kvorum resume", BOUND);
+      suspended.terminate();
+      assertThat(suspended.awaitExit(BOUND)).isZero();
     }
     assertThat(folder).isEmptyDirectory();
   }
