@@ -103,7 +103,7 @@ public final class CertificateObserver {
   }
 
   private Duration cacheTtl() {
-    return found.fault() == null && CertificateRules.progress(found).isEmpty()
+    return found.fault() == null && TlsRotationRules.progress(found).isEmpty()
         ? STABLE_CACHE_TTL
         : CACHE_TTL;
   }

@@ -21,7 +21,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Performs the steps of [CertificateRules]. A Secret is written only if it is still as observed.
+/// Performs the steps of [TlsRotationRules]. A Secret is written only if it is still as observed.
 public final class CertificateSteps {
   private final Function<Plane, PlaneSecrets> planes;
 

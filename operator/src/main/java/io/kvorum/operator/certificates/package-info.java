@@ -1,4 +1,4 @@
-/// The members' certificates: [CertificateObserver] observes, [CertificateRules] plans and
+/// The members' certificates: [CertificateObserver] observes, [TlsRotationRules] plans and
 /// [CertificateSteps] acts.
 @NullMarked
 package io.kvorum.operator.certificates;

@@ -16,7 +16,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreState;
-import io.kvorum.operator.certificates.CertificateRules;
+import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.members.MemberMapper;
@@ -166,7 +166,7 @@ public final class Observer {
           Objects.requireNonNullElseGet(
               certificates.fault(),
               () ->
-                  CertificateRules.progress(certificates)
+                  TlsRotationRules.progress(certificates)
                       .orElse("the members have no certificates yet")));
     }
     return PodTemplate.fault(settings)

@@ -1,7 +1,7 @@
 package io.kvorum.operator.cluster;
 
 import io.kvorum.crds.Finding;
-import io.kvorum.operator.certificates.CertificateRules;
+import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.members.MembershipRules;
 import io.kvorum.operator.members.RecordRules;
 import io.kvorum.operator.members.RepairRules;
@@ -42,7 +42,7 @@ public final class Planner {
           SupportRules::next,
           RecordRules::remember,
           RecordRules::rememberLastSeen,
-          CertificateRules::next,
+          TlsRotationRules::next,
           RecordRules::cleanUp,
           AdoptionRules::adoptVolumes,
           OperationRules::answer,
@@ -52,7 +52,7 @@ public final class Planner {
           RepairRules::inPlace);
 
   private static final List<Function<Situation, Stream<Step>>> DURING_RECOVERY =
-      List.of(SupportRules::next, CertificateRules::next, OperationRules::answer);
+      List.of(SupportRules::next, TlsRotationRules::next, OperationRules::answer);
 
   private static final List<Function<Situation, Optional<Step>>> CHANGES =
       List.of(

@@ -92,7 +92,7 @@ final class CertificateStepsIT {
     var observer = new CertificateObserver(client);
     ObservedState observed = Demo.observed(observer.observe(settings, List.of(pod().get()), time));
     Optional<Step> next =
-        CertificateRules.next(new Situation(settings.desired(), observed)).findFirst();
+        TlsRotationRules.next(new Situation(settings.desired(), observed)).findFirst();
     next.ifPresent(step ->
         assertThat(
                 step instanceof Step.RefreshMount refresh
@@ -185,11 +185,11 @@ final class CertificateStepsIT {
     keep("{}", 0);
     client.secrets().inNamespace("default").withName("demo-peer-ca").delete();
     silencePod();
-    assertThat(CertificateRules.progress(keep("{}", 0))).get().asString().contains("demo-1");
+    assertThat(TlsRotationRules.progress(keep("{}", 0))).get().asString().contains("demo-1");
 
     pod().edit(pod -> pod.edit().editMetadata().addToFinalizers("other/one").endMetadata().build());
     pod().delete();
-    assertThat(CertificateRules.progress(keep("{}", 0))).isEmpty();
+    assertThat(TlsRotationRules.progress(keep("{}", 0))).isEmpty();
   }
 
   @Test
@@ -330,7 +330,7 @@ final class CertificateStepsIT {
     String name = "demo-peer-cert-manager";
     keep(tls, 0);
     var observer = new CertificateObserver(client);
-    assertThat(CertificateRules.progress(observer.observe(settings(tls), List.of(), now)))
+    assertThat(TlsRotationRules.progress(observer.observe(settings(tls), List.of(), now)))
         .get()
         .asString()
         .contains("has not issued");

@@ -6,7 +6,7 @@ import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Health;
 import io.kvorum.crds.Reason;
-import io.kvorum.operator.certificates.CertificateRules;
+import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MaintenanceWindow;
@@ -114,7 +114,7 @@ final class Conditions {
         .or(cluster::alarm)
         .or(() -> settled ? pendingRollout() : progressing())
         .or(() ->
-            CertificateRules.progress(observed.certificates())
+            TlsRotationRules.progress(observed.certificates())
                 .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)))
         .or(this::unreadyPod)
         .or(stalls::expandingVolume)
@@ -238,10 +238,10 @@ final class Conditions {
 
   private void addCertificatesReady(ConditionList list) {
     Optional<Finding> problem =
-        CertificateRules.fault(observed)
+        TlsRotationRules.fault(observed)
             .map(fault -> new Finding(Reason.INVALID_CERTIFICATES, fault))
             .or(() ->
-                CertificateRules.progress(observed.certificates())
+                TlsRotationRules.progress(observed.certificates())
                     .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)));
     list.add(
         ConditionType.CERTIFICATES_READY,

@@ -4,7 +4,7 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
-import io.kvorum.operator.certificates.CertificateRules;
+import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MemberDetails;
@@ -61,7 +61,7 @@ final class StallDetector {
 
   /// A certificate problem, or a Pod or write that Kubernetes rejects.
   private Optional<Finding> refusal() {
-    return CertificateRules.fault(observed)
+    return TlsRotationRules.fault(observed)
         .map(fault -> new Finding(Reason.INVALID_CERTIFICATES, fault))
         .or(() ->
             Optional.ofNullable(observed.refused().pod())

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 /// Issues certificates and rotates them without breaking trust: first members trust both CAs, then
 /// they get the new certificate, then the old CA is removed. A kubelet may take minutes to deliver
 /// a Secret, so each step waits for proof that the previous one has arrived.
-public final class CertificateRules {
-  private CertificateRules() {}
+public final class TlsRotationRules {
+  private TlsRotationRules() {}
 
   /// The writes that are due.
   public static Stream<Step> next(Situation s) {
@@ -35,7 +35,7 @@ public final class CertificateRules {
   }
 
   private static Stream<Step> steps(CertificateState state) {
-    return state.planes().stream().flatMap(CertificateRules::steps);
+    return state.planes().stream().flatMap(TlsRotationRules::steps);
   }
 
   private static Stream<Step> steps(CertificateState.OfPlane state) {
