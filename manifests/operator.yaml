@@ -35,7 +35,6 @@ spec:
           args:
             - --health-address=0.0.0.0:8080
             - --store-repository=ghcr.io/kvorum/store
-            - --max-concurrent-rollouts=1
           env:
             - name: POD_NAMESPACE
               valueFrom:

@@ -32,5 +32,5 @@ spec:
     limits: {memory: 2Gi}
   config:
     quotaBackendBytes: 8Gi
-    # kube-apiserver compacts the history itself, every five minutes.
-    autoCompaction: {mode: None}
+    # kube-apiserver compacts the history itself, every five minutes. The store does so only near its quota.
+    autoCompaction: {mode: Pressure}

@@ -22,8 +22,6 @@ crds:
 
 # -- Namespaces to watch. The chart creates a Role in each. If empty, the operator watches all namespaces with a ClusterRole.
 watchNamespaces: []
-# -- Maximum number of clusters in a rolling restart at the same time.
-maxConcurrentRollouts: 1
 # -- DNS domain of Services, for the members' certificates. If empty, the operator finds it in its `/etc/resolv.conf`.
 clusterDomain: ""
 

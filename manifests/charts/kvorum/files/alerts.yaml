@@ -75,9 +75,19 @@ groups:
           description: '{{ $labels.namespace }}/{{ $labels.name }} gets no repairs, no new certificates and no critical alerts while it is paused.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumclusterpaused
 
+      - alert: KvorumMembersShareNode
+        expr: |
+          max by (namespace, name) (kvorum_cluster_condition{type="Spread", reason="SharedNode"})
+        for: 1h
+        labels: {severity: info}
+        annotations:
+          summary: Several voters run on one node.
+          description: 'Voters of {{ $labels.namespace }}/{{ $labels.name }} would fail together, and the operator has found no better node.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummemberssharenode
+
       - alert: KvorumOneZoneHoldsQuorum
         expr: |
-          max by (namespace, name) (kvorum_cluster_warning{reason="QuorumInOneZone"})
+          max by (namespace, name) (kvorum_cluster_condition{type="Spread", reason="QuorumInOneZone"})
           and on (namespace, name) kvorum_cluster_voters{state="wanted"} >= 3
         for: 1h
         labels: {severity: info}
@@ -303,16 +313,18 @@ groups:
   - name: kvorum-space
     rules:
       # The quota counts the size in use, not the size of the files.
+      # The operator knows whether that is only history, which is compacted in time.
       - alert: KvorumQuotaNearlyFull
         expr: |
           max by (namespace, name) (
             etcd_mvcc_db_total_size_in_use_in_bytes{name!=""} / (etcd_server_quota_backend_bytes > 0)
           ) > 0.8
+          unless on (namespace, name) kvorum_cluster_condition{type="SpaceAvailable", status="True"}
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: The store is near its quota.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it rejects writes.'
+          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it rejects writes. Raise spec.config.quotaBackendBytes if it is set, or else spec.storage.size.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumquotanearlyfull
 
       - alert: KvorumQuotaNearlyFull
@@ -320,17 +332,21 @@ groups:
           max by (namespace, name) (
             etcd_mvcc_db_total_size_in_use_in_bytes{name!=""} / (etcd_server_quota_backend_bytes > 0)
           ) > 0.95
+          unless on (namespace, name) kvorum_cluster_condition{type="SpaceAvailable", status="True"}
           unless on (namespace, name) kvorum_cluster_in_service == 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: The store is near its quota.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it rejects writes.'
+          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it rejects writes. Raise spec.config.quotaBackendBytes if it is set, or else spec.storage.size.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumquotanearlyfull
 
       - alert: KvorumStoreGrowingFast
         expr: |
-          max by (namespace, name) (predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{name!=""}[4h], 4 * 3600))
+          max by (namespace, name) (
+            predict_linear(kvorum_live_bytes{name!=""}[4h], 4 * 3600)
+            or predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{name!=""}[4h], 4 * 3600)
+          )
           > min by (namespace, name) (etcd_server_quota_backend_bytes > 0)
         for: 30m
         labels: {severity: info}
@@ -357,7 +373,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The volume of a member is nearly full.
-          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. It stops when the volume is full.'
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. The store rejects writes when it is full. Raise spec.storage.size.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumenearlyfull
 
       - alert: KvorumVolumeNearlyFull
@@ -377,7 +393,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The volume of a member is nearly full.
-          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. It stops when the volume is full.'
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. The store rejects writes when it is full. Raise spec.storage.size.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumenearlyfull
 
       # A new member fills its volume fast at first, so more than half must be used.

@@ -39,7 +39,6 @@ spec:
           args:
             - --health-address=0.0.0.0:8080
             - --store-repository={{ .Values.image.registry }}/{{ .Values.image.storeRepository }}
-            - --max-concurrent-rollouts={{ .Values.maxConcurrentRollouts }}
             {{- with .Values.clusterDomain }}
             - --cluster-domain={{ . }}
             {{- end }}

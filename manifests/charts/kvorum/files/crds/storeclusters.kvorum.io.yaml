@@ -331,8 +331,8 @@ spec:
               config:
                 default:
                   autoCompaction:
-                    mode: Periodic
-                    retention: 1h
+                    mode: Pressure
+                    retention: 2m
                   electionTimeout: 1s
                   heartbeatInterval: 100ms
                   maxRequestBytes: 1572864
@@ -342,24 +342,27 @@ spec:
                 properties:
                   autoCompaction:
                     default:
-                      mode: Periodic
-                      retention: 1h
+                      mode: Pressure
+                      retention: 2m
                     description: Automatic compaction of old revisions.
                     properties:
                       mode:
-                        default: Periodic
-                        description: Periodic keeps the history of a period of time,
-                          and Revision a number of revisions. None keeps it until
-                          a client compacts it; without such a client the store fills
-                          up.
+                        default: Pressure
+                        description: Pressure keeps history until the store nears
+                          its quota, and then drops the oldest. Periodic keeps the
+                          history of a period of time, and Revision a number of revisions.
+                          None keeps it until a client compacts it; without such a
+                          client the store fills up.
                         enum:
+                        - Pressure
                         - Periodic
                         - Revision
                         - None
                         type: string
                       retention:
-                        default: 1h
-                        description: The period to keep if mode is Periodic.
+                        default: 2m
+                        description: The period to keep if mode is Periodic. If mode
+                          is Pressure, the period that is never compacted.
                         format: duration
                         maxLength: 28
                         pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -425,8 +428,9 @@ spec:
                     - type: integer
                     - type: string
                     description: 'Storage quota for keys and their history, such as
-                      8Gi. The store rejects writes when it exceeds the quota. Default:
-                      2Gi.'
+                      8Gi. The store rejects writes when it exceeds the quota. It
+                      must be less than storage.size. Default: half of storage.size,
+                      or a quarter for the engine Etcd, and at most 8Gi.'
                     minimum: 1.0
                     pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
                     x-kubernetes-int-or-string: true
@@ -460,6 +464,7 @@ spec:
                   mode: Auto
                   nodeLost: Replace
                   replaceAfter: 2m
+                  replaceAfterDrain: 2h
                 description: Controls when the operator replaces a failed member.
                 properties:
                   crashLoopRestarts:
@@ -497,7 +502,16 @@ spec:
                   replaceAfter:
                     default: 2m
                     description: How long a member must be down before the operator
-                      replaces it. A member that has lost its data is replaced immediately.
+                      replaces it. A member whose data is lost or damaged does not
+                      wait.
+                    format: duration
+                    maxLength: 28
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                    type: string
+                  replaceAfterDrain:
+                    default: 2h
+                    description: How long a member waits for its node while that is
+                      cordoned, as during a drain. It is at least replaceAfter.
                     format: duration
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -962,22 +976,18 @@ spec:
                     - type: integer
                     - type: string
                     default: 8Gi
-                    description: Size of each member's volume. Increase it to expand
-                      the volumes. Volumes cannot shrink.
+                    description: Size of each member's volume. A larger size expands
+                      the volumes. With a smaller one, the members are replaced one
+                      by one, if the data fits.
                     minimum: 1.0
                     pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
                     x-kubernetes-int-or-string: true
                   storageClassName:
-                    description: 'StorageClass of the volumes. It cannot be changed
-                      later. Default: the default StorageClass.'
+                    description: 'StorageClass of the volumes. With another class,
+                      the members are replaced one by one. Default: the default StorageClass.'
                     maxLength: 253
                     type: string
                 type: object
-                x-kubernetes-validations:
-                - message: storageClassName cannot be changed; create a new cluster
-                    to use another StorageClass
-                  rule: has(self.storageClassName) == has(oldSelf.storageClassName)
-                    && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
               suspendedMembers:
                 description: Voters whose Pods run with their volumes but without
                   the store, so that you can look at the data. They are never replaced.
@@ -991,6 +1001,7 @@ spec:
               tls:
                 default:
                   client:
+                    caOverlap: 168h
                     clientAuth: Required
                     source: None
                   peer:
@@ -1000,6 +1011,7 @@ spec:
                 properties:
                   client:
                     default:
+                      caOverlap: 168h
                       clientAuth: Required
                       source: None
                     description: TLS between clients and members.
@@ -1032,6 +1044,17 @@ spec:
                               rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                                 && !key.startsWith('kvorum.io/'))
                         type: object
+                      caOverlap:
+                        default: 168h
+                        description: How long applications get to load a new CA and
+                          a certificate from it. Until then members keep their old
+                          certificate and trust both CAs. The overlap ends sooner
+                          if that certificate expires. Lower it if a key has leaked;
+                          that also shortens an overlap that has begun.
+                        format: duration
+                        maxLength: 28
+                        pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                        type: string
                       clientAuth:
                         default: Required
                         description: Whether clients must present a certificate. It
@@ -1193,6 +1216,9 @@ spec:
             - message: this looks like an image of etcd; set engine to Etcd
               rule: self.engine == 'Etcd' || !has(self.image.repository) || !self.image.repository.matches('(^|/)etcd$')
                 || !self.version.matches('^v?3[.]')
+            - message: config.quotaBackendBytes must be less than storage.size; remove
+                it to get a quota that follows the size
+              rule: '!has(self.config.quotaBackendBytes) || quantity(string(self.config.quotaBackendBytes)).isLessThan(quantity(string(self.storage.size)))'
           status:
             default:
               observedGeneration: -1
@@ -1239,8 +1265,8 @@ spec:
                   quorum changes it.
                 type: string
               conditions:
-                description: Ready, Reconciling, Stalled, Available, Degraded, CertificatesReady
-                  and DataLossPossible.
+                description: Ready, Reconciling, Stalled, Available, Degraded, Spread,
+                  SpaceAvailable, CertificatesReady and DataLossPossible.
                 items:
                   properties:
                     lastTransitionTime:
@@ -1273,9 +1299,9 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               failuresTolerated:
-                description: Number of further voting members that can fail or be
-                  drained before the cluster loses its quorum. It is not set while
-                  there is none.
+                description: Number of further members, nodes or zones that can fail
+                  or be drained before the cluster loses its quorum, whichever they
+                  are. It is not set while there is none.
                 format: int32
                 type: integer
               featureLevel:
@@ -1348,6 +1374,11 @@ spec:
                       type: string
                     outageStartTime:
                       description: Time at which the member stopped responding.
+                      format: date-time
+                      type: string
+                    replacementTime:
+                      description: Time from which the operator replaces the member,
+                        unless it returns. It is not set if no replacement is planned.
                       format: date-time
                       type: string
                     role:

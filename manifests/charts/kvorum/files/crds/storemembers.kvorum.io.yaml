@@ -57,12 +57,19 @@ spec:
               learned:
                 description: What the operator has learned since.
                 properties:
+                  drained:
+                    description: True if the member was waiting for a cordoned node
+                      at that time.
+                    type: boolean
                   memberID:
                     description: Member ID in hexadecimal. It is set once the member
                       has been added.
                     type: string
                   message:
                     description: Why the member is in this phase.
+                    type: string
+                  nodeName:
+                    description: Node that the member last ran on.
                     type: string
                   objectUID:
                     description: UID of the StoreMember that this was written to.

@@ -158,17 +158,18 @@ tests:
   - name: zones
     interval: 1m
     input_series:
-      - {series: 'kvorum_cluster_warning{namespace="a", name="crowded", reason="QuorumInOneZone"}', values: '1x70'}
+      - {series: 'kvorum_cluster_condition{namespace="a", name="crowded", type="Spread", reason="QuorumInOneZone"}', values: '1x70'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="crowded", state="wanted"}', values: '3x70'}
-      - {series: 'kvorum_cluster_warning{namespace="a", name="spread", reason="UnknownTimeZone"}', values: '1x70'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="spread", state="wanted"}', values: '3x70'}
-      - {series: 'kvorum_cluster_warning{namespace="a", name="single", reason="QuorumInOneZone"}', values: '1x70'}
+      - {series: 'kvorum_cluster_condition{namespace="a", name="shared", type="Spread", reason="SharedNode"}', values: '1x70'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="shared", state="wanted"}', values: '3x70'}
+      - {series: 'kvorum_cluster_condition{namespace="a", name="single", type="Spread", reason="QuorumInOneZone"}', values: '1x70'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="single", state="wanted"}', values: '1x70'}
     promql_expr_test:
       - eval_time: 65m
         expr: *firing
         exp_samples:
           - {labels: '{alertname="KvorumOneZoneHoldsQuorum", severity="info", name="crowded"}', value: 1}
+          - {labels: '{alertname="KvorumMembersShareNode", severity="info", name="shared"}', value: 1}
 
   - name: a certificate expires
     interval: 1m
@@ -371,6 +372,10 @@ tests:
       - {series: 'etcd_server_quota_backend_bytes{namespace="a", name="at-81"}', values: '1000x60'}
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{namespace="a", name="at-96"}', values: '960x60'}
       - {series: 'etcd_server_quota_backend_bytes{namespace="a", name="at-96"}', values: '1000x60'}
+      - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{namespace="a", name="history"}', values: '900+2x60'}
+      - {series: 'kvorum_live_bytes{namespace="a", name="history"}', values: '100x60'}
+      - {series: 'etcd_server_quota_backend_bytes{namespace="a", name="history"}', values: '1000x60'}
+      - {series: 'kvorum_cluster_condition{namespace="a", name="history", type="SpaceAvailable", status="True"}', values: '1x60'}
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{namespace="a", name="no-quota"}', values: '0+5x60'}
       - {series: 'etcd_server_quota_backend_bytes{namespace="a", name="no-quota"}', values: '-1x60'}
       - {series: 'etcd_mvcc_db_total_size_in_use_in_bytes{namespace="a", name="import"}', values: '0+5x60'}
@@ -406,7 +411,7 @@ tests:
           - exp_labels: {severity: warning, namespace: a, name: tight, pod: tight-1}
             exp_annotations:
               summary: The volume of a member is nearly full.
-              description: 'Member a/tight-1 has 15% of its volume free. It stops when the volume is full.'
+              description: 'Member a/tight-1 has 15% of its volume free. The store rejects writes when it is full. Raise spec.storage.size.'
               runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumenearlyfull
 
   - name: a volume is full, by the word of the member or of the kubelet

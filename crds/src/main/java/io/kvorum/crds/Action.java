@@ -16,6 +16,8 @@ public enum Action implements ApiName {
   MOVE_LEADER(true),
   REMOVE_MEMBER(true),
   UPDATE_PEER_URL(true),
+  DEFRAGMENT(true),
+  DISARM(true),
   UPDATE_CERTIFICATES(true),
   APPLY_SERVICE(false),
   APPLY_DISRUPTION_BUDGET(false),
@@ -33,6 +35,7 @@ public enum Action implements ApiName {
   LABEL_POD(false),
   DELETE_JOB(false),
   REFRESH_MOUNT(false),
+  COMPACT(false),
   WAIT(false),
   DONE(false);
 

@@ -8,6 +8,8 @@ public enum ConditionType implements ApiName {
   STALLED,
   AVAILABLE,
   DEGRADED,
+  SPREAD,
+  SPACE_AVAILABLE,
   CERTIFICATES_READY,
   DATA_LOSS_POSSIBLE,
   VERIFIED,

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
     message = "electionTimeout must be at least five times heartbeatInterval")
 public record ConfigSpec(
     @JsonPropertyDescription(
-            "Storage quota for keys and their history, such as 8Gi. The store rejects writes when it exceeds the quota. Default: 2Gi.")
+            "Storage quota for keys and their history, such as 8Gi. The store rejects writes when it exceeds the quota. It must be less than storage.size. Default: half of storage.size, or a quarter for the engine Etcd, and at most 8Gi.")
         @Nullable Quantity quotaBackendBytes,
     @Default("100ms")
         @Pattern(Api.DURATION)
@@ -51,6 +51,7 @@ public record ConfigSpec(
         @Nullable Integer maxFeatureLevel) {
   /// What decides which revisions are compacted.
   public enum CompactionMode implements ApiName {
+    PRESSURE,
     PERIODIC,
     REVISION,
     NONE
@@ -62,15 +63,16 @@ public record ConfigSpec(
       value = "(self.mode == 'Revision') == has(self.revisions)",
       message = "revisions is required when mode is Revision, and not allowed otherwise")
   public record AutoCompaction(
-      @Default("Periodic")
+      @Default("Pressure")
           @JsonPropertyDescription(
-              "Periodic keeps the history of a period of time, and Revision a number of revisions. None keeps it until a client compacts it; without such a client the store fills up.")
+              "Pressure keeps history until the store nears its quota, and then drops the oldest. Periodic keeps the history of a period of time, and Revision a number of revisions. None keeps it until a client compacts it; without such a client the store fills up.")
           CompactionMode mode,
-      @Default("1h")
+      @Default("2m")
           @Pattern(Api.DURATION)
           @Size(max = 28)
           @ValidationRule(value = "self >= duration('1s')", message = "must be at least 1s")
-          @JsonPropertyDescription("The period to keep if mode is Periodic.")
+          @JsonPropertyDescription(
+              "The period to keep if mode is Periodic. If mode is Pressure, the period that is never compacted.")
           String retention,
       @Min(1) @JsonPropertyDescription("The number of revisions to keep if mode is Revision.")
           @Nullable Long revisions) {}

@@ -18,8 +18,14 @@ public record FailurePolicySpec(
         @Pattern(Api.DURATION)
         @Size(max = 28)
         @JsonPropertyDescription(
-            "How long a member must be down before the operator replaces it. A member that has lost its data is replaced immediately.")
+            "How long a member must be down before the operator replaces it. A member whose data is lost or damaged does not wait.")
         String replaceAfter,
+    @Default("2h")
+        @Pattern(Api.DURATION)
+        @Size(max = 28)
+        @JsonPropertyDescription(
+            "How long a member waits for its node while that is cordoned, as during a drain. It is at least replaceAfter.")
+        String replaceAfterDrain,
     @Default("Replace")
         @JsonPropertyDescription(
             "Replace: the operator replaces a member whose node is lost. Wait: it waits for the node to return.")

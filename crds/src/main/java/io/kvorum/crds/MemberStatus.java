@@ -26,7 +26,10 @@ public record MemberStatus(
             "Size of the member's database. It is updated when it has changed by a tenth.")
         @Nullable Quantity databaseSize,
     @JsonPropertyDescription("Time at which the member stopped responding.")
-        @Nullable Instant outageStartTime) {
+        @Nullable Instant outageStartTime,
+    @JsonPropertyDescription(
+            "Time from which the operator replaces the member, unless it returns. It is not set if no replacement is planned.")
+        @Nullable Instant replacementTime) {
   /// A member's part in the consensus.
   public enum Role implements ApiName {
     LEADER,

@@ -3,25 +3,19 @@ package io.kvorum.crds;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Size;
-import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Quantity;
 import org.jspecify.annotations.Nullable;
 
 /// `spec.storage`: the volume of each member.
 @ApiType
-@ValidationRule(
-    value =
-        "has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)",
-    message =
-        "storageClassName cannot be changed; create a new cluster to use another StorageClass")
 public record StorageSpec(
     @Default("8Gi")
         @JsonPropertyDescription(
-            "Size of each member's volume. Increase it to expand the volumes. Volumes cannot shrink.")
+            "Size of each member's volume. A larger size expands the volumes. With a smaller one, the members are replaced one by one, if the data fits.")
         Quantity size,
     @Size(max = 253)
         @JsonPropertyDescription(
-            "StorageClass of the volumes. It cannot be changed later. Default: the default StorageClass.")
+            "StorageClass of the volumes. With another class, the members are replaced one by one. Default: the default StorageClass.")
         @Nullable String storageClassName,
     @Default("{}")
         @JsonPropertyDescription(

@@ -29,6 +29,11 @@ import org.jspecify.annotations.Nullable;
     value =
         "self.engine == 'Etcd' || !has(self.image.repository) || !self.image.repository.matches('(^|/)etcd$') || !self.version.matches('^v?3[.]')",
     message = "this looks like an image of etcd; set engine to Etcd")
+@ValidationRule(
+    value =
+        "!has(self.config.quotaBackendBytes) || quantity(string(self.config.quotaBackendBytes)).isLessThan(quantity(string(self.storage.size)))",
+    message =
+        "config.quotaBackendBytes must be less than storage.size; remove it to get a quota that follows the size")
 public record StoreClusterSpec(
     @Default("3")
         @SpecReplicas

@@ -20,7 +20,7 @@ public record StoreClusterStatus(
         @Nullable Long observedGeneration,
     @JsonPropertyDescription("The cluster's state in one word.") @Nullable Health health,
     @JsonPropertyDescription(
-            "Ready, Reconciling, Stalled, Available, Degraded, CertificatesReady and DataLossPossible.")
+            "Ready, Reconciling, Stalled, Available, Degraded, Spread, SpaceAvailable, CertificatesReady and DataLossPossible.")
         @Nullable List<Condition> conditions,
     @JsonPropertyDescription("What you should know, although the operator goes on.")
         @Nullable List<Finding> warnings,
@@ -32,7 +32,7 @@ public record StoreClusterStatus(
     @JsonPropertyDescription("Number of voting members in the store's member list.")
         @Nullable Integer votingReplicas,
     @JsonPropertyDescription(
-            "Number of further voting members that can fail or be drained before the cluster loses its quorum. It is not set while there is none.")
+            "Number of further members, nodes or zones that can fail or be drained before the cluster loses its quorum, whichever they are. It is not set while there is none.")
         @Nullable Integer failuresTolerated,
     @LabelSelector @JsonPropertyDescription("Label selector of the members' Pods.")
         @Nullable String selector,

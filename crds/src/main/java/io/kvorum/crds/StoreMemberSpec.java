@@ -50,10 +50,13 @@ public record StoreMemberSpec(
           String peerURL,
       @JsonPropertyDescription("UID of the PersistentVolumeClaim that holds the member's data.")
           @Nullable String volumeUID,
+      @JsonPropertyDescription("Node that the member last ran on.") @Nullable String nodeName,
       @JsonPropertyDescription("Start of the member's current outage.")
           @Nullable Instant outageStartTime,
       @JsonPropertyDescription(
               "Last time the operator saw the member down. It is updated once a minute.")
           @Nullable Instant outageSeenTime,
+      @JsonPropertyDescription("True if the member was waiting for a cordoned node at that time.")
+          @Nullable Boolean drained,
       @JsonPropertyDescription("Why the member is in this phase.") @Nullable String message) {}
 }

@@ -90,6 +90,12 @@ public record TlsSpec(
           @JsonPropertyDescription(
               "Whether clients must present a certificate. It has no effect when source is None.")
           ClientAuth clientAuth,
+      @Default("168h")
+          @Pattern(Api.DURATION)
+          @Size(max = 28)
+          @JsonPropertyDescription(
+              "How long applications get to load a new CA and a certificate from it. Until then members keep their old certificate and trust both CAs. The overlap ends sooner if that certificate expires. Lower it if a key has leaked; that also shortens an overlap that has begun.")
+          String caOverlap,
       @Size(max = 64)
           @JsonDeserialize(as = LinkedHashSet.class)
           @JsonPropertyDescription(

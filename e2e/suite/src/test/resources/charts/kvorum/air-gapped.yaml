@@ -6,7 +6,6 @@ imagePullSecrets: [{name: mirror}]
 rbac: {create: false}
 serviceAccount: {create: false, name: platform}
 replicaCount: 2
-maxConcurrentRollouts: 3
 clusterDomain: kube.example.org
 extraEnv: [{name: JAVA_TOOL_OPTIONS, value: -Xss512k}]
 priorityClassName: system-cluster-critical

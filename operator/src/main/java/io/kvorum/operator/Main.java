@@ -27,6 +27,7 @@ import java.security.Security;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -168,6 +169,8 @@ public final class Main {
     leadership.configure(overrider);
     overrider
         .withKubernetesClient(client)
+        // One thread at most for each object. Clusters whose members hang would fill a fixed pool.
+        .withExecutorService(Executors.newCachedThreadPool())
         // The client is still needed after the stop, to release the Lease.
         .withCloseClientOnStop(false)
         .withReconciliationTerminationTimeout(SHUTDOWN_LIMIT)

@@ -41,8 +41,7 @@ public final class OperatorOptions {
           "--namespaces", "WATCH_NAMESPACES",
           "--leader-elect", "LEADER_ELECT",
           "--lease-namespace", "POD_NAMESPACE",
-          "--health-address", "HEALTH_ADDRESS",
-          "--max-concurrent-rollouts", "MAX_CONCURRENT_ROLLOUTS");
+          "--health-address", "HEALTH_ADDRESS");
 
   private static final String NAMESPACE = "[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?";
   private static final int LAST_PORT = 65_535;
@@ -77,14 +76,6 @@ public final class OperatorOptions {
           "Address that serves /livez, /readyz and /metrics. Default: 0.0.0.0:8080."
               + " Env: HEALTH_ADDRESS.")
   private String healthAddress = "0.0.0.0:8080";
-
-  @Option(
-      names = "--max-concurrent-rollouts",
-      paramLabel = "N",
-      description =
-          "Maximum number of clusters in a rolling restart at the same time. Default:"
-              + " 1. Env: MAX_CONCURRENT_ROLLOUTS.")
-  private int maxRollouts = 1;
 
   @Option(
       names = "--store-repository",
@@ -160,8 +151,6 @@ public final class OperatorOptions {
         "--health-address",
         healthAddress,
         "host:port, such as 0.0.0.0:8080");
-    require(maxRollouts > 0, "--max-concurrent-rollouts", maxRollouts, "a positive number");
-
     require(
         storeRepository.matches("([a-z0-9][a-z0-9._:/-]*/)?[a-z0-9._-]+"),
         "--store-repository",
@@ -226,7 +215,7 @@ public final class OperatorOptions {
   }
 
   public ClusterReconciler.Config reconcilerConfig(PodPolicy policy, boolean watchesNodes) {
-    return new ClusterReconciler.Config(identity(), policy, maxRollouts, watchesNodes);
+    return new ClusterReconciler.Config(identity(), policy, watchesNodes);
   }
 
   public PodPolicy podPolicy(boolean openShift) {

@@ -23,6 +23,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 
 /// The cluster `default/demo`, for tests that need one.
@@ -99,7 +100,7 @@ public final class Demo {
         List.of(),
         RecoveryState.NONE,
         certificates,
-        List.of());
+        Map.of());
   }
 
   /// A new object with what a backup tool keeps of the old one: no UID and no status.

@@ -18,7 +18,6 @@ final class OperatorOptionsTest {
     OperatorOptions options = OperatorOptions.parse(List.of(), Map.of("WATCH_NAMESPACES", ""));
     assertThat(options.namespaces()).isEmpty();
     assertThat(options.electLeader()).isTrue();
-    assertThat(options.reconcilerConfig(PodPolicy.DEFAULT, true).maxRollouts()).isOne();
     assertThat(options.podPolicy(false))
         .usingRecursiveComparison()
         .ignoringFields("clusterDomain")
@@ -27,17 +26,12 @@ final class OperatorOptionsTest {
 
   @Test
   void flag_winsOverItsVariable() {
-    var variables =
-        Map.of("MAX_CONCURRENT_ROLLOUTS", "3", "WATCH_NAMESPACES", "a, b", "LEADER_ELECT", "false");
+    var variables = Map.of("WATCH_NAMESPACES", "a, b", "LEADER_ELECT", "false");
     OperatorOptions ofVariables = OperatorOptions.parse(List.of(), variables);
-    assertThat(ofVariables.reconcilerConfig(PodPolicy.DEFAULT, true).maxRollouts()).isEqualTo(3);
     assertThat(ofVariables.namespaces()).containsExactly("a", "b");
     assertThat(ofVariables.electLeader()).isFalse();
 
-    OperatorOptions ofFlags =
-        OperatorOptions.parse(
-            List.of("--max-concurrent-rollouts", "2", "--namespaces=c"), variables);
-    assertThat(ofFlags.reconcilerConfig(PodPolicy.DEFAULT, true).maxRollouts()).isEqualTo(2);
+    OperatorOptions ofFlags = OperatorOptions.parse(List.of("--namespaces=c"), variables);
     assertThat(ofFlags.namespaces()).containsExactly("c");
   }
 
@@ -61,8 +55,6 @@ final class OperatorOptionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--max-concurrent-rollouts, 0",
-    "--max-concurrent-rollouts, many",
     "--namespaces, Team_A",
     "--leader-elect, maybe",
     "--health-address, localhost",

@@ -24,6 +24,7 @@ import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
@@ -53,7 +54,6 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
   private final Map<Class<?>, List<? extends HasMetadata>> objects = new HashMap<>();
   private final Set<String> notes = new LinkedHashSet<>();
   private final boolean openShift;
-  private boolean knowsNodes = true;
 
   /// `live` is the stored cluster or, for a new cluster, what would be stored.
   ApiSnapshot(PluginClient api, StoreCluster live) {
@@ -88,7 +88,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
             edited,
             settings,
             new Observer.Surroundings(
-                CertificateObserver.bySpec(settings, all(Pod.class)), Map.of(), List.of()))
+                CertificateObserver.bySpec(settings, all(Pod.class)), Map.of()))
         .observed();
   }
 
@@ -169,9 +169,10 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     member.role() == MemberStatus.Role.LEARNER,
                     member.version(),
                     0,
-                    0,
+                    SpaceUsage.UNKNOWN,
                     List.of(),
-                    0)));
+                    0,
+                    "")));
       }
     }
     List<MemberListEntry> list =
@@ -200,23 +201,17 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
   }
 
   @Override
-  public Optional<Node> node(String name) {
+  public List<Node> nodes() {
     try {
-      return Optional.ofNullable(api.client().nodes().withName(name).get());
+      return api.client().nodes().list().getItems();
     } catch (KubernetesClientException e) {
       if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
         throw e;
       }
       notes.add(
           "You have no permission to read Nodes, so the plan ignores zones and failed nodes.");
-      knowsNodes = false;
-      return Optional.empty();
+      return List.of();
     }
-  }
-
-  @Override
-  public boolean knowsNodes() {
-    return knowsNodes;
   }
 
   private <T extends HasMetadata> Optional<T> named(Class<T> type, String name) {

@@ -125,8 +125,8 @@ final class BackupCommand implements Callable<Integer> {
     }
     throw new PluginException(
         ("timed out waiting for StoreBackup %s, which is still in progress; check it with"
-                + " kubectl get kvb %1$s, or cancel it with kubectl delete kvb %1$s")
-            .formatted(PluginClient.name(created)));
+                + " kubectl get kvb %1$s -n %2$s, or cancel it with kubectl delete kvb %1$s -n %2$s")
+            .formatted(PluginClient.name(created), api.namespace()));
   }
 
   private static String message(StoreBackup backup) {

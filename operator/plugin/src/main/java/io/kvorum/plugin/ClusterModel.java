@@ -151,7 +151,7 @@ final class ClusterModel {
         List.copyOf(requests),
         start.recovery(),
         start.certificates(),
-        List.of());
+        start.nodes());
   }
 
   Forecast.Entry entry(Step step) {
@@ -242,6 +242,9 @@ final class ClusterModel {
           Step.UpdateCertificates _,
           Step.RefreshMount _,
           Step.SetVolumeOwner _,
+          Step.Compact _,
+          Step.Defragment _,
+          Step.Disarm _,
           Step.Wait _,
           Step.Done _ ->
           throw new IllegalArgumentException("cannot be rehearsed: " + step);
@@ -269,7 +272,7 @@ final class ClusterModel {
     Part part = part(member);
     String uid = Objects.requireNonNullElse(part.record.volumeUid(), member);
     part.volume =
-        new ReadResult.Known<>(new VolumeState.Present(uid, deleted, false, bytes, bytes));
+        new ReadResult.Known<>(new VolumeState.Present(uid, deleted, false, bytes, bytes, false));
   }
 
   private void create(Step.CreatePod create) {
@@ -304,7 +307,9 @@ final class ClusterModel {
             0,
             broken == null ? OptionalInt.empty() : broken.exitCode(),
             peers,
-            part.first.zone());
+            part.first.pod() instanceof PodState.Present was
+                ? was.placement()
+                : PodState.Placement.NONE);
     entry.ifPresent(listed -> {
       part.health = new MemberHealth.Up(listed.id(), "", listed.learner());
       cutOff.remove(part.first.name());
@@ -345,7 +350,7 @@ final class ClusterModel {
               pod.restarts(),
               pod.exitCode(),
               pod.initialPeerUrls(),
-              pod.zone());
+              pod.placement());
     }
   }
 

@@ -133,7 +133,7 @@ abstract class OperationCommand implements Callable<Integer> {
   static String clusterOf(String member) {
     if (!member.matches(".+-[0-9]+")) {
       throw new PluginException(
-          member + " is not the name of a member; kubectl kvorum members lists them");
+          member + " is not the name of a member, which ends in a number, such as demo-2");
     }
     return member.substring(0, member.lastIndexOf('-'));
   }
@@ -199,8 +199,8 @@ abstract class OperationCommand implements Callable<Integer> {
     }
     throw new PluginException(
         ("timed out waiting for StoreOperation %s, which is still in progress; check"
-                + " it with kubectl kvorum status, or cancel it with kubectl delete kvo %1$s")
-            .formatted(PluginClient.name(created)));
+                + " it with kubectl get kvo %1$s -n %2$s, or cancel it with kubectl delete kvo %1$s -n %2$s")
+            .formatted(PluginClient.name(created), api.namespace()));
   }
 
   private void say(String line) {

@@ -3,7 +3,6 @@ package io.kvorum.plugin;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.ConditionType;
-import io.kvorum.crds.FailurePolicySpec;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Health;
 import io.kvorum.crds.MemberStatus;
@@ -13,8 +12,6 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.OperationRequest;
-import io.kvorum.operator.objects.ClusterSettings;
-import io.kvorum.operator.objects.PodPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -107,10 +104,7 @@ public record StatusView(
         ConditionList.ifTrue(status.conditions(), ConditionType.STALLED)
             .map(Finding::reason)
             .orElse(null);
-    Optional<String> replace =
-        down(status)
-            .findFirst()
-            .map(m -> "kubectl kvorum replace %s%s".formatted(m.name(), inNamespace(cluster)));
+
     return switch (status.health()) {
       case HEALTHY -> "nothing to do";
       case PROGRESSING -> "wait for the operator to finish";
@@ -121,14 +115,26 @@ public record StatusView(
                   Math.max(1, members(status).size()),
                   inNamespace(cluster));
       case UNAVAILABLE -> nextWithoutQuorum(cluster, status, stall);
-      case DEGRADED ->
-          ConditionList.hasReason(status.conditions(), ConditionType.DEGRADED, Reason.SUSPENDED)
-              ? "resume the suspended member when you are done"
-              : "wait for the operator to repair it" + replace.map(", or run "::concat).orElse("");
-      default ->
-          "fix the problem below"
-              + replace.filter(_ -> isManual(cluster, stall)).map(", or run "::concat).orElse("");
+      case DEGRADED -> nextWhileDegraded(status);
+      default -> "fix the problem below";
     };
+  }
+
+  private static String nextWhileDegraded(StoreClusterStatus status) {
+    if (ConditionList.hasReason(status.conditions(), ConditionType.DEGRADED, Reason.SUSPENDED)) {
+      return "resume the suspended member when you are done";
+    }
+    return members(status).stream()
+        .filter(member -> member.replacementTime() != null)
+        .findFirst()
+        .map(member ->
+            "wait; unless %s returns, the operator replaces it at %s"
+                .formatted(member.name(), member.replacementTime()))
+        .orElse(
+            ConditionList.holds(status.conditions(), ConditionType.READY)
+                    && ifFalse(status.conditions(), ConditionType.SPREAD).isPresent()
+                ? "make room for a member on another node"
+                : "wait; the lines below say for what");
   }
 
   private static String nextWithoutQuorum(
@@ -136,20 +142,12 @@ public record StatusView(
     if (isRecovering(status)) {
       return stall == null ? "wait for the recovery to finish" : "fix the problem below";
     }
-    return stall == Reason.DATA_LOST
-        ? "run kubectl kvorum recover %s%s; do not delete the remaining volumes"
-            .formatted(PluginClient.name(cluster), inNamespace(cluster))
-        : "bring back the Pods or nodes of the members that are down; do not delete any volume";
-  }
-
-  /// Whether a member is down and the failure policy forbids replacing it automatically.
-  private static boolean isManual(StoreCluster cluster, @Nullable Reason stall) {
-    FailurePolicySpec policy =
-        ClusterSettings.of(cluster, PodPolicy.DEFAULT).spec().failurePolicy();
-    return stall != null
-        && List.of(Reason.MEMBER_DOWN, Reason.UNSCHEDULABLE, Reason.CANNOT_START).contains(stall)
-        && (policy.mode() == FailurePolicySpec.Mode.MANUAL
-            || policy.nodeLost() == FailurePolicySpec.NodeLost.WAIT);
+    return stall != null && stall != Reason.DATA_LOST && stall != Reason.NO_PROGRESS
+        ? "fix the problem below; do not delete any volume"
+        : stall == Reason.DATA_LOST
+            ? "run kubectl kvorum recover %s%s; do not delete the remaining volumes"
+                .formatted(PluginClient.name(cluster), inNamespace(cluster))
+            : "bring back the Pods or nodes of the members that are down; do not delete any volume";
   }
 
   private static String inNamespace(StoreCluster cluster) {
@@ -174,6 +172,7 @@ public record StatusView(
             ifFalse(all, ConditionType.AVAILABLE)
                 .filter(_ -> status.health() == Health.UNAVAILABLE && !isRecovering(status)),
             ConditionList.ifTrue(all, ConditionType.DATA_LOSS_POSSIBLE),
+            ifFalse(all, ConditionType.SPREAD).filter(_ -> status.hasQuorum()),
             ifFalse(all, ConditionType.CERTIFICATES_READY));
     return Stream.concat(
             Stream.concat(

@@ -8,6 +8,8 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.Engine;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.model.Situation;
 import java.io.PrintWriter;
 import java.net.HttpURLConnection;
 import java.util.Objects;
@@ -67,7 +69,11 @@ abstract class SuspendCommand implements Runnable {
 
     /// Spares the user an edit that has no effect. The operator checks this again.
     private boolean isNeeded(StoreCluster cluster) {
-      return Objects.equals(cluster.getStatus().failuresTolerated(), 0)
+      StoreClusterStatus status = cluster.getStatus();
+      return status.hasQuorum()
+          && Objects.equals(
+              status.readyReplicas(),
+              Situation.quorum(Objects.requireNonNullElse(status.votingReplicas(), 0)))
           && StatusView.members(cluster.getStatus()).stream()
               .filter(MemberStatus::healthy)
               .map(MemberStatus::name)

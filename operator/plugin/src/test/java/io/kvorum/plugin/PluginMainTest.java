@@ -285,9 +285,13 @@ final class PluginMainTest {
     return """
     {"metadata": {"name": "two", "namespace": "team", "uid": "u", "resourceVersion": "%d"},
      "spec": {"version": "1", "replicas": 3, "suspendedMembers": [%s]},
-     "status": {"failuresTolerated": %d, "members": [{"name": "two-2", "healthy": true}]}}
+     "status": {"failuresTolerated": %d, "readyReplicas": %d, "votingReplicas": 3, "members": [{"name": "two-2", "healthy": true}]}}
     """
-        .formatted(version, suspended.replaceAll("two-\\d", "\"$0\""), failuresTolerated);
+        .formatted(
+            version,
+            suspended.replaceAll("two-\\d", "\"$0\""),
+            failuresTolerated,
+            failuresTolerated + 2);
   }
 
   @Test

@@ -143,7 +143,6 @@ final class PluginPageTest {
                   member.answers() ? settings.spec().version() : null,
                   0,
                   member.answers() ? 50_000_000 : 0,
-                  List.of(),
                   null,
                   member.createdAt()));
         }

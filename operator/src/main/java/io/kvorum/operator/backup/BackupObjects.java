@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.reconciler.PrimaryUpdateAndCacheUtils;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.jobs.JobFields;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.ApiRejection;
@@ -77,7 +78,8 @@ final class BackupObjects {
     Optional<String> failure =
         switch (state) {
           case JobState.Absent _ -> startAlone(deleted, name, command);
-          case JobState.Failed failed -> Optional.of(failed.message());
+          case JobState.Failed failed ->
+              Optional.of(JobFields.DELETION.translate(failed.message()));
           case JobState.Waiting waiting when waiting.stuck() && isOverdue(deleted, now) ->
               Optional.of(waiting.message());
           case JobState.Waiting _, JobState.Running _, JobState.Succeeded _ -> Optional.empty();

@@ -1,5 +1,7 @@
 package io.kvorum.operator.backup;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
@@ -61,7 +63,8 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   private final BackupObjects objects;
 
   /// Held from the look at the queue until the start is saved, so that two cannot start together.
-  private final Object queue = new Object();
+  /// Each namespace has its own, because its admission webhooks may be slow.
+  private final Interner<String> queues = Interners.newWeakInterner();
 
   public BackupReconciler(
       KubernetesClient client, BackupClusters clusters, EventRecorder events, InstantSource clock) {
@@ -146,7 +149,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
 
   private StoreBackup enqueue(
       StoreBackup backup, Function<@Nullable String, BackupRules.Facts> facts, CtlJob command) {
-    synchronized (queue) {
+    synchronized (queues.intern("backups in " + backup.getMetadata().getNamespace())) {
       List<StoreBackup> all =
           client
               .resources(StoreBackup.class)

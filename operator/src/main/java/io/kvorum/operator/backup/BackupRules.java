@@ -14,6 +14,7 @@ import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.jobs.JobFields;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.ConditionList;
@@ -96,7 +97,9 @@ final class BackupRules {
           Long.toHexString(Long.parseUnsignedLong(json.path("clusterID").asText(), 16)));
       fields.set("type", json.get("kind"));
       fields.set("backupName", json.get("name"));
-      fields.set("fullBackupReason", json.get("gap"));
+      fields.put(
+          "fullBackupReason",
+          json.hasNonNull("gap") ? JobFields.BACKUP.translate(json.path("gap").asText()) : null);
       if (fields.get("verified") instanceof ObjectNode proof) {
         proof.put("restoreDuration", Jobs.restoreDuration(proof));
         if (Jobs.time(proof, "time") == null || !proof.hasNonNull("revision")) {
@@ -139,7 +142,9 @@ final class BackupRules {
               login == null
                   ? "if the store has users, set spec.authSecretRef"
                   : "check Secret " + login.name();
-          case STORE_UNAVAILABLE -> "run kubectl kvorum status " + cluster(backup);
+          case STORE_UNAVAILABLE ->
+              "run kubectl kvorum status %s -n %s"
+                  .formatted(cluster(backup), backup.getMetadata().getNamespace());
           case DISK_FULL -> "give the Job more room with spec.job.workVolume";
           case DEADLINE_EXCEEDED ->
               before
@@ -148,8 +153,8 @@ final class BackupRules {
                   .orElse("");
           default -> "";
         };
-    String message =
-        hint.isEmpty() ? failed.message() : failed.message().replaceFirst("\\.$", "") + "; " + hint;
+    String words = JobFields.BACKUP.translate(failed.message());
+    String message = hint.isEmpty() ? words : words.replaceFirst("\\.$", "") + "; " + hint;
     return new BackupStep.Fail(new Finding(failed.reason(), message));
   }
 

@@ -60,8 +60,8 @@ public record BackupSource(
     if (members.isEmpty() || !status.hasQuorum()) {
       return new Finding(
           Reason.NO_QUORUM,
-          "%s has no quorum that the operator can see; run kubectl kvorum status %s"
-              .formatted(cluster, settings.naming().cluster()));
+          "%s has no quorum that the operator can see; run kubectl kvorum status %s -n %s"
+              .formatted(cluster, settings.naming().cluster(), settings.naming().namespace()));
     }
     return null;
   }

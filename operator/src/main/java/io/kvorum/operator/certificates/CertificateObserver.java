@@ -183,8 +183,8 @@ public final class CertificateObserver {
       }
       if (!issued && !lastChecked.isBefore(since.plus(ISSUING))) {
         throw new CertificateException(
-            "cert-manager has not issued the certificate yet; see kubectl describe certificate "
-                + of.source().secret());
+            "cert-manager has not issued the certificate yet; see kubectl describe certificates.cert-manager.io %s -n %s"
+                .formatted(of.source().secret(), of.settings().naming().namespace()));
       }
       return issued ? CertificateState.Source.READY : CertificateState.Source.BEING_ISSUED;
     }
@@ -195,10 +195,13 @@ public final class CertificateObserver {
       throws GeneralSecurityException {
     Certificates bundle = of.bundle();
     Certificates source = of.source();
-    boolean trusts = bundle.chain("ca.crt").containsAll(source.chain("ca.crt"));
+    boolean trusts = of.trustsSource();
     boolean shows = bundle.pem("tls.crt").equals(source.pem("tls.crt"));
+    CertificateState.Overlap overlap = of.overlap();
     List<String> behind =
-        trusts ? behind(bundle, source, new Handshakes(of.plane(), pods)) : List.of();
+        trusts && !(overlap instanceof CertificateState.Overlap.Running)
+            ? behind(of, new Handshakes(of.plane(), pods))
+            : List.of();
     Map.Entry<String, String> refreshed = of.refreshed();
     return new CertificateState.Bundle(
         trusts,
@@ -213,25 +216,22 @@ public final class CertificateObserver {
             .map(ObjectMeta::getName)
             .toList(),
         !of.hasApplicationSecret()
-            || of.secrets().isStored(of.application(), of.applicationMetadata()));
+            || of.secrets().isStored(of.application(), of.applicationMetadata()),
+        overlap);
   }
 
   /// A renewal under the same CA does not wait. Otherwise one unreachable member could let all
   /// certificates expire.
-  private List<String> behind(Certificates bundle, Certificates source, Handshakes members)
-      throws GeneralSecurityException {
+  private List<String> behind(PlaneSecrets of, Handshakes members) throws GeneralSecurityException {
+    Certificates bundle = of.bundle();
+    Certificates source = of.source();
     List<X509Certificate> trusted = bundle.chain("ca.crt");
     if (bundle.pem("tls.crt").equals(source.pem("tls.crt"))) {
       return source.chain("ca.crt").containsAll(trusted)
           ? withOldNames(source, members)
           : members.notShowing(source);
     }
-    boolean sameAuthority =
-        trusted.stream()
-            .allMatch(each ->
-                CertificateCheck.isTrustAnchorOf(each, bundle)
-                    == CertificateCheck.isTrustAnchorOf(each, source));
-    return sameAuthority ? List.of() : members.notAccepting(source);
+    return of.changesAuthority() ? members.notAccepting(source) : List.of();
   }
 
   /// Clients need a new name as soon as the cluster is Ready. The members are asked only until they

@@ -8,6 +8,7 @@ import io.kvorum.node.net.tls.Pem;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.RecentWrites;
+import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
@@ -38,6 +39,7 @@ public final class CertificateSteps {
         case REQUEST_CERTIFICATE -> request(of.request());
         case TRUST_NEW_AUTHORITY ->
             write(of, of.bundle().with("ca.crt", authorities(of.bundle(), of.source())), null);
+        case BEGIN_OVERLAP -> beginOverlap(of);
         case USE_NEW_CERTIFICATE ->
             write(
                 of,
@@ -78,10 +80,22 @@ public final class CertificateSteps {
       throws CertificateException {
     of.secrets().write(content, metadata);
     if (!of.secrets().isStored(content, metadata)) {
-      throw new CertificateException(
-          "Kubernetes changed Secret %s while storing it; check its admission webhooks"
-              .formatted(content.secret()));
+      throw changed(content);
     }
+  }
+
+  private static void beginOverlap(PlaneSecrets of) throws GeneralSecurityException {
+    Certificates content = of.forApplications();
+    of.secrets().write(content, of.applicationMetadata(), of.now());
+    if (of.overlap() instanceof CertificateState.Overlap.Due) {
+      throw changed(content);
+    }
+  }
+
+  private static CertificateException changed(Certificates content) {
+    return new CertificateException(
+        "Kubernetes changed Secret %s while storing it; check its admission webhooks"
+            .formatted(content.secret()));
   }
 
   private static void request(CertManagerRequest request) throws CertificateException {

@@ -4,22 +4,32 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.TlsSpec;
+import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// What the Secrets of one plane should hold. It writes nothing.
 record PlaneSecrets(
     KubernetesClient client, ClusterSettings settings, Secrets secrets, Plane plane, Instant now) {
+
+  /// Enough for the slowest kubelet to deliver the members' next certificate.
+  private static final Duration BEFORE_EXPIRY = Duration.ofHours(1);
+
   /// The Secret that members mount, as it is.
   Certificates bundle() throws CertificateException {
     return secrets.readOwn(plane.bundle(settings.naming()));
@@ -61,17 +71,78 @@ record PlaneSecrets(
     return plane == Plane.CLIENT && settings.tls(plane).source() == TlsSpec.Source.OPERATOR;
   }
 
-  /// The applications' certificate rotates in step with that of the members.
+  /// The applications keep their certificate until the members are known to trust its successor.
   Certificates application() throws GeneralSecurityException {
     Certificates stored = own("app");
     boolean mayChange =
-        !stored.missing().isEmpty() || bundle().pem("tls.crt").equals(source().pem("tls.crt"));
-    return (mayChange ? authority().issue(stored, "app", List.of()) : stored)
-        .with("ca.crt", bundle().pem("ca.crt"));
+        !stored.missing().isEmpty()
+            || bundle().pem("tls.crt").equals(source().pem("tls.crt"))
+            || overlapSince().isPresent();
+    return mayChange ? forApplications() : stored.with("ca.crt", bundle().pem("ca.crt"));
+  }
+
+  /// What an overlap begins with, and where that is noted. If the operator makes no Secret for
+  /// applications, it is the bundle.
+  Certificates forApplications() throws GeneralSecurityException {
+    return hasApplicationSecret()
+        ? authority().issue(own("app"), "app", List.of()).with("ca.crt", bundle().pem("ca.crt"))
+        : bundle();
+  }
+
+  boolean trustsSource() throws GeneralSecurityException {
+    return bundle().chain("ca.crt").containsAll(source().chain("ca.crt"));
+  }
+
+  /// Whether those who accept the bundle's certificate may refuse that of the source. A renewed CA
+  /// has the same key, so it is no other CA.
+  boolean changesAuthority() throws GeneralSecurityException {
+    Certificates bundle = bundle();
+    Certificates source = source();
+    return !bundle.pem("tls.crt").equals(source.pem("tls.crt"))
+        && bundle.chain("ca.crt").stream()
+            .anyMatch(each ->
+                CertificateCheck.isTrustAnchorOf(each, bundle)
+                    != CertificateCheck.isTrustAnchorOf(each, source));
+  }
+
+  /// Members need no time, so only the client plane has an overlap. The old CA's key may be gone,
+  /// so the overlap cannot outlast the members' certificate.
+  CertificateState.Overlap overlap() throws GeneralSecurityException {
+    if (plane == Plane.PEER
+        || !changesAuthority()
+        || CertificateCheck.fault(bundle(), settings.asksForCertificates(plane), List.of())
+            .isPresent()) {
+      return new CertificateState.Overlap.None();
+    }
+    Optional<Instant> since = overlapSince();
+    if (since.isEmpty()) {
+      return new CertificateState.Overlap.Due();
+    }
+    Instant until =
+        Collections.min(
+            List.of(
+                since.get().plus(GoDuration.parse(settings.spec().tls().client().caOverlap())),
+                CertificateCheck.expiry(bundle()).orElse(now).minus(BEFORE_EXPIRY)));
+    return now.isBefore(until)
+        ? new CertificateState.Overlap.Running(until, !names(bundle()).containsAll(names(source())))
+        : new CertificateState.Overlap.None();
+  }
+
+  private Optional<Instant> overlapSince() throws GeneralSecurityException {
+    Certificates noted = hasApplicationSecret() ? own("app") : bundle();
+    return trustsSource() && noted.pem("ca.crt").equals(bundle().pem("ca.crt"))
+        ? secrets.overlapSince(noted.secret())
+        : Optional.empty();
+  }
+
+  private static Set<String> names(Certificates of) throws CertificateException {
+    return OperatorCa.names(of.chain("tls.crt").getFirst());
   }
 
   @Nullable MetadataSpec applicationMetadata() {
-    return settings.spec().tls().client().applicationSecretMetadata();
+    return hasApplicationSecret()
+        ? settings.spec().tls().client().applicationSecretMetadata()
+        : null;
   }
 
   /// The annotation of a Pod whose kubelet was asked to deliver the present bundle.

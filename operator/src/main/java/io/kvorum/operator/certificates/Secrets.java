@@ -11,6 +11,9 @@ import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
@@ -80,11 +83,35 @@ public final class Secrets {
             .isPresent();
   }
 
+  /// Empty if the note is missing or unreadable. The overlap then begins again, which is safe.
+  Optional<Instant> overlapSince(String name) {
+    try {
+      return get(name)
+          .map(there -> there.getMetadata().getAnnotations().get(Labels.OVERLAP_SINCE))
+          .map(Instant::parse);
+    } catch (DateTimeParseException _) {
+      return Optional.empty();
+    }
+  }
+
   /// Creates or updates a Secret of the cluster. `own` goes on top of the inherited metadata.
   void write(Certificates wanted, @Nullable MetadataSpec own) {
+    write(wanted, own, null);
+  }
+
+  /// Also notes when an overlap begins. Other CAs make an earlier note void.
+  void write(Certificates wanted, @Nullable MetadataSpec own, @Nullable Instant overlapSince) {
     var secret = new Secret();
     secret.setType("kubernetes.io/tls");
     secret.setMetadata(metadata(wanted.secret(), own));
+    if (overlapSince != null) {
+      secret
+          .getMetadata()
+          .getAnnotations()
+          .put(Labels.OVERLAP_SINCE, overlapSince.truncatedTo(ChronoUnit.SECONDS).toString());
+    } else if (!read(wanted.secret()).pem("ca.crt").equals(wanted.pem("ca.crt"))) {
+      secret.getMetadata().getAnnotations().remove(Labels.OVERLAP_SINCE);
+    }
     wanted
         .pems()
         .forEach((key, pem) ->

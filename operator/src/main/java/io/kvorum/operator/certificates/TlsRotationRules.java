@@ -5,12 +5,15 @@ import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Issues certificates and rotates them without breaking trust: first members trust both CAs, then
 /// they get the new certificate, then the old CA is removed. A kubelet may take minutes to deliver
 /// a Secret, so each step waits for proof that the previous one has arrived.
+///
+/// Applications can give no proof. They get time instead, between the first two steps.
 public final class TlsRotationRules {
   private TlsRotationRules() {}
 
@@ -22,6 +25,23 @@ public final class TlsRotationRules {
   /// What the certificates need or wait for; empty if they are up to date.
   public static Optional<String> progress(CertificateState state) {
     return steps(state).map(Step::reason).findFirst();
+  }
+
+  /// What applications must do, and by when; empty unless two CAs overlap. The cluster is ready
+  /// meanwhile.
+  public static Optional<String> overlap(CertificateState state) {
+    for (CertificateState.OfPlane each : state.planes()) {
+      if (each.bundle() != null
+          && each.bundle().overlap()
+              instanceof CertificateState.Overlap.Running(Instant until, boolean addsNames)) {
+        return Optional.of(
+            each.plane()
+                .about(
+                    "applications have until %s to load the new CA and a client certificate from it; then members present a certificate of the new CA%s, and stop trusting the old one; to end this sooner, lower spec.tls.client.caOverlap"
+                        .formatted(until, addsNames ? " with the new names" : "")));
+      }
+    }
+    return Optional.empty();
   }
 
   /// What the user has to fix: a source that cannot be used, or a write that Kubernetes refuses.
@@ -78,6 +98,9 @@ public final class TlsRotationRules {
           Step.CertificateChange.TRUST_NEW_AUTHORITY,
           "distributing the new CA to the members");
     }
+    if (bundle.overlap() instanceof CertificateState.Overlap.Running) {
+      return Stream.empty();
+    }
     if (!bundle.behind().isEmpty()) {
       String reason =
           plane.about(
@@ -88,6 +111,12 @@ public final class TlsRotationRules {
       return Stream.concat(
           bundle.unrefreshed().stream().map(member -> new Step.RefreshMount(member, plane, reason)),
           Stream.of(new Step.Wait(reason)));
+    }
+    if (bundle.overlap() instanceof CertificateState.Overlap.Due) {
+      return write(
+          plane,
+          Step.CertificateChange.BEGIN_OVERLAP,
+          "members trust both CAs; applications now have caOverlap to load the new one");
     }
     if (!bundle.showsSource()) {
       return write(

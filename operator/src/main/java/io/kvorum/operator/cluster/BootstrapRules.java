@@ -85,9 +85,9 @@ final class BootstrapRules {
       return RecordRules.startAgain(
           s, seed, "it lost its volume before the cluster was bootstrapped");
     }
-    if (s.asksForAnotherSize(seed)) {
+    if (s.asksForAnotherVolume(seed)) {
       return RecordRules.startAgain(
-          s, seed, "its unbound PersistentVolumeClaim does not match spec.storage.size");
+          s, seed, "its unbound PersistentVolumeClaim does not match spec.storage");
     }
     return RestoreRules.fill(s, seed).orElseGet(() -> run(s, seed));
   }

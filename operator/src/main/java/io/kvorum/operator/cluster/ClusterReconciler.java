@@ -43,8 +43,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// What the reconciler needs to know of the operator's flags and permissions.
   ///
   /// @param identity the operator's name in Events
-  public record Config(
-      String identity, PodPolicy podPolicy, int maxRollouts, boolean watchesNodes) {}
+  public record Config(String identity, PodPolicy podPolicy, boolean watchesNodes) {}
 
   private final ManagedCluster.Shared shared;
   private final Map<ResourceID, ManagedCluster> clusters = new ConcurrentHashMap<>();
@@ -56,7 +55,6 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
             client,
             new Informers(config.watchesNodes()),
             config.podPolicy(),
-            new RolloutLimit(config.maxRollouts()),
             revisions,
             new EventRecorder(client, config.identity()),
             metrics,
@@ -72,9 +70,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   @Override
   public UpdateControl<StoreCluster> reconcile(
       StoreCluster cluster, Context<StoreCluster> context) {
-    shared
-        .rollouts()
-        .takeOver(() -> shared.informers().rollingOut(context.getPrimaryCache().list()));
+
     ManagedCluster managed = managed(cluster);
     if (context.isPrimaryResourceDeleted() || cluster.isMarkedForDeletion()) {
       clusters.remove(ResourceID.fromResource(cluster));

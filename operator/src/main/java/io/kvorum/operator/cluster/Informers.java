@@ -3,7 +3,6 @@ package io.kvorum.operator.cluster;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
-import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
@@ -28,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /// The informer caches for the clusters' objects and for Nodes. A change to an object triggers a
 /// reconciliation of the cluster named in its label.
@@ -119,13 +117,8 @@ public final class Informers implements ObjectCache, RecentWrites {
   }
 
   @Override
-  public boolean knowsNodes() {
-    return watchesNodes;
-  }
-
-  @Override
-  public Optional<Node> node(String name) {
-    return watchesNodes ? source(Node.class).get(new ResourceID(name)) : Optional.empty();
+  public List<Node> nodes() {
+    return watchesNodes ? source(Node.class).list().toList() : List.of();
   }
 
   @Override
@@ -139,24 +132,6 @@ public final class Informers implements ObjectCache, RecentWrites {
                     ? clusterOf(object).contains(id)
                     : Labels.isFor(cluster, object))
         .toList();
-  }
-
-  /// The clusters whose records say that a rolling restart is in progress.
-  Stream<ResourceID> rollingOut(Stream<StoreCluster> clusters) {
-    return clusters.filter(this::rollsOut).map(ResourceID::fromResource);
-  }
-
-  private boolean rollsOut(StoreCluster cluster) {
-    ObjectMeta metadata = cluster.getMetadata();
-    try {
-      return Observer.clusterRecord(
-              get(StoreState.class, metadata.getNamespace(), metadata.getName()).orElse(null),
-              metadata.getUid())
-          .rollsOut();
-    } catch (IllegalArgumentException _) {
-      // That cluster's own status reports the record that cannot be read.
-      return false;
-    }
   }
 
   @Override

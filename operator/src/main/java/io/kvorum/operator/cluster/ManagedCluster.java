@@ -66,7 +66,6 @@ final class ManagedCluster implements AutoCloseable {
       KubernetesClient client,
       Informers informers,
       PodPolicy policy,
-      RolloutLimit rollouts,
       SeenRevisions revisions,
       EventRecorder events,
       OperatorMetrics metrics,
@@ -114,10 +113,7 @@ final class ManagedCluster implements AutoCloseable {
     Decision decision = Planner.next(settings.desired(), observed);
     Step step = decision.step();
     StepOutcome outcome =
-        shared.rollouts().admit(id, observed.clusterRecord(), step)
-            ? refusals.record(
-                step, executor.perform(settings, view, step), shared.clock().instant())
-            : new StepOutcome.NotMade("another cluster has just begun a rolling restart");
+        refusals.record(step, executor.perform(settings, view, step), shared.clock().instant());
     var result = new StepResult(decision, outcome, stores.takeAccessDenied().orElse(null));
     StoreClusterStatus before = cluster.getStatus();
     StoreClusterStatus status =
@@ -146,12 +142,15 @@ final class ManagedCluster implements AutoCloseable {
             settings,
             shared.informers().list(Pod.class, settings.naming()),
             shared.clock().instant());
-    settings = settings.withCaHash(found.authorities());
-    return observer.observe(
-        cluster,
-        settings,
-        new Observer.Surroundings(
-            found, refusals.at(shared.clock().instant()), shared.rollouts().ahead(id)));
+    long volumeBytes = observer.smallestVolumeBytes(settings);
+    settings = settings.withCaHash(found.authorities()).withSmallestVolume(volumeBytes);
+    ClusterView view =
+        observer.observe(
+            cluster,
+            settings,
+            new Observer.Surroundings(found, refusals.at(shared.clock().instant())));
+    // A volume that has grown meanwhile would make the cluster look ready with its former quota.
+    return observer.smallestVolumeBytes(settings) == volumeBytes ? view : observe(cluster);
   }
 
   /// An edit may be the fix for what Kubernetes refused, so everything is tried again.
@@ -257,7 +256,6 @@ final class ManagedCluster implements AutoCloseable {
   @Override
   public void close() {
     stores.close();
-    shared.rollouts().forget(id);
     shared.metrics().forget(id);
   }
 }

@@ -4,7 +4,6 @@ import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.IntOrString;
-import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
@@ -21,13 +20,16 @@ import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.members.MemberMapper;
 import io.kvorum.operator.members.MemberStatusSource;
+import io.kvorum.operator.members.NodeMapper;
 import io.kvorum.operator.members.PodDryRun;
 import io.kvorum.operator.members.PodMapper;
+import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.ObservedState.BootstrapState;
@@ -91,8 +93,7 @@ public final class Observer {
   /// What the caller has found out itself.
   ///
   /// @param refused the steps that Kubernetes recently rejected
-  public record Surroundings(
-      CertificateState certificates, Map<Step, String> refused, List<String> rolloutsAhead) {}
+  public record Surroundings(CertificateState certificates, Map<Step, String> refused) {}
 
   /// The record in a StoreState. A new cluster has none yet.
   public static ClusterRecord clusterRecord(@Nullable StoreState state, String uid) {
@@ -110,17 +111,18 @@ public final class Observer {
     MemberStatusSource.Answers answers = store.ask(settings, clusterRecord, records.values(), pods);
     Map<String, StatusOutcome> statuses = answers.statuses();
     Map<String, PersistentVolumeClaim> volumes = volumes(naming);
+    Instant now = clock.instant();
+    Map<String, NodeView> nodes = NodeMapper.views(caches.nodes(), settings.podSpec(), now);
     var members = new ArrayList<ObservedMember>();
     for (StoreMember record : records.values()) {
       String name = record.getMetadata().getName();
       members.add(
           member(
               record,
-              podState(settings, pods.get(name)),
+              podState(settings, pods.get(name), nodes),
               volume(settings, record, volumes.get(name)),
               MemberCalls.health(clusterRecord, statuses.get(name))));
     }
-    Instant now = clock.instant();
     var observed =
         new ObservedState(
             now,
@@ -143,19 +145,36 @@ public final class Observer {
             clusterId(statuses),
             leftovers(settings, records, pods, volumes),
             new ObservedState.Refused(
-                podRefusal(settings, around.certificates(), pods.values()).orElse(null),
+                SpaceRules.quotaRefusal(settings.desired(), members)
+                    .or(() -> podRefusal(settings, around.certificates(), pods.values()))
+                    .orElse(null),
                 around.refused()),
             OperationMapper.requests(caches.list(StoreOperation.class, naming)),
             recoveries.observe(
                 cluster,
                 clusterRecord,
-                recovery == null ? null : candidate(settings, recovery),
+                recovery == null ? null : candidate(settings, recovery, nodes),
                 statuses.values(),
                 pods),
             around.certificates(),
-            around.rolloutsAhead());
+            nodes);
     return new ClusterView(
         observed, details(pods, statuses, now), answers.endpoints(), records, state);
+  }
+
+  /// The size of the smallest volume that a member has. A claim that is not bound counts with the
+  /// size that it asks for.
+  long smallestVolumeBytes(ClusterSettings settings) {
+    Map<String, StoreMember> records = records(settings);
+    long smallest = Long.MAX_VALUE;
+    for (PersistentVolumeClaim claim : volumes(settings.naming()).values()) {
+      StoreMember record = records.get(claim.getMetadata().getName());
+      if (record != null
+          && volumeState(settings, record, claim) instanceof VolumeState.Present volume) {
+        smallest = Math.min(smallest, volume.capacity() > 0 ? volume.capacity() : volume.bytes());
+      }
+    }
+    return smallest;
   }
 
   /// Why the desired Pod cannot be created.
@@ -177,7 +196,8 @@ public final class Observer {
   }
 
   /// A recovery's new member is in no cache, and is not asked for its status.
-  private ObservedMember candidate(ClusterSettings settings, RecoveryRecord recovery) {
+  private ObservedMember candidate(
+      ClusterSettings settings, RecoveryRecord recovery, Map<String, NodeView> nodes) {
     Naming naming = settings.naming();
     String name = recovery.member();
     StoreMember record =
@@ -188,7 +208,7 @@ public final class Observer {
     Pod pod = client.pods().inNamespace(naming.namespace()).withName(name).get();
     return member(
         record,
-        podState(settings, pod != null && ClusterObjects.isOwn(settings, pod) ? pod : null),
+        podState(settings, pod != null && ClusterObjects.isOwn(settings, pod) ? pod : null, nodes),
         volume(settings, record, null),
         new MemberHealth.Silent("it was not asked"));
   }
@@ -259,13 +279,11 @@ public final class Observer {
         health);
   }
 
-  private PodState podState(ClusterSettings settings, @Nullable Pod pod) {
-    if (pod == null) {
-      return new PodState.Absent();
-    }
-    String node = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
-    Optional<Node> found = node == null ? Optional.empty() : caches.node(node);
-    return PodMapper.state(settings, pod, found, caches.knowsNodes(), clock.instant());
+  private PodState podState(
+      ClusterSettings settings, @Nullable Pod pod, Map<String, NodeView> nodes) {
+    return pod == null
+        ? new PodState.Absent()
+        : PodMapper.state(settings, pod, nodes, clock.instant());
   }
 
   /// On a cache miss, reads the claim from the API server. The cache may be stale, and holds only
@@ -296,12 +314,14 @@ public final class Observer {
       return new VolumeState.Foreign();
     }
     String phase = claim.getStatus() == null ? "" : claim.getStatus().getPhase();
+    long capacity = bytes(claim.getStatus() == null ? null : claim.getStatus().getCapacity());
     return new VolumeState.Present(
         claim.getMetadata().getUid(),
         claim.getMetadata().getDeletionTimestamp() != null,
         "Lost".equals(phase),
         bytes(claim.getSpec().getResources().getRequests()),
-        bytes(claim.getStatus() == null ? null : claim.getStatus().getCapacity()));
+        capacity,
+        ClusterObjects.isOutdated(settings, claim, capacity));
   }
 
   private static long bytes(@Nullable Map<String, Quantity> resources) {
@@ -462,8 +482,7 @@ public final class Observer {
               pod.getSpec().getNodeName(),
               reply == null ? null : reply.version(),
               reply == null ? 0 : reply.featureLevel(),
-              reply == null ? 0 : reply.dbSize(),
-              reply == null ? List.of() : reply.alarms(),
+              reply == null ? 0 : reply.space().databaseBytes(),
               trouble(pod, reply != null, now).orElse(null),
               PodMapper.created(pod)));
     });
@@ -474,6 +493,7 @@ public final class Observer {
     boolean slow = now.isAfter(PodMapper.readinessSince(pod).plus(PodMapper.SLOW_TO_START));
     return PodMapper.messageOf(pod)
         .filter(_ -> !answers && !PodMapper.awaitsVolume(pod, now))
+        .or(() -> PodMapper.lastWords(pod, now).filter(_ -> !answers && !PodMapper.isReady(pod)))
         .or(() -> slow && PodMapper.isBeingCreated(pod) ? latestWarning(pod) : Optional.empty())
         .or(() -> PodMapper.otherContainer(pod, slow));
   }

@@ -2,10 +2,12 @@ package io.kvorum.operator.cluster;
 
 import io.kvorum.crds.Finding;
 import io.kvorum.operator.certificates.TlsRotationRules;
+import io.kvorum.operator.members.CorruptionRules;
 import io.kvorum.operator.members.MembershipRules;
 import io.kvorum.operator.members.RecordRules;
 import io.kvorum.operator.members.RepairRules;
 import io.kvorum.operator.members.RolloutRules;
+import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.Deletion;
@@ -59,9 +61,12 @@ public final class Planner {
           BootstrapRules::form,
           Planner::listAndQuorum,
           RecordRules::adopt,
+          CorruptionRules::next,
+          SpaceRules::next,
           OperationRules::moveLeader,
           MembershipRules::removeSurplus,
           MembershipRules::replaceFailed,
+          MembershipRules::giveUpMove,
           RolloutRules::rollOutBeforeGrowth,
           MembershipRules::promoteLearner,
           MembershipRules::awaitHealthyVoters,

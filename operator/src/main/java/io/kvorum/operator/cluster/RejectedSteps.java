@@ -36,6 +36,8 @@ public final class RejectedSteps {
     }
     if (outcome instanceof StepOutcome.Refused(String why)) {
       add(step, why, now);
+    } else if (outcome instanceof StepOutcome.NotMade(String why) && step.yieldsAfterFailure()) {
+      add(step, why, now);
     } else {
       conflicts.keySet().removeIf(each -> each.equals(step) || step instanceof Step.Done);
     }

@@ -35,6 +35,7 @@ import java.net.HttpURLConnection;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Performs the write that a step asks for. Every write is idempotent and safe if two operators
@@ -146,6 +147,12 @@ public final class StepExecutor {
           onStore(view, null, endpoint -> stores.remove(endpoint, id));
       case Step.UpdatePeerUrl(var _, var id, var url, var _) ->
           onStore(view, null, endpoint -> stores.updatePeerUrl(endpoint, id, url));
+      case Step.Compact(var revision, var _) ->
+          onStore(view, null, endpoint -> stores.compact(endpoint, revision));
+      case Step.Defragment(var _, var id, var _) ->
+          onStore(view, id, endpoint -> defragment(view, endpoint, id));
+      case Step.Disarm(var alarm, var _) ->
+          onStore(view, null, endpoint -> stores.disarm(endpoint, alarm));
       case Step.UpdateClusterState(var record, var _) ->
           written(
               StoreStates.write(
@@ -279,7 +286,8 @@ public final class StepExecutor {
 
   private StepOutcome grow(String namespace, String name, long bytes) {
     String patch =
-        "{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%d\"}}}}".formatted(bytes);
+        "{\"metadata\":{\"annotations\":{\"%s\":\"%d\"}},\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%2$d\"}}}}"
+            .formatted(Labels.SIZE, bytes);
     return written(
         client
             .persistentVolumeClaims()
@@ -346,6 +354,16 @@ public final class StepExecutor {
       recent.wrote(object);
     }
     return new StepOutcome.Made();
+  }
+
+  /// A member may report its status while an earlier defragmentation still blocks it. So every
+  /// voter has to serve a read first.
+  private void defragment(ClusterView view, MemberEndpoint endpoint, String id) {
+    view.observed().members().stream()
+        .filter(member -> member.record().phase().votes())
+        .flatMap(member -> Stream.ofNullable(view.endpoints().get(member.name())))
+        .forEach(stores::read);
+    stores.defragment(endpoint, id);
   }
 
   /// Calls the member with this ID. If `id` is null, calls the member that reports itself as

@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
 import io.fabric8.kubernetes.api.model.PodStatus;
@@ -83,10 +84,10 @@ final class JobMapper {
   private static Optional<JobState> report(Pod pod) {
     return end(pod)
         .filter(end -> end.getExitCode() == 0 || end.getExitCode() == CtlJob.REPORTED_FAILURE)
-        .map(end -> report(pod.getMetadata().getName(), end));
+        .map(end -> report(pod.getMetadata(), end));
   }
 
-  private static JobState report(String pod, ContainerStateTerminated end) {
+  private static JobState report(ObjectMeta pod, ContainerStateTerminated end) {
     JsonNode result = parse(Objects.requireNonNullElse(end.getMessage(), ""));
     JsonNode error = result.path("error");
     if (end.getExitCode() == 0 && result.isObject() && error.isMissingNode()) {
@@ -100,9 +101,9 @@ final class JobMapper {
     }
     return new JobState.Failed(
         Reason.NO_RESULT,
-        ("ctl ended with exit code %d and no result; see kubectl logs %s."
+        ("ctl ended with exit code %d and no result; see kubectl logs %s -n %s."
                 + " If its image is too old for the command, set job.image")
-            .formatted(end.getExitCode(), pod),
+            .formatted(end.getExitCode(), pod.getName(), pod.getNamespace()),
         true);
   }
 
@@ -116,11 +117,13 @@ final class JobMapper {
 
   private static JobState failure(Job job, JobCondition failed, List<Pod> newestFirst) {
     String name = job.getMetadata().getName();
+    String describe =
+        "see kubectl describe job %s -n %s".formatted(name, job.getMetadata().getNamespace());
     if ("DeadlineExceeded".equals(failed.getReason())) {
       return new JobState.Failed(
           Reason.DEADLINE_EXCEEDED,
-          "Job %s did not finish in %d seconds; see its Events, or raise job.activeDeadlineSeconds"
-              .formatted(name, job.getSpec().getActiveDeadlineSeconds()),
+          "Job %s did not finish in %d seconds; %s; if it needs more time, raise job.activeDeadlineSeconds"
+              .formatted(name, job.getSpec().getActiveDeadlineSeconds(), describe),
           true);
     }
     Optional<Pod> last = newestFirst.stream().findFirst();
@@ -137,9 +140,7 @@ final class JobMapper {
             .or(() -> end.map(each -> "exit code " + each.getExitCode()))
             .orElseGet(failed::getMessage);
     return new JobState.Failed(
-        Reason.JOB_FAILED,
-        "Job %s failed: %s; see kubectl describe job %1$s".formatted(name, why),
-        true);
+        Reason.JOB_FAILED, "Job %s failed: %s; %s".formatted(name, why, describe), true);
   }
 
   /// A Job with a `podFailurePolicy` does not replace a Pod that is still terminating.

@@ -13,18 +13,24 @@ import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.SpaceUsage;
+import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.MemberReply;
+import io.kvorum.operator.store.SpaceMemory;
+import io.kvorum.operator.store.StatusReply;
 import io.kvorum.operator.store.StoreException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -55,11 +61,60 @@ public final class MemberCalls implements MemberStatusSource {
     var statuses = new TreeMap<String, StatusOutcome>();
     Map<String, MemberEndpoint> endpoints = endpoints(settings, pods, statuses);
     statuses.putAll(stores.statuses(endpoints));
+    var replies = new TreeMap<String, StatusReply>();
+    statuses.forEach((name, outcome) -> {
+      if (health(clusterRecord, outcome) instanceof MemberHealth.Up
+          && outcome instanceof StatusOutcome.Replied(var reply)) {
+        replies.put(name, reply);
+      }
+    });
+    Map<String, String> hashes = dataHashes(replies, endpoints);
+    replies.forEach((name, reply) ->
+        statuses.put(
+            name,
+            new StatusOutcome.Replied(
+                reply.with(
+                    space(settings, Objects.requireNonNull(pods.get(name)), reply),
+                    hashes.getOrDefault(name, "")))));
     stores.keepOnly(List.copyOf(endpoints.values()));
     return new Answers(
         statuses,
         endpoints,
         listed(settings, clusterRecord, list(clusterRecord, statuses, endpoints), records));
+  }
+
+  /// The voters' hashes at a revision that a majority has reached, if the alarm CORRUPT is raised.
+  /// A compaction between two of them makes all of them useless.
+  private Map<String, String> dataHashes(
+      Map<String, StatusReply> replies, Map<String, MemberEndpoint> endpoints) {
+    var voters = new TreeMap<>(replies);
+    voters.values().removeIf(StatusReply::learner);
+    if (voters.size() < 2
+        || voters.values().stream()
+            .flatMap(reply -> reply.alarms().stream())
+            .noneMatch(alarm -> alarm.type() == StoreAlarm.Type.CORRUPT)) {
+      return Map.of();
+    }
+    long revision =
+        voters.values().stream()
+            .map(StatusReply::revision)
+            .sorted()
+            .toList()
+            .get((voters.size() - 1) / 2);
+    var hashes = new TreeMap<String, String>();
+    var compactions = new HashSet<Long>();
+    for (String name : voters.keySet()) {
+      hashes.put(
+          name,
+          stores.dataHash(Objects.requireNonNull(endpoints.get(name)), revision, compactions::add));
+    }
+    return compactions.size() > 1 ? Map.of() : hashes;
+  }
+
+  private SpaceUsage space(ClusterSettings settings, Pod pod, StatusReply reply) {
+    SpaceMemory memory = stores.memory();
+    long old = memory.oldRevision(reply.revision(), settings.retention());
+    return memory.complete(reply.space(), reply.memberId(), MemberArguments.quotaBytes(pod), old);
   }
 
   /// Derives each endpoint from the Pod, because the spec may have changed since the Pod was
@@ -178,7 +233,13 @@ public final class MemberCalls implements MemberStatusSource {
       case StatusOutcome.Silent(var why) -> new MemberHealth.Silent(why);
       case StatusOutcome.Replied(var reply) ->
           clusterRecord.clusterId() == null || clusterRecord.clusterId().equals(reply.clusterId())
-              ? new MemberHealth.Up(reply.memberId(), reply.leader(), reply.learner())
+              ? new MemberHealth.Up(
+                  reply.memberId(),
+                  reply.leader(),
+                  reply.learner(),
+                  reply.space(),
+                  reply.alarms(),
+                  reply.dataHash())
               : new MemberHealth.WrongCluster(reply.clusterId());
     };
   }

@@ -21,10 +21,13 @@ public final class MemberMapper {
         learned.peerURL(),
         learned.memberID(),
         learned.volumeUID(),
+        Objects.requireNonNullElse(learned.nodeName(), ""),
         since == null
             ? null
             : new StoreMemberRecord.Outage(
-                since, Objects.requireNonNullElse(learned.outageSeenTime(), since)),
+                since,
+                Objects.requireNonNullElse(learned.outageSeenTime(), since),
+                Boolean.TRUE.equals(learned.drained())),
         Objects.requireNonNullElse(learned.message(), ""));
   }
 
@@ -43,8 +46,10 @@ public final class MemberMapper {
             record.memberId(),
             record.peerUrl(),
             record.volumeUid(),
+            record.node().isEmpty() ? null : record.node(),
             outage == null ? null : outage.since(),
             outage == null ? null : outage.seen(),
+            outage == null ? null : outage.drained(),
             record.reason().isEmpty() ? null : record.reason()));
   }
 }

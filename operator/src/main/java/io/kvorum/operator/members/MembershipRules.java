@@ -5,12 +5,12 @@ import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MemberDiagnosis;
+import io.kvorum.operator.model.Move;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
-import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +25,9 @@ public final class MembershipRules {
 
   /// How long a learner may take to start before it is removed. It blocks other new members.
   static final Duration LEARNER_START_LIMIT = Duration.ofMinutes(10);
+
+  /// How long the successor in an optional move may wait for a node.
+  private static final Duration MOVE_PLACEMENT_LIMIT = Duration.ofMinutes(1);
 
   private MembershipRules() {}
 
@@ -43,22 +46,32 @@ public final class MembershipRules {
         count(s)
             + (victim.healthy() ? "" : "; " + s.diagnose(victim).why())
             + (isLeaving(s, victim) ? "; " + reasonToRemove(s, victim) : "");
+    Optional<ClusterRecord.Operation> move =
+        s.operation()
+            .filter(o ->
+                o.type() == ChangeType.REPLACE_MEMBER
+                    && own.stream().anyMatch(listed -> listed.name().equals(o.target())));
+    if (victim.healthy() && move.isPresent()) {
+      return Optional.of(
+          removeReplaced(s, victim, move.get().target() + " " + move.get().reason(), reason));
+    }
     if (!victim.healthy() || !s.isToBeReplaced(victim)) {
       return Optional.of(remove(s, victim, reason));
     }
-    return awaitHealthyVoters(s).or(() -> Optional.of(removeOnRequest(s, victim, reason)));
+    return awaitHealthyVoters(s)
+        .or(() -> Optional.of(removeReplaced(s, victim, reasonToRemove(s, victim), reason)));
   }
 
-  /// Saves the replacement in the cluster's record, because the StoreOperation may be deleted
-  /// before the retention policy is applied to the old volume.
-  private static Step removeOnRequest(Situation s, ListedMember victim, String reason) {
+  /// Saves the replacement in the cluster's record, because its cause may be forgotten before the
+  /// retention policy is applied to the old volume.
+  static Step removeReplaced(Situation s, ListedMember victim, String cause, String reason) {
     if (s.wasReplaced(victim.name())) {
       return remove(s, victim, reason);
     }
     Instant now = s.observed().now();
     return new Step.UpdateClusterState(
         s.clusterRecord()
-            .replacing(new ClusterRecord.Replacement(victim.name(), now, reasonToRemove(s, victim)))
+            .replacing(new ClusterRecord.Replacement(victim.name(), now, cause))
             .begin(ChangeType.REMOVE_MEMBER, victim.name(), now, reason),
         ChangeType.REMOVE_MEMBER.text() + " begins: " + reason);
   }
@@ -66,19 +79,21 @@ public final class MembershipRules {
   private static String reasonToRemove(Situation s, ListedMember listed) {
     return s.isToBeReplaced(listed)
         ? s.requester() + " requested its replacement"
-        : "its volume is being deleted";
+        : s.move().map(Move::why).orElse("its volume is being deleted");
   }
 
   /// Chooses the voter to remove. In order of priority: one that must leave, an unhealthy one, one
-  /// in the fullest zone, a follower, one whose removal has started, the newest.
+  /// in the fullest zone or on the fullest node, a follower, one whose removal has started, the
+  /// newest.
   private static ListedMember victim(Situation s, List<ListedMember> own) {
     return own.stream()
         .min(
             Comparator.comparing(
                     (ListedMember listed) -> !(isLeaving(s, listed) && s.mayLose(listed)))
                 .thenComparing(ListedMember::healthy)
-                .thenComparingLong(listed ->
-                    -own.stream().filter(other -> other.zone().equals(listed.zone())).count())
+                .thenComparing(listed -> !s.isCrashLooping(Objects.requireNonNull(listed.member())))
+                .thenComparing(
+                    listed -> Objects.requireNonNull(listed.member()), s.spread().fullestFirst())
                 .thenComparing(s::leads)
                 .thenComparing(listed -> !s.operationIs(ChangeType.REMOVE_MEMBER, listed.name()))
                 .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
@@ -122,18 +137,9 @@ public final class MembershipRules {
     return s.ownVoters().stream()
         .filter(listed -> !listed.healthy() && !s.isSuspended(listed.member()) && due(s, listed))
         .min(
-            Comparator.comparing(
-                    (ListedMember listed) -> s.diagnose(listed) instanceof MemberDiagnosis.Failed)
+            Comparator.comparing((ListedMember listed) -> !s.diagnose(listed).dataIsLost())
                 .thenComparing(listed -> !s.wasReplaced(listed.name())))
-        .map(listed -> replace(s, listed, diagnosisOfDue(s, listed)));
-  }
-
-  /// A member that is replaced on request counts as failed, unless its data is gone.
-  private static MemberDiagnosis diagnosisOfDue(Situation s, ListedMember listed) {
-    MemberDiagnosis diagnosis = s.diagnose(listed);
-    return s.isToBeReplaced(listed) && !(diagnosis instanceof MemberDiagnosis.DataGone)
-        ? new MemberDiagnosis.Failed(diagnosis.why() + "; " + reasonToRemove(s, listed))
-        : diagnosis;
+        .map(listed -> replace(s, listed));
   }
 
   /// Whether to replace the voter now. A StoreOperation overrides the failure policy, and waits
@@ -142,41 +148,18 @@ public final class MembershipRules {
     if (s.isToBeReplaced(listed) && s.learners().stream().allMatch(each -> each.member() == null)) {
       return true;
     }
-    if (!s.desired().failurePolicy().replaceAutomatically()) {
-      return false;
-    }
-    return switch (s.diagnose(listed)) {
-      case MemberDiagnosis.Recovering _ -> false;
-      case MemberDiagnosis.NeverReplaced _ -> false;
-      case MemberDiagnosis.NeedsUser _ -> false;
-      case MemberDiagnosis.DataGone _ -> true;
-      case MemberDiagnosis.Failed _ -> waitedLongEnough(s, listed);
-    };
-  }
-
-  /// Applies `replaceAfter` and `minTimeBetweenReplacements`. The load of one replacement can make
-  /// other members look dead, but not a member that was down before it began.
-  private static boolean waitedLongEnough(Situation s, ListedMember listed) {
-    StoreMemberRecord.Outage outage =
-        listed.member() == null ? null : listed.member().record().outage();
-    if (outage == null) {
-      return false;
-    }
-    Instant now = s.observed().now();
-    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
-    var policy = s.desired().failurePolicy();
-    boolean rested =
-        latest == null
-            || latest.member().equals(listed.name())
-            || outage.since().isBefore(latest.at())
-            || !now.isBefore(latest.at().plus(policy.minTimeBetweenReplacements()));
-    return rested && !now.isBefore(outage.since().plus(policy.replaceAfter()));
+    return s.outlook(Objects.requireNonNull(listed.member())).isDue();
   }
 
   /// Names the new member first. If the old member's data may be intact, the new Pod must also
   /// start before the old member is removed, because the same cause may stop both.
-  private static Step replace(Situation s, ListedMember failed, MemberDiagnosis diagnosis) {
-    String why = diagnosis.why();
+  private static Step replace(Situation s, ListedMember failed) {
+    MemberDiagnosis diagnosis = s.diagnose(failed);
+    String why =
+        diagnosis.why()
+            + (s.isToBeReplaced(failed) && !diagnosis.dataIsLost()
+                ? "; " + reasonToRemove(s, failed)
+                : "");
     if (!s.mayLose(failed)) {
       return tooFewWithout(failed);
     }
@@ -194,7 +177,7 @@ public final class MembershipRules {
           "replaces " + failed.name() + " because " + why);
     }
     return Optional.of(successor.get())
-        .filter(_ -> diagnosis instanceof MemberDiagnosis.Failed)
+        .filter(_ -> !diagnosis.dataIsLost())
         .flatMap(name -> holdsCapacity(failed) ? prepare(s, name) : place(s, name))
         .orElseGet(() -> new Step.RemoveMember(failed.name(), failed.entry().id(), why));
   }
@@ -265,6 +248,30 @@ public final class MembershipRules {
     };
   }
 
+  /// Gives up an optional move whose successor is refused, fits no node or does not start.
+  public static Optional<Step> giveUpMove(Situation s) {
+    boolean refused =
+        s.observed().refused().steps().keySet().stream()
+            .anyMatch(step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
+    return s.operation()
+        .filter(o ->
+            o.type() == ChangeType.REPLACE_MEMBER
+                && s.ownVoters().size() == s.size()
+                && s.move().filter(Move::optional).isPresent())
+        .map(o -> s.member(o.target()))
+        .filter(next ->
+            !next.seesLeader()
+                && (refused
+                    || !s.operationIsYoungerThan(
+                        next.has(PodState.Trouble.UNSCHEDULABLE)
+                            ? MOVE_PLACEMENT_LIMIT
+                            : LEARNER_START_LIMIT)))
+        .map(next ->
+            new Step.UpdateClusterState(
+                s.clusterRecord().moveFailed(s.observed().now()),
+                next.name() + " cannot start, so the move is tried again later"));
+  }
+
   /// Promotes a learner as soon as the store allows it, or removes one that cannot be promoted.
   public static Optional<Step> promoteLearner(Situation s) {
     if (s.awaitsSecondLearner()) {
@@ -306,7 +313,7 @@ public final class MembershipRules {
     }
     if (!listed.healthy()) {
       return new Step.Wait(
-          s.diagnose(listed) instanceof MemberDiagnosis.Recovering
+          s.diagnose(listed).remedy() == MemberDiagnosis.Remedy.WAIT
               ? learner.name() + " is starting as a learner"
               : "learner %s is unhealthy: %s".formatted(learner.name(), s.diagnose(listed).why()));
     }
@@ -330,15 +337,15 @@ public final class MembershipRules {
     if (DataSafety.losesVolumeWithPod(learner)) {
       return Optional.of("its volume is being deleted");
     }
-    if (s.asksForAnotherSize(learner)) {
-      return Optional.of("its unbound PersistentVolumeClaim does not match spec.storage.size");
+    if (s.asksForAnotherVolume(learner)) {
+      return Optional.of("its unbound PersistentVolumeClaim does not match spec.storage");
     }
     if (listed.healthy()) {
       return Optional.empty();
     }
-    MemberDiagnosis diagnosis = s.failureDetector().of(learner);
-    if (diagnosis instanceof MemberDiagnosis.DataGone
-        || (diagnosis instanceof MemberDiagnosis.Failed && hasLostItsNode(listed, learner))) {
+    MemberDiagnosis diagnosis = s.diagnose(listed);
+    if (diagnosis.dataIsLost()
+        || (diagnosis.remedy().replaces() && hasLostItsNode(listed, learner))) {
       return Optional.of(diagnosis.why());
     }
     // Prefer a time from the operator's own clock, because the API server's may differ.
@@ -348,7 +355,7 @@ public final class MembershipRules {
             .map(ClusterRecord.Operation::startedAt)
             .orElse(learner.createdAt())
             .plus(LEARNER_START_LIMIT);
-    boolean late = !learner.answers() && !s.observed().now().isBefore(limit);
+    boolean late = !learner.seesLeader() && !s.observed().now().isBefore(limit);
     return late
         ? Optional.of("it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes")
         : Optional.empty();
@@ -400,7 +407,14 @@ public final class MembershipRules {
             .filter(o -> o.type() == ChangeType.ADD_MEMBER || o.type() == ChangeType.REPLACE_MEMBER)
             .filter(o -> isNew(s, o.target()))
             .map(o -> prepare(s, o.target()).orElseGet(() -> announce(s, o.target())))
-            .orElseGet(() -> begin(s, s.clusterRecord(), ChangeType.ADD_MEMBER, reasonToAdd(s))));
+            .orElseGet(() ->
+                begin(
+                    s,
+                    s.clusterRecord(),
+                    s.move().isPresent() && s.ownVoters().size() == s.size()
+                        ? ChangeType.REPLACE_MEMBER
+                        : ChangeType.ADD_MEMBER,
+                    reasonToAdd(s))));
   }
 
   /// Whether the target can still become a member. It must have the newest serial. If it has a
@@ -429,6 +443,12 @@ public final class MembershipRules {
   }
 
   private static String reasonToAdd(Situation s) {
+    if (s.move().isPresent()) {
+      return s.move()
+          .filter(_ -> s.ownVoters().size() == s.size())
+          .map(move -> "replaces %s because %s".formatted(move.voter().name(), move.why()))
+          .orElseGet(() -> count(s));
+    }
     return s.leaving()
         .map(listed ->
             s.isToBeReplaced(listed)

@@ -1,6 +1,10 @@
 package io.kvorum.operator.members;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.ContainerState;
+import io.fabric8.kubernetes.api.model.ContainerStateRunning;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStateWaiting;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
@@ -8,6 +12,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
+import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.PodState.NodeState;
 import io.kvorum.operator.model.PodState.Phase;
@@ -44,24 +49,62 @@ public final class PodMapper {
   /// Long enough for an image to be pulled, or a volume to be attached or detached.
   private static final Duration OVERDUE = Duration.ofMinutes(5);
 
+  /// A container that has run for this long has recovered, as the kubelet also judges.
+  private static final Duration STABLE = Duration.ofMinutes(10);
+
+  private static final int MOST_LAST_WORDS = 400;
+  private static final ObjectMapper JSON = new ObjectMapper();
+
   private PodMapper() {}
 
   public static PodState.Present state(
-      ClusterSettings settings, Pod pod, Optional<Node> node, boolean knowsNodes, Instant now) {
-    boolean ready = isReady(pod);
+      ClusterSettings settings, Pod pod, Map<String, NodeView> nodes, Instant now) {
+    String name =
+        Objects.requireNonNullElse(pod.getSpec() == null ? null : pod.getSpec().getNodeName(), "");
+    NodeView node = nodes.get(name);
     return new PodState.Present(
         pod.getMetadata().getUid(),
         pod.getMetadata().getDeletionTimestamp() != null,
         phase(pod),
-        ready,
+        isReady(pod),
         PodRevision.identity(settings, pod),
         role(pod),
-        nodeState(pod, node, knowsNodes),
+        name.isEmpty() ? NodeState.UNBOUND : nodeState(pod, node, !nodes.isEmpty()),
         trouble(pod, now),
-        ready ? 0 : container(pod).map(ContainerStatus::getRestartCount).orElse(0),
-        exitCode(pod),
+        restarts(pod, now),
+        exitCode(pod, now),
         initialPeerUrls(pod),
-        node.map(each -> label(each, PodTemplate.ZONE)).orElse(""));
+        new PodState.Placement(
+            name,
+            node == null ? "" : node.zone(),
+            !annotation(pod, Labels.AVOIDS).isEmpty(),
+            messageOf(pod).filter(message -> message.contains("were unschedulable")).isPresent()));
+  }
+
+  /// The kubelet counts all restarts in a Pod's life. They matter only while its runs are short.
+  private static int restarts(Pod pod, Instant now) {
+    int all = container(pod).map(ContainerStatus::getRestartCount).orElse(0);
+    boolean ranLong =
+        end(pod, now)
+            .filter(end ->
+                end.getStartedAt() != null
+                    && end.getFinishedAt() != null
+                    && isLongAgo(end.getStartedAt(), Instant.parse(end.getFinishedAt())))
+            .isPresent();
+    return isStable(pod, now) ? 0 : ranLong ? Math.min(1, all) : all;
+  }
+
+  private static boolean isStable(Pod pod, Instant now) {
+    return container(pod)
+        .map(ContainerStatus::getState)
+        .map(ContainerState::getRunning)
+        .map(ContainerStateRunning::getStartedAt)
+        .filter(start -> isLongAgo(start, now))
+        .isPresent();
+  }
+
+  private static boolean isLongAgo(String time, Instant now) {
+    return now.isAfter(Instant.parse(time).plus(STABLE));
   }
 
   /// A suspended Pod is known by what it runs, because its label may have been edited.
@@ -119,15 +162,16 @@ public final class PodMapper {
                     && (reason == null || reason.equals(c.getReason())));
   }
 
-  private static NodeState nodeState(Pod pod, Optional<Node> node, boolean knowsNodes) {
-    String name = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
-    if (name == null || name.isEmpty()) {
-      return NodeState.UNBOUND;
+  private static NodeState nodeState(Pod pod, @Nullable NodeView node, boolean knowsNodes) {
+    if (node == null) {
+      // Kubernetes marks the Pods of a silent node as unready, but not their containers.
+      boolean silent =
+          hasCondition(pod, "Ready", "False", null)
+              && hasCondition(pod, "ContainersReady", "True", null)
+              && pod.getSpec().getReadinessGates().isEmpty();
+      return knowsNodes ? NodeState.GONE : silent ? NodeState.NOT_READY : NodeState.UNKNOWN;
     }
-    if (node.isEmpty()) {
-      return knowsNodes ? NodeState.GONE : NodeState.UNKNOWN;
-    }
-    return isReady(node.get()) ? NodeState.READY : NodeState.NOT_READY;
+    return node.ready() ? NodeState.READY : NodeState.NOT_READY;
   }
 
   public static boolean isReady(Node node) {
@@ -160,8 +204,13 @@ public final class PodMapper {
     if (dueAt(pod).filter(due -> now.isAfter(due.plus(OVERDUE))).isPresent()) {
       return Trouble.STUCK;
     }
-    return end(container).filter(e -> "OOMKilled".equals(e.getReason())).isPresent()
-            && !isReady(pod)
+    if (isStable(pod, now)
+        && role(pod) != Role.SUSPENDED
+        && container.filter(store -> Boolean.TRUE.equals(store.getReady())).isEmpty()
+        && now.isAfter(readinessSince(pod).plus(STABLE))) {
+      return Trouble.UNREADY;
+    }
+    return end(pod, now).filter(e -> "OOMKilled".equals(e.getReason())).isPresent() && !isReady(pod)
         ? Trouble.OUT_OF_MEMORY
         : Trouble.NONE;
   }
@@ -216,24 +265,47 @@ public final class PodMapper {
         container(pod)
             .map(ContainerStatus::getState)
             .map(ContainerState::getWaiting)
+            .filter(state -> !"CrashLoopBackOff".equals(state.getReason()))
             .map(ContainerStateWaiting::getMessage)
             .stream();
     return Stream.concat(unscheduled, waiting).filter(Objects::nonNull).findFirst();
   }
 
-  private static OptionalInt exitCode(Pod pod) {
-    return end(container(pod))
+  private static OptionalInt exitCode(Pod pod, Instant now) {
+    return end(pod, now)
         .map(ContainerStateTerminated::getExitCode)
         .map(OptionalInt::of)
         .orElse(OptionalInt.empty());
   }
 
-  /// The container's latest termination, from its current state or else its previous state.
-  private static Optional<ContainerStateTerminated> end(Optional<ContainerStatus> container) {
-    return container
+  /// The container's latest termination, unless it has run for long since.
+  private static Optional<ContainerStateTerminated> end(Pod pod, Instant now) {
+    return container(pod)
         .map(ContainerStatus::getState)
         .map(ContainerState::getTerminated)
-        .or(() -> container.map(ContainerStatus::getLastState).map(ContainerState::getTerminated));
+        .or(() ->
+            container(pod).map(ContainerStatus::getLastState).map(ContainerState::getTerminated))
+        .filter(_ -> !isStable(pod, now));
+  }
+
+  /// The exit code of a member that has failed, with the last line of its log. One that was killed
+  /// by a signal has not said why.
+  public static Optional<String> lastWords(Pod pod, Instant now) {
+    return end(pod, now)
+        .filter(end -> end.getExitCode() != null && end.getExitCode() != 0)
+        .map(end -> {
+          String line =
+              words(
+                  Objects.requireNonNullElse(end.getMessage(), "")
+                      .strip()
+                      .lines()
+                      .reduce("", (_, last) -> last));
+          return "exit code "
+              + end.getExitCode()
+              + (line.isEmpty() || end.getExitCode() > 128
+                  ? ""
+                  : ": " + line.substring(0, Math.min(line.length(), MOST_LAST_WORDS)));
+        });
   }
 
   private static Optional<ContainerStatus> container(Pod pod) {
@@ -271,5 +343,18 @@ public final class PodMapper {
       }
     }
     return Optional.empty();
+  }
+
+  /// The text of a log line, which Kvorum and etcd write as JSON by default.
+  private static String words(String line) {
+    try {
+      JsonNode fields = JSON.readTree(line);
+      return fields.has("msg")
+          ? fields.get("msg").asText()
+              + (fields.has("error") ? ": " + fields.get("error").asText() : "")
+          : line;
+    } catch (JsonProcessingException _) {
+      return line;
+    }
   }
 }

@@ -1,10 +1,12 @@
 package io.kvorum.operator.members;
 
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MemberDiagnosis;
+import io.kvorum.operator.model.Move;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
@@ -90,24 +92,38 @@ public final class RecordRules {
     String volume = old.volumeUid() == null ? volumeUid(member) : old.volumeUid();
     if (!s.listKnown()) {
       return new StoreMemberRecord(
-          old.phase(), old.peerUrl(), id, volume, old.outage(), old.reason());
+          old.phase(), old.peerUrl(), id, volume, old.node(), old.outage(), old.reason());
     }
     if (listed == null) {
       MemberPhase phase = id == null ? MemberPhase.JOINING : MemberPhase.REMOVED;
       String reason = id == null ? "" : "it is no longer in the member list";
-      return new StoreMemberRecord(phase, old.peerUrl(), id, volume, null, reason);
+      return new StoreMemberRecord(phase, old.peerUrl(), id, volume, old.node(), null, reason);
     }
     String url = listed.entry().peerUrl();
     if (listed.entry().learner()) {
-      return new StoreMemberRecord(MemberPhase.LEARNER, url, id, volume, null, "");
+      return new StoreMemberRecord(MemberPhase.LEARNER, url, id, volume, old.node(), null, "");
     }
     return voter(
-        s, listed, member, new StoreMemberRecord(MemberPhase.VOTER, url, id, volume, null, ""));
+        s,
+        listed,
+        member,
+        new StoreMemberRecord(MemberPhase.VOTER, url, id, volume, member.node(), null, ""));
   }
 
   private static StoreMemberRecord voter(
       Situation s, ListedMember listed, ObservedMember member, StoreMemberRecord whenHealthy) {
     StoreMemberRecord.Outage before = member.record().outage();
+    if (listed.healthy() && before != null && s.isCrashLooping(member)) {
+      // A short return does not end the outage.
+      return new StoreMemberRecord(
+          MemberPhase.VOTER,
+          whenHealthy.peerUrl(),
+          whenHealthy.memberId(),
+          whenHealthy.volumeUid(),
+          member.node(),
+          StoreMemberRecord.Outage.extend(before, s.observed().now(), false),
+          s.diagnose(listed).why());
+    }
     if (listed.healthy() || s.hibernates() || (before == null && !isDown(member))) {
       return whenHealthy;
     }
@@ -115,21 +131,25 @@ public final class RecordRules {
     boolean counts =
         before == null
             || (s.desired().failurePolicy().replaceAutomatically()
-                && !(diagnosis instanceof MemberDiagnosis.NeverReplaced)
-                && !(diagnosis instanceof MemberDiagnosis.NeedsUser));
+                && diagnosis.remedy() != MemberDiagnosis.Remedy.NONE
+                && diagnosis.remedy() != MemberDiagnosis.Remedy.OWNER);
     return new StoreMemberRecord(
         MemberPhase.UNREACHABLE,
         whenHealthy.peerUrl(),
         whenHealthy.memberId(),
         whenHealthy.volumeUid(),
-        counts ? StoreMemberRecord.Outage.extend(before, s.observed().now()) : before,
+        member.node(),
+        counts
+            ? StoreMemberRecord.Outage.extend(
+                before, s.observed().now(), diagnosis.reason() == Reason.NODE_CORDONED)
+            : before,
         diagnosis.why());
   }
 
-  /// A member is down only if the operator and the kubelet agree: it does not respond, and its Pod
-  /// is not ready.
+  /// A member is down only if the operator and the kubelet agree: it is silent or cut off, and its
+  /// Pod is not ready.
   private static boolean isDown(ObservedMember member) {
-    return !member.answers() && !member.isReady();
+    return !member.seesLeader() && !member.isReady();
   }
 
   private static @Nullable String volumeUid(ObservedMember member) {
@@ -153,6 +173,9 @@ public final class RecordRules {
     }
     if (!old.peerUrl().equals(learned.peerUrl())) {
       return "its peer URL has changed";
+    }
+    if (!old.node().equals(learned.node())) {
+      return "recording its node";
     }
     return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
   }
@@ -192,7 +215,14 @@ public final class RecordRules {
     return s.operation().filter(o -> o.target().equals(member.name())).isPresent();
   }
 
+  /// The successor in a move that was given up leaves no volume, or each attempt would.
   private static boolean keepsVolume(Situation s, ObservedMember member) {
+    // Only a voter has its node recorded.
+    if (Move.nextAttempt(s).isPresent()
+        && member.serial() == s.clusterRecord().lastSerial()
+        && member.record().node().isEmpty()) {
+      return false;
+    }
     return (s.wasReplaced(member.name()) || s.isReplacementRequested(member.name()))
         ? s.desired().retention().keepOnReplace()
         : s.desired().retention().keepOnScaleDown();

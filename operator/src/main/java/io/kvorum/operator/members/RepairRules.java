@@ -9,6 +9,7 @@ import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.Step.InitialMember;
 import io.kvorum.operator.model.VolumeState;
@@ -119,6 +120,12 @@ public final class RepairRules {
     if (member.isSuspended()) {
       return Optional.empty();
     }
+    if (pod.trouble() == PodState.Trouble.UNSCHEDULABLE
+        && pod.placement().restricted()
+        && (member.record().phase().votes() || s.ownVoters().size() < s.wanted())
+        && s.avoided(member).equals(Spread.Avoided.NOTHING)) {
+      return delete(member, pod, "it may now share a node with another member");
+    }
     boolean down = !member.answers() && !pod.ready();
     if (down && s.needsNewPod(member, pod)) {
       return delete(member, pod, "it is down; retrying with the current Pod spec");
@@ -192,14 +199,17 @@ public final class RepairRules {
         startsAs,
         initialCluster(s, member),
         s.schemeOf(member),
-        s.wantsSuspended(member) ? PodState.Role.SUSPENDED : role,
+        s.wantsSuspended(member) || s.isOnTrial(member) ? PodState.Role.SUSPENDED : role,
         votes ? "" : predecessor(s, member),
+        s.avoided(member),
         reason);
   }
 
   private static String predecessor(Situation s, ObservedMember joining) {
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
-    return latest != null && s.operationIs(ChangeType.REPLACE_MEMBER, joining.name())
+    return latest != null
+            && s.operationIs(ChangeType.REPLACE_MEMBER, joining.name())
+            && s.move().isEmpty()
         ? latest.member()
         : s.leaving().map(ListedMember::name).orElse("");
   }

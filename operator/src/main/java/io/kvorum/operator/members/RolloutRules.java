@@ -67,7 +67,8 @@ public final class RolloutRules {
     }
     ListedMember next = chosen(s, behind);
     boolean mayBegin =
-        MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now());
+        SpaceRules.awaitsRaisedQuota(s)
+            || MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now());
     return mayBegin || s.operationIs(ChangeType.UPDATE_MEMBER, next.name())
         ? Optional.of(rollOut(s, next))
         : Optional.empty();
@@ -138,12 +139,6 @@ public final class RolloutRules {
     boolean canHandOver = s.leads(listed) && s.voters().size() > 1;
     Step step =
         canHandOver ? MembershipRules.moveLeader(s, listed, reason) : change(s, listed, reason);
-    // A bad version is to show up before it reaches all clusters.
-    if (!s.clusterRecord().rollsOut() && !s.observed().rolloutsAhead().isEmpty()) {
-      return new Step.Wait(
-          "waiting for the rolling restart of %s to finish; if that cluster is stuck, fix it or set its spec.paused to true"
-              .formatted(String.join(" or ", s.observed().rolloutsAhead())));
-    }
     return s.within(ChangeType.UPDATE_MEMBER, listed.name(), reason, step);
   }
 

@@ -28,9 +28,15 @@ public final class SuspensionRules {
       return Optional.empty();
     }
     if (member.isSuspended()) {
-      return s.wantsSuspended(member)
+      return s.wantsSuspended(member) || s.isOnTrial(member)
           ? Optional.empty()
-          : Optional.of(DataSafety.withoutPod(member, pod, "it is resumed"));
+          : Optional.of(
+              DataSafety.withoutPod(
+                  member,
+                  pod,
+                  member.record().phase().votes()
+                      ? "it is resumed"
+                      : "it has joined, so its next Pod runs the store"));
     }
     return s.wantsSuspended(member) && obstacle(s, member).isEmpty()
         ? Optional.of(DataSafety.withoutPod(member, pod, "it is to be suspended"))

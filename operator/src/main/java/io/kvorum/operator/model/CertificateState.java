@@ -46,7 +46,22 @@ public record CertificateState(
       boolean equalsSource,
       List<String> behind,
       List<String> unrefreshed,
-      boolean applicationSecretIsCurrent) {}
+      boolean applicationSecretIsCurrent,
+      Overlap overlap) {}
+
+  /// The time that applications get to load a new CA, before members present a certificate of it.
+  public sealed interface Overlap {
+    /// The CA stays, no application uses it, or their time is over.
+    record None() implements Overlap {}
+
+    /// The applications' time has not begun.
+    record Due() implements Overlap {}
+
+    /// Applications have time until then.
+    ///
+    /// @param addsNames whether the members' next certificate has names that the present one lacks
+    record Running(Instant until, boolean addsNames) implements Overlap {}
+  }
 
   /// A state in which nothing can be done.
   public static CertificateState broken(String fault) {

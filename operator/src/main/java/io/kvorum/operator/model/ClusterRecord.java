@@ -16,18 +16,19 @@ public record ClusterRecord(
     int lastSerial,
     @Nullable Operation operation,
     @Nullable Replacement lastReplacement,
+    @Nullable Instant lastFailedMove,
     long lastOperationId,
     DataOrigin origin,
     LastSeen lastSeen) {
   public static final ClusterRecord NONE =
-      new ClusterRecord(false, null, 0, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING);
+      new ClusterRecord(false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING);
 
   /// The change in progress. It is saved with optimistic locking before the change is made, so only
   /// one of two operators can make it.
   public record Operation(
       long id, ChangeType type, String target, Instant startedAt, String reason) {}
 
-  /// The latest replacement of a failed member.
+  /// The latest replacement of a member.
   public record Replacement(String member, Instant at, String reason) {}
 
   /// What is needed when the members no longer respond.
@@ -48,14 +49,30 @@ public record ClusterRecord(
             ? lastSeen
             : new LastSeen(lastSeen.voters, lastSeen.complete, lastSeen.podSettings, 0);
     return new ClusterRecord(
-        true, id, lastSerial, operation, lastReplacement, lastOperationId, origin, seen);
+        true,
+        id,
+        lastSerial,
+        operation,
+        lastReplacement,
+        lastFailedMove,
+        lastOperationId,
+        origin,
+        seen);
   }
 
   public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
     long id = lastOperationId + 1;
     var begun = new Operation(id, type, target, now, reason);
     return new ClusterRecord(
-        bootstrapped, clusterId, lastSerial, begun, lastReplacement, id, origin, lastSeen);
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        begun,
+        lastReplacement,
+        lastFailedMove,
+        id,
+        origin,
+        lastSeen);
   }
 
   public ClusterRecord allocate(int serial) {
@@ -65,6 +82,7 @@ public record ClusterRecord(
         serial,
         operation,
         lastReplacement,
+        lastFailedMove,
         lastOperationId,
         origin,
         lastSeen);
@@ -77,6 +95,21 @@ public record ClusterRecord(
         lastSerial,
         operation,
         replacement,
+        lastFailedMove,
+        lastOperationId,
+        origin,
+        lastSeen);
+  }
+
+  /// A healthy member could not be moved, so the next attempt waits.
+  public ClusterRecord moveFailed(Instant now) {
+    return new ClusterRecord(
+        bootstrapped,
+        clusterId,
+        lastSerial,
+        operation,
+        lastReplacement,
+        now,
         lastOperationId,
         origin,
         lastSeen);
@@ -89,6 +122,7 @@ public record ClusterRecord(
         lastSerial,
         null,
         lastReplacement,
+        lastFailedMove,
         lastOperationId,
         origin,
         lastSeen);
@@ -101,6 +135,7 @@ public record ClusterRecord(
         lastSerial,
         operation,
         lastReplacement,
+        lastFailedMove,
         lastOperationId,
         origin,
         seen);
@@ -125,13 +160,9 @@ public record ClusterRecord(
         lastSerial,
         operation,
         lastReplacement,
+        lastFailedMove,
         lastOperationId,
         next,
         lastSeen);
-  }
-
-  /// Whether a rolling restart is in progress.
-  public boolean rollsOut() {
-    return operation != null && operation.type() == ChangeType.UPDATE_MEMBER;
   }
 }

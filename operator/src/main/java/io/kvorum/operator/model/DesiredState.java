@@ -20,6 +20,7 @@ public record DesiredState(
     Scheme peerScheme,
     Templates templates,
     long volumeBytes,
+    Quota quota,
     Retention retention,
     StorageSpec.ExistingVolumes existingVolumes,
     List<MaintenanceWindow> maintenanceWindows,
@@ -41,6 +42,19 @@ public record DesiredState(
     }
   }
 
+  /// The bytes that nobody frees unless the owner acts, as far as the member can tell.
+  public long keptBytes(SpaceUsage usage) {
+    return runsEtcd || quota.compactsUnderPressure() ? usage.liveBytes() : usage.databaseBytes();
+  }
+
+  /// The members' quota, and whether history is compacted when the store nears it.
+  public record Quota(long bytes, boolean followsVolume, boolean compactsUnderPressure) {
+    /// The field of the spec that decides the quota.
+    public String field() {
+      return followsVolume ? "spec.storage.size" : "spec.config.quotaBackendBytes";
+    }
+  }
+
   /// Whether volumes are kept after a scale-down, a replacement, or the deletion of the cluster.
   public record Retention(
       boolean keepOnScaleDown, boolean keepOnReplace, boolean keepOnClusterDelete) {}
@@ -49,6 +63,7 @@ public record DesiredState(
   public record FailurePolicy(
       boolean replaceAutomatically,
       Duration replaceAfter,
+      Duration replaceAfterDrain,
       boolean replaceWhenNodeLost,
       int crashLoopRestarts,
       Duration minTimeBetweenReplacements) {}

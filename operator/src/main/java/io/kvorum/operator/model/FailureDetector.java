@@ -1,93 +1,319 @@
 package io.kvorum.operator.model;
 
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.model.MemberDiagnosis.Remedy;
 import io.kvorum.operator.model.PodState.NodeState;
+import io.kvorum.operator.model.PodState.Trouble;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 
-/// Decides whether an unhealthy member is recovering, has failed, or has lost its data.
-/// [MembershipRules#replaceFailed] then decides when to replace it.
+/// Finds out why a member cannot do its work, and what the remedy is. [Outlook] then says when that
+/// is applied.
 ///
 /// The messages contain no counters or times, because each change of a message costs a write to the
 /// StoreMember.
 public final class FailureDetector {
-
   /// The exit code of a member that has already joined and finds its data directory empty.
   public static final int EXIT_IDENTITY_LOST = 64;
 
-  /// The exit codes of a member whose log or state is damaged, or differs from that of the others.
-  private static final Set<Integer> EXIT_DAMAGED = Set.of(66, 67);
+  /// A member that has exited this often with the same known cause will do so again.
+  private static final int REPEATED = 2;
 
-  /// The exit code of a member that cannot load a library. A new volume would not help.
-  private static final int EXIT_BROKEN_INSTALLATION = 69;
+  private static final String REVERT =
+      "no healthy member uses its settings, so it is not replaced; revert the last spec change";
 
-  /// The exit code of a member whose data or cluster needs a newer version. Nothing is damaged.
-  private static final int EXIT_TOO_OLD = 68;
+  private final Situation s;
+  private final ObservedMember member;
 
-  private final DesiredState desired;
-
-  /// The Pod templates of the members that respond. They are known to work.
-  private final List<String> provenTemplates;
-
-  private final Predicate<ObservedMember> suspended;
-
-  public FailureDetector(
-      DesiredState desired, List<ObservedMember> members, Predicate<ObservedMember> suspended) {
-    this.desired = desired;
-    this.suspended = suspended;
-    this.provenTemplates =
-        members.stream()
-            .filter(ObservedMember::answers)
-            .flatMap(member ->
-                member.pod() instanceof PodState.Present pod
-                    ? Stream.of(pod.template())
-                    : Stream.empty())
-            .toList();
+  private FailureDetector(Situation s, ObservedMember member) {
+    this.s = s;
+    this.member = member;
   }
 
-  public MemberDiagnosis of(ObservedMember member) {
-    if (suspended.test(member)) {
-      return new MemberDiagnosis.NeverReplaced(
-          "it is suspended, and is not replaced until it is resumed");
+  static MemberDiagnosis diagnose(Situation s, ObservedMember member) {
+    return new FailureDetector(s, member).diagnose();
+  }
+
+  private MemberDiagnosis diagnose() {
+    if (s.wantsSuspended(member) || (member.isSuspended() && member.record().phase().votes())) {
+      return new MemberDiagnosis(
+          Reason.SUSPENDED,
+          "it is suspended, and is not replaced until it is resumed",
+          Remedy.NONE,
+          "it returns after " + kubectl("kvorum resume"));
     }
     return switch (member.health()) {
-      case MemberHealth.WrongCluster(var id) when runs(member) ->
-          new MemberDiagnosis.DataGone("it reports a different cluster ID: " + id);
-      case MemberHealth.WrongCluster _ -> ofSilent(member);
-      case MemberHealth.Up up when isAnother(member, up) ->
-          new MemberDiagnosis.Recovering("another member responds at its address");
-      case MemberHealth.Up up ->
-          new MemberDiagnosis.Recovering(
-              up.leaderId().isEmpty()
-                  ? "it has no leader"
-                  : "it has not applied its promotion to voter yet");
-      case MemberHealth.Silent _ -> ofSilent(member);
+      case MemberHealth.WrongCluster(var id) when runs() ->
+          lost(Reason.CLUSTER_ID_MISMATCH, "it reports a different cluster ID: " + id);
+      case MemberHealth.Up up -> ofAnswer(up);
+      case MemberHealth.WrongCluster _, MemberHealth.Silent _ ->
+          dataGone(member).map(why -> lost(Reason.VOLUME_LOST, why)).orElseGet(this::ofSilence);
     };
   }
 
   /// The IP address of a Pod that is not running may now belong to another Pod.
-  private static boolean runs(ObservedMember member) {
+  private boolean runs() {
     return member.isReady()
         && member.pod() instanceof PodState.Present pod
         && pod.node() == NodeState.READY;
   }
 
-  private static boolean isAnother(ObservedMember member, MemberHealth.Up up) {
+  private MemberDiagnosis ofAnswer(MemberHealth.Up up) {
     String id = member.record().memberId();
-    return id != null && !id.equals(up.memberId());
+    if (id != null && !id.equals(up.memberId())) {
+      return waits(
+          Reason.NOT_RESPONDING,
+          "another member responds at its address",
+          "it returns when its Pod has its own address");
+    }
+    if (up.leaderId().isEmpty()) {
+      String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
+      return member.has(Trouble.UNREADY) && s.hasQuorum()
+          ? ownFault(Reason.NO_LEADER, "it has no leader", advice)
+          : waits(Reason.NO_LEADER, "it has no leader", advice);
+    }
+    return s.isCrashLooping(member)
+        ? waits(Reason.RESTARTING, "it is crash-looping", logs())
+        : waits(
+            Reason.STARTING,
+            "it has not applied its promotion to voter yet",
+            "it catches up by itself");
   }
 
-  private MemberDiagnosis ofSilent(ObservedMember member) {
-    Optional<String> dataGone = dataGone(member);
-    if (dataGone.isPresent()) {
-      return new MemberDiagnosis.DataGone(dataGone.get());
+  private MemberDiagnosis ofSilence() {
+    if (s.isDrained(member)) {
+      return nodeAway(
+          Reason.NODE_CORDONED,
+          "its node is cordoned",
+          Remedy.REPLACE_AFTER_DRAIN,
+          member.node().isEmpty()
+              ? "it returns when its node is uncordoned"
+              : "it returns after kubectl uncordon " + member.node());
     }
     return switch (member.pod()) {
-      case PodState.Absent() -> new MemberDiagnosis.Recovering("its Pod is missing");
-      case PodState.Present pod -> ofSilentPod(pod);
+      case PodState.Absent() ->
+          waits(
+              Reason.POD_MISSING,
+              "its Pod is missing",
+              "it returns when the operator has created its Pod");
+      case PodState.Present pod ->
+          switch (nodeOf(pod)) {
+            case NOT_READY ->
+                nodeAway(
+                    Reason.NODE_LOST,
+                    "its node is not ready",
+                    Remedy.REPLACE_LATER,
+                    "it returns with its node");
+            case GONE ->
+                nodeAway(
+                    Reason.NODE_LOST,
+                    "its node is gone",
+                    Remedy.REPLACE_LATER,
+                    "it returns if another node can attach its volume");
+            case READY, UNBOUND, UNKNOWN -> ofTrouble(pod);
+          };
     };
+  }
+
+  /// A Pod that fits no node is most likely held by its volume to the node that it last ran on.
+  private NodeState nodeOf(PodState.Present pod) {
+    if (pod.trouble() != Trouble.UNSCHEDULABLE
+        || member.node().isEmpty()
+        || s.observed().nodes().isEmpty()) {
+      return pod.node();
+    }
+    NodeView last = s.observed().nodes().get(member.node());
+    return last == null ? NodeState.GONE : last.ready() ? pod.node() : NodeState.NOT_READY;
+  }
+
+  private MemberDiagnosis ofTrouble(PodState.Present pod) {
+    return switch (pod.trouble()) {
+      case UNSCHEDULABLE ->
+          nodeAway(
+              Reason.UNSCHEDULABLE,
+              "its Pod cannot be scheduled",
+              Remedy.REPLACE_LATER,
+              "it needs a node that can take its Pod and its volume");
+      case IMAGE ->
+          needsOwner(
+              Reason.IMAGE_PULL_FAILED,
+              "its image cannot be pulled",
+              "fix spec.version, spec.image or the pull Secret");
+      case CONFIGURATION ->
+          needsOwner(Reason.CONTAINER_CONFIG_ERROR, "its container cannot be created", describe());
+      case OUT_OF_MEMORY ->
+          new MemberDiagnosis(
+              Reason.OUT_OF_MEMORY,
+              "it ran out of memory",
+              pod.restarts() < REPEATED ? Remedy.WAIT : Remedy.OWNER,
+              "raise spec.resources.limits.memory");
+      case EVICTED ->
+          new MemberDiagnosis(
+              Reason.EVICTED,
+              "its Pod was evicted",
+              Remedy.NONE,
+              "it returns when the operator has created another Pod");
+      case STUCK -> ofStuck(pod);
+      case UNREADY -> ownFault(Reason.NOT_RESPONDING, "it runs, but does not respond", logs());
+      case NONE -> ofContainer(pod);
+    };
+  }
+
+  /// Without permission to read Nodes, a stuck Pod is the only sign of a lost node.
+  private MemberDiagnosis ofStuck(PodState.Present pod) {
+    Reason reason = pod.terminating() ? Reason.TERMINATING : Reason.CANNOT_START;
+    String why = pod.terminating() ? "its Pod is stuck terminating" : "its Pod is stuck starting";
+    return pod.node() == NodeState.UNKNOWN
+        ? nodeAway(reason, why + " (its node may be lost)", Remedy.REPLACE_LATER, describe())
+        : new MemberDiagnosis(reason, why, Remedy.REPLACE_LATER, describe());
+  }
+
+  private MemberDiagnosis ofContainer(PodState.Present pod) {
+    if (pod.terminating()) {
+      return waits(
+          Reason.TERMINATING,
+          "its Pod is terminating",
+          "it returns when the operator has created another Pod");
+    }
+    if (pod.ready()) {
+      return new MemberDiagnosis(
+          Reason.UNREACHABLE,
+          "its Pod is ready, but the operator cannot reach it",
+          Remedy.NONE,
+          "check its node, and the network from the operator to it");
+    }
+    return ofExit(pod)
+        .orElseGet(() -> {
+          if (s.isCrashLooping(member)) {
+            return ownFault(Reason.RESTARTING, "it is crash-looping", logs());
+          }
+          if (pod.restarts() > 0 || pod.exitCode().isPresent()) {
+            return waits(Reason.RESTARTING, "its container has exited", logs());
+          }
+          return pod.phase() == PodState.Phase.RUNNING
+              ? waits(Reason.NOT_RESPONDING, "it is not responding", logs())
+              : waits(Reason.STARTING, "it is starting", describe());
+        });
+  }
+
+  /// The exit codes of a Kvorum member that name a cause. The others count as crashes.
+  private Optional<MemberDiagnosis> ofExit(PodState.Present pod) {
+    return Optional.ofNullable(
+        switch (s.desired().runsEtcd() ? 0 : pod.exitCode().orElse(0)) {
+          case 2 ->
+              needsOwner(
+                  Reason.INVALID_ARGUMENT,
+                  "it does not know one of its flags",
+                  "fix spec.config or spec.version");
+          case 66, 67 -> ofDamage();
+          case 68 ->
+              needsOwner(
+                  Reason.WRONG_VERSION,
+                  "its version is too old for this cluster",
+                  "set spec.version back to the newer version");
+          case 69 ->
+              needsOwner(
+                  Reason.BROKEN_IMAGE,
+                  "its image is missing a library",
+                  "use a complete image for the node's platform");
+          case 71 ->
+              repeated(
+                  pod,
+                  Reason.CANNOT_START,
+                  "it cannot listen on its ports",
+                  "check the ports of the other containers in spec.podTemplate");
+          case 73 ->
+              repeated(pod, Reason.DISK_FULL, "its volume is full", "raise spec.storage.size");
+          case 74 ->
+              repeated(pod, Reason.DISK_FAILED, "its disk fails", "check its volume and its node");
+          case 77 ->
+              repeated(
+                  pod,
+                  Reason.ACCESS_DENIED,
+                  "it may not write to its volume",
+                  "check the volume's mount options, and fsGroup in spec.podTemplate");
+          default -> null;
+        });
+  }
+
+  /// A different version may mistake intact data for damaged.
+  private MemberDiagnosis ofDamage() {
+    String why = "its data is damaged";
+    String revert = "if spec.version has changed, revert that; otherwise ";
+    Spread spread = s.spread();
+    int lost =
+        (int)
+            spread.voters().stream()
+                .filter(voter ->
+                    dataGone(voter).isPresent()
+                        || (!voter.answers()
+                            && voter.pod() instanceof PodState.Present pod
+                            && List.of(66, 67).contains(pod.exitCode().orElse(0))))
+                .count();
+    if (member.record().phase().votes() && spread.isFatal(lost)) {
+      return needsOwner(
+          Reason.DAMAGED,
+          why,
+          "too few sound copies remain for a quorum; "
+              + revert
+              + (lost < spread.voters().size()
+                  ? "run " + s.naming().kubectl("kvorum recover", s.naming().cluster())
+                  : "restore a backup into a new cluster, or read what is left with ETCD_FORGET_DAMAGE=true in spec.podTemplate"));
+    }
+    return s.hasProvenSettings(member)
+        ? new MemberDiagnosis(Reason.DAMAGED, why, Remedy.REPLACE_DAMAGED, "it cannot come back")
+        : needsOwner(
+            Reason.DAMAGED,
+            why,
+            "no healthy member uses its settings; " + revert + "run " + kubectl("kvorum replace"));
+  }
+
+  /// A new member helps only where another one with the same settings works.
+  private MemberDiagnosis repeated(PodState.Present pod, Reason reason, String why, String advice) {
+    Remedy alone = pod.restarts() < REPEATED ? Remedy.WAIT : Remedy.OWNER;
+    return new MemberDiagnosis(
+        reason, why, s.hasProvenSettings(member) ? Remedy.REPLACE_LATER : alone, advice);
+  }
+
+  private MemberDiagnosis ownFault(Reason reason, String why, String advice) {
+    return s.hasProvenSettings(member)
+        ? new MemberDiagnosis(reason, why, Remedy.REPLACE_LATER, advice)
+        : needsOwner(reason, why, REVERT + "; " + advice);
+  }
+
+  private MemberDiagnosis nodeAway(Reason reason, String why, Remedy remedy, String advice) {
+    return s.desired().failurePolicy().replaceWhenNodeLost()
+        ? new MemberDiagnosis(reason, why, remedy, advice)
+        : new MemberDiagnosis(
+            reason,
+            why,
+            remedy == Remedy.REPLACE_AFTER_DRAIN ? Remedy.NONE : Remedy.OWNER,
+            advice + "; it is not replaced because spec.failurePolicy.nodeLost is Wait");
+  }
+
+  private static MemberDiagnosis waits(Reason reason, String why, String advice) {
+    return new MemberDiagnosis(reason, why, Remedy.WAIT, advice);
+  }
+
+  private static MemberDiagnosis needsOwner(Reason reason, String why, String advice) {
+    return new MemberDiagnosis(reason, why, Remedy.OWNER, advice);
+  }
+
+  private static MemberDiagnosis lost(Reason reason, String why) {
+    return new MemberDiagnosis(reason, why, Remedy.REPLACE_LOST, "it cannot come back");
+  }
+
+  private String logs() {
+    boolean restarted = member.pod() instanceof PodState.Present pod && pod.restarts() > 0;
+    return "see " + kubectl(restarted ? "logs --previous" : "logs");
+  }
+
+  private String describe() {
+    return "see " + kubectl("describe pod");
+  }
+
+  private String kubectl(String command) {
+    return s.naming().kubectl(command, member.name());
   }
 
   /// Why the member's data is gone; empty if it may still exist.
@@ -124,65 +350,5 @@ public final class FailureDetector {
     return volume.terminating() && !DataSafety.pinsVolume(member.pod())
         ? Optional.of("its volume is being deleted")
         : Optional.empty();
-  }
-
-  private MemberDiagnosis ofSilentPod(PodState.Present pod) {
-    if (pod.node() == NodeState.NOT_READY || pod.node() == NodeState.GONE) {
-      return nodeLost(pod.node() == NodeState.GONE ? "its node is gone" : "its node is not ready");
-    }
-    return switch (pod.trouble()) {
-      case UNSCHEDULABLE -> nodeLost("its Pod cannot be scheduled");
-      case IMAGE -> new MemberDiagnosis.NeedsUser("its image cannot be pulled");
-      case CONFIGURATION -> new MemberDiagnosis.NeedsUser("its container cannot be created");
-      case OUT_OF_MEMORY -> new MemberDiagnosis.NeedsUser("it ran out of memory");
-      case EVICTED -> new MemberDiagnosis.NeverReplaced("its Pod was evicted");
-      case STUCK -> ofStuck(pod);
-      case NONE -> ofTroubleFree(pod);
-    };
-  }
-
-  /// Without permission to read Nodes, a stuck Pod is the only sign of a lost node.
-  private MemberDiagnosis ofStuck(PodState.Present pod) {
-    String why = pod.terminating() ? "its Pod is stuck terminating" : "its Pod is stuck starting";
-    return pod.node() == NodeState.UNKNOWN
-        ? nodeLost(why + " (its node may be lost)")
-        : new MemberDiagnosis.Failed(why);
-  }
-
-  private MemberDiagnosis nodeLost(String why) {
-    return desired.failurePolicy().replaceWhenNodeLost()
-        ? new MemberDiagnosis.Failed(why)
-        : new MemberDiagnosis.NeedsUser(
-            why + "; it is not replaced because spec.failurePolicy.nodeLost is Wait");
-  }
-
-  private MemberDiagnosis ofTroubleFree(PodState.Present pod) {
-    if (pod.terminating()) {
-      return new MemberDiagnosis.Recovering("its Pod is terminating");
-    }
-    if (pod.ready()) {
-      return new MemberDiagnosis.NeverReplaced(
-          "its Pod is ready, but the operator cannot reach it");
-    }
-    if (pod.exitCode().orElse(0) == EXIT_BROKEN_INSTALLATION) {
-      return new MemberDiagnosis.NeedsUser("its image is missing a library; its log says which");
-    }
-    if (pod.exitCode().orElse(0) == EXIT_TOO_OLD) {
-      return new MemberDiagnosis.NeedsUser(
-          "its version is too old for this cluster; set spec.version back to the newer version");
-    }
-    // A different version may mistake intact data for damaged.
-    if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))
-        && provenTemplates.contains(pod.template())) {
-      return new MemberDiagnosis.Failed("its data is damaged");
-    }
-    if (pod.restarts() < desired.failurePolicy().crashLoopRestarts()) {
-      return new MemberDiagnosis.Recovering("it is starting");
-    }
-    String why = "it is crash-looping";
-    return provenTemplates.contains(pod.template())
-        ? new MemberDiagnosis.Failed(why)
-        : new MemberDiagnosis.NeedsUser(
-            why + " with settings that no healthy member uses; revert the last spec change");
   }
 }

@@ -1,7 +1,6 @@
 package io.kvorum.operator.model;
 
 import java.time.Instant;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// What only the status needs to know of a member.
@@ -13,18 +12,7 @@ public record MemberDetails(
     @Nullable String version,
     int featureLevel,
     long databaseBytes,
-    List<Alarm> alarms,
     @Nullable String trouble,
     Instant since) {
-  public static final MemberDetails NONE =
-      new MemberDetails(null, null, 0, 0, List.of(), null, Instant.MAX);
-
-  /// An alarm that a member reports, and the ID of the member that raised it.
-  public record Alarm(Type type, String memberId) {
-    /// As in etcd's API.
-    public enum Type {
-      NOSPACE,
-      CORRUPT
-    }
-  }
+  public static final MemberDetails NONE = new MemberDetails(null, null, 0, 0, null, Instant.MAX);
 }

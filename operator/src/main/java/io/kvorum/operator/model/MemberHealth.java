@@ -1,10 +1,26 @@
 package io.kvorum.operator.model;
 
+import java.util.List;
+
 /// A member's response to a status request.
+
 public sealed interface MemberHealth {
 
-  /// The member responds. `leaderId` is empty if it has no leader.
-  record Up(String memberId, String leaderId, boolean learner) implements MemberHealth {}
+  /// The member responds. `leaderId` is empty if it has no leader. `dataHash` is empty unless the
+  /// alarm CORRUPT is raised; it can be compared with those of the same observation.
+  record Up(
+      String memberId,
+      String leaderId,
+      boolean learner,
+      SpaceUsage space,
+      List<StoreAlarm> alarms,
+      String dataHash)
+      implements MemberHealth {
+    /// A member that reports no figures and no alarm.
+    public Up(String memberId, String leaderId, boolean learner) {
+      this(memberId, leaderId, learner, SpaceUsage.UNKNOWN, List.of(), "");
+    }
+  }
 
   /// The member does not respond.
   record Silent(String why) implements MemberHealth {}

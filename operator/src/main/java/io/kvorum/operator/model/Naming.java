@@ -69,4 +69,9 @@ public record Naming(String cluster, String namespace) {
     String name = url.substring(from, to);
     return isPeerUrlOf(name, url) ? serial(name) : OptionalInt.empty();
   }
+
+  /// A command for a message, such as `kubectl logs demo-1 -n default`.
+  public String kubectl(String command, String object) {
+    return "kubectl %s %s -n %s".formatted(command, object, namespace);
+  }
 }

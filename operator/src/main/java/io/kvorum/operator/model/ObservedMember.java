@@ -15,7 +15,24 @@ public record ObservedMember(
 
   /// The zone that its Pod runs in; empty if that is unknown.
   public String zone() {
-    return pod instanceof PodState.Present there ? there.zone() : "";
+    return pod instanceof PodState.Present there ? there.placement().zone() : "";
+  }
+
+  /// The node that it runs on or has last run on; empty if that is unknown.
+  public String node() {
+    return pod instanceof PodState.Present there && !there.placement().node().isEmpty()
+        ? there.placement().node()
+        : record.node();
+  }
+
+  public boolean has(PodState.Trouble trouble) {
+    return pod instanceof PodState.Present there && there.trouble() == trouble;
+  }
+
+  /// Whether its volume was made for another class or a larger size than the spec has now.
+  public boolean hasOutdatedVolume() {
+    return volume instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
+        && claim.outdated();
   }
 
   /// Whether the member's Pod is ready. A Pod on a deleted node keeps its last status for a minute,
@@ -46,5 +63,9 @@ public record ObservedMember(
 
   public boolean answers() {
     return health instanceof MemberHealth.Up;
+  }
+
+  public SpaceUsage space() {
+    return health instanceof MemberHealth.Up up ? up.space() : SpaceUsage.UNKNOWN;
   }
 }

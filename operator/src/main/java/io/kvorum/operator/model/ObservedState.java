@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// Everything that one reconciliation observed of a cluster.
 ///
 /// `members` have a StoreMember and are sorted by serial. `membership` is the store's member list,
-/// read linearizably. `requests` are the unfinished StoreOperations, oldest first. `rolloutsAhead`
-/// are the clusters whose rolling restarts this one must wait for.
+/// read linearizably. `requests` are the unfinished StoreOperations, oldest first. `nodes` is empty
+/// if the operator may not read them.
 public record ObservedState(
     Instant now,
     ClusterRecord clusterRecord,
@@ -26,13 +26,22 @@ public record ObservedState(
     List<OperationRequest> requests,
     RecoveryState recovery,
     CertificateState certificates,
-    List<String> rolloutsAhead) {
+    Map<String, NodeView> nodes) {
 
   /// The volumes that have no StoreMember, from this cluster and from previous ones.
   public List<String> existingVolumes() {
     return Stream.concat(
             leftovers.volumes().keySet().stream(),
             leftovers.earlier().volumes().stream().flatMap(List::stream))
+        .toList();
+  }
+
+  /// The alarms that any member reports.
+  public List<StoreAlarm> alarms() {
+    return members.stream()
+        .flatMap(member ->
+            member.health() instanceof MemberHealth.Up up ? up.alarms().stream() : Stream.empty())
+        .distinct()
         .toList();
   }
 

@@ -10,9 +10,9 @@ public sealed interface PodState {
   /// There is no Pod.
   record Absent() implements PodState {}
 
-  /// The Pod exists. `exitCode` is from the container's latest termination. `restarts` is its
-  /// restart count, or 0 while the Pod is ready. `initialPeerUrls` are the URLs in
-  /// `--initial-cluster`. `zone` is the zone of the Pod's node, or empty.
+  /// The Pod exists. `exitCode` is from the container's latest termination, and `restarts` counts
+  /// them. Both are forgotten once the container has run for ten minutes. `initialPeerUrls` are the
+  /// URLs in `--initial-cluster`.
   record Present(
       String uid,
       boolean terminating,
@@ -25,8 +25,16 @@ public sealed interface PodState {
       int restarts,
       OptionalInt exitCode,
       Set<String> initialPeerUrls,
-      String zone)
+      Placement placement)
       implements PodState {}
+
+  /// Where the Pod runs. `node` and `zone` are empty if they are unknown.
+  ///
+  /// @param restricted whether the operator has kept the Pod away from other members
+  /// @param metCordon whether the scheduler says that it has left out a cordoned node
+  record Placement(String node, String zone, boolean restricted, boolean metCordon) {
+    public static final Placement NONE = new Placement("", "", false, false);
+  }
 
   /// The Pod's phase.
   enum Phase {
@@ -71,6 +79,8 @@ public sealed interface PodState {
     OUT_OF_MEMORY,
     EVICTED,
     /// The Pod is scheduled, but has been starting or terminating for minutes too long.
-    STUCK
+    STUCK,
+    /// The container has been running for ten minutes without being ready.
+    UNREADY
   }
 }

@@ -2,11 +2,13 @@ package io.kvorum.operator.model;
 
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The desired and the observed state together, with the queries that the rules share: which
@@ -16,10 +18,16 @@ public final class Situation {
   /// How long a learner's Pod waits for a second learner, which the store may reject.
   private static final Duration SECOND_LEARNER_LIMIT = Duration.ofSeconds(30);
 
+  /// How long a voter's new Pod waits for a node of its own, unless its node is being drained.
+  private static final Duration OWN_NODE_LIMIT = Duration.ofSeconds(30);
+
   private final DesiredState desired;
   private final ObservedState observed;
   private final List<ListedMember> listedMembers;
   private final boolean listKnown;
+
+  /// Computed on first use, because it looks at every node.
+  private @Nullable List<Move> moves;
 
   public Situation(DesiredState desired, ObservedState observed) {
     this.desired = desired;
@@ -99,7 +107,7 @@ public final class Situation {
 
   /// The voter that must be replaced, if any. One whose volume is being deleted comes before one
   /// that a StoreOperation names.
-  public Optional<ListedMember> leaving() {
+  private Optional<ListedMember> mustLeave() {
     return ownVoters().stream()
         .filter(listed ->
             listed.healthy()
@@ -107,6 +115,30 @@ public final class Situation {
                 && DataSafety.losesVolumeWithPod(listed.member()))
         .findFirst()
         .or(() -> requested(OperationType.REPLACE_MEMBER));
+  }
+
+  /// The voter that leaves once a successor has joined, if any.
+  public Optional<ListedMember> leaving() {
+    return mustLeave().or(() -> move().map(Move::voter));
+  }
+
+  /// The move of a healthy voter, if one is due and no other voter must leave.
+  public Optional<Move> move() {
+    if (moves == null) {
+      moves = mustLeave().isPresent() ? List.of() : Move.of(this).stream().toList();
+    }
+    return moves.stream().findFirst();
+  }
+
+  /// Without a member list, the voters are those of the last one.
+  public Spread spread() {
+    return new Spread(
+        listKnown
+            ? ownVoters().stream().flatMap(listed -> Stream.ofNullable(listed.member())).toList()
+            : observed.members().stream()
+                .filter(member -> member.record().phase().votes())
+                .toList(),
+        observed.nodes());
   }
 
   /// The current request: the running one, or else the oldest.
@@ -213,16 +245,91 @@ public final class Situation {
     return listed.member() == null ? 0 : listed.member().serial();
   }
 
-  public FailureDetector failureDetector() {
-    return new FailureDetector(desired, observed.members(), this::isSuspended);
+  public Outlook outlook(ObservedMember member) {
+    return new Outlook(this, member, FailureDetector.diagnose(this, member));
+  }
+
+  /// Whether its container keeps exiting, even if it runs just now.
+  public boolean isCrashLooping(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod
+        && pod.restarts() >= desired.failurePolicy().crashLoopRestarts();
+  }
+
+  /// Whether another member with the same Pod template works.
+  public boolean hasProvenSettings(ObservedMember member) {
+    return member.pod() instanceof PodState.Present own
+        && observed.members().stream()
+            .anyMatch(other ->
+                !other.name().equals(member.name())
+                    && other.answers()
+                    && !isCrashLooping(other)
+                    && other.pod() instanceof PodState.Present pod
+                    && pod.template().equals(own.template()));
+  }
+
+  /// Whether a voter's node is cordoned and no longer runs its Pod. If that node is unknown, the
+  /// scheduler's word has to do. A drain that has left another voter on the node cannot end before
+  /// this one is back, so it is not waited for.
+  public boolean isDrained(ObservedMember member) {
+    PodState.Present pod = member.pod() instanceof PodState.Present there ? there : null;
+    if (!member.record().phase().votes()
+        || (pod != null && pod.node() == PodState.NodeState.READY && !pod.terminating())
+        || spread().voters().stream()
+            .anyMatch(other ->
+                other.answers()
+                    && other.isReady()
+                    && !other.equals(member)
+                    && !other.node().isEmpty()
+                    && other.node().equals(member.node()))) {
+      return false;
+    }
+    NodeView node = observed.nodes().get(member.node());
+    return node != null
+        ? node.cordoned()
+        : (observed.nodes().isEmpty() || member.node().isEmpty())
+            && pod != null
+            && pod.placement().metCordon();
+  }
+
+  /// Where the member's next Pod must not run. A voter does not join another on their node unless
+  /// the quorum needs it or it has waited long enough. An election is no reason to.
+  public Spread.Avoided avoided(ObservedMember member) {
+    if (!member.record().phase().votes()) {
+      return move().map(Move::avoided).orElse(Spread.Avoided.NOTHING);
+    }
+    StoreMemberRecord.Outage outage = member.record().outage();
+    Duration limit =
+        isDrained(member) ? desired.failurePolicy().replaceAfterDrain() : OWN_NODE_LIMIT;
+    Spread spread = spread();
+    boolean waits =
+        !member.node().isEmpty()
+            && (outage == null || observed.now().isBefore(outage.since().plus(limit)))
+            && !spread.isFatal(
+                (int) spread.voters().stream().filter(voter -> !voter.answers()).count());
+    return waits ? spread.awayFromOthers(member) : Spread.Avoided.NOTHING;
+  }
+
+  /// Whether the data leaves room for history and the log on a volume of the spec's size, or no
+  /// volume has to shrink.
+  public boolean dataFits() {
+    boolean hasRoom =
+        observed.alarms().stream().noneMatch(alarm -> alarm.type() == StoreAlarm.Type.NOSPACE)
+            && observed.members().stream()
+                .allMatch(member -> desired.keptBytes(member.space()) <= desired.volumeBytes() / 3);
+    return hasRoom
+        || observed.members().stream()
+            .allMatch(member -> grantedBytes(member) <= desired.volumeBytes());
   }
 
   /// Why the voter is unhealthy, and whether it may be replaced.
   public MemberDiagnosis diagnose(ListedMember listed) {
     return listed.member() == null
-        ? new MemberDiagnosis.NeverReplaced(
-            "it was not added by the operator and is not responding")
-        : failureDetector().of(listed.member());
+        ? new MemberDiagnosis(
+            Reason.FOREIGN_MEMBER,
+            "it was not added by the operator and is not responding",
+            MemberDiagnosis.Remedy.NONE,
+            "start it, or remove it")
+        : FailureDetector.diagnose(this, listed.member());
   }
 
   /// The scheme of the peer URLs in use; a new member starts with it.
@@ -291,6 +398,16 @@ public final class Situation {
         && !desired.runsEtcd();
   }
 
+  /// Whether the member is a successor that is not in the member list yet. Its Pod only shows that
+  /// it gets a node and its volume, and runs no store.
+  public boolean isOnTrial(ObservedMember member) {
+    return !member.seed()
+        && member.record().memberId() == null
+        && listingOf(member) == null
+        && clusterRecord().clusterId() != null
+        && operationIs(ChangeType.REPLACE_MEMBER, member.name());
+  }
+
   /// Whether the member is suspended, or is about to be.
   public boolean isSuspended(@Nullable ObservedMember member) {
     return member != null && (member.isSuspended() || wantsSuspended(member));
@@ -337,24 +454,31 @@ public final class Situation {
         member.name(), newVolumeBytes(), schemeOf(member), "a new member needs a volume");
   }
 
-  /// A new volume receives the others' data, so it is at least as large as they are, even if the
-  /// spec has shrunk. A requested size that was not granted does not count.
+  /// A new volume receives the others' data, so it is as large as they are, unless the spec has
+  /// shrunk and the data fits.
   private long newVolumeBytes() {
-    return observed.members().stream()
-        .map(ObservedMember::volume)
-        .mapToLong(volume ->
-            volume instanceof ReadResult.Known<VolumeState>(VolumeState.Present there)
-                ? Math.min(there.bytes(), there.capacity())
-                : 0)
-        .reduce(desired.volumeBytes(), Math::max);
+    boolean shrinks =
+        observed.members().stream().anyMatch(ObservedMember::hasOutdatedVolume) && dataFits();
+    return shrinks
+        ? desired.volumeBytes()
+        : observed.members().stream()
+            .mapToLong(Situation::grantedBytes)
+            .reduce(desired.volumeBytes(), Math::max);
   }
 
-  /// Whether the member's claim is unbound and larger than a new claim would be. Its size may be
-  /// why it is not bound.
-  public boolean asksForAnotherSize(ObservedMember member) {
+  /// A requested size that was not granted does not count.
+  private static long grantedBytes(ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
+        ? Math.min(claim.bytes(), claim.capacity())
+        : 0;
+  }
+
+  /// Whether the member's claim is unbound and unlike a new one. Its size or class may be why it is
+  /// not bound.
+  public boolean asksForAnotherVolume(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
         && claim.capacity() == 0
-        && claim.bytes() > newVolumeBytes();
+        && (claim.outdated() || claim.bytes() > newVolumeBytes());
   }
 
   /// The record of a bootstrapped cluster. If the record was lost, it also skips the serials that

@@ -51,17 +51,27 @@ public sealed interface Step {
       case MoveLeader _ -> Action.MOVE_LEADER;
       case RemoveMember _ -> Action.REMOVE_MEMBER;
       case UpdatePeerUrl _ -> Action.UPDATE_PEER_URL;
+      case Compact _ -> Action.COMPACT;
+      case Defragment _ -> Action.DEFRAGMENT;
+      case Disarm _ -> Action.DISARM;
       case Wait _ -> Action.WAIT;
       case Done _ -> Action.DONE;
     };
   }
 
   /// What a refusal of this step is remembered by. A record has the time in it, so the next attempt
-  /// to save it is never equal.
+  /// to save it is never equal. The same holds for the revision of a compaction.
   default Step identity() {
-    return this instanceof UpdateClusterState || this instanceof UpdateMemberState
+    return this instanceof UpdateClusterState
+            || this instanceof UpdateMemberState
+            || this instanceof Compact
         ? new Wait(String.join(" ", action().text(), member(), reason()))
         : this;
+  }
+
+  /// Whether other steps get their turn after the store has failed to do this one.
+  default boolean yieldsAfterFailure() {
+    return this instanceof Compact || this instanceof Defragment || this instanceof Disarm;
   }
 
   /// The member whose copy of the data this step deletes, if any.
@@ -91,6 +101,7 @@ public sealed interface Step {
     ISSUE_CERTIFICATE,
     REQUEST_CERTIFICATE,
     TRUST_NEW_AUTHORITY,
+    BEGIN_OVERLAP,
     USE_NEW_CERTIFICATE,
     COPY_SOURCE,
     UPDATE_APPLICATION_SECRET
@@ -183,6 +194,7 @@ public sealed interface Step {
       Scheme peerScheme,
       PodState.Role role,
       String predecessor,
+      Spread.Avoided avoided,
       String reason)
       implements Step {
 
@@ -194,7 +206,7 @@ public sealed interface Step {
         Scheme peerScheme,
         PodState.Role role,
         String reason) {
-      this(member, startsAs, initialCluster, peerScheme, role, "", reason);
+      this(member, startsAs, initialCluster, peerScheme, role, "", Spread.Avoided.NOTHING, reason);
     }
   }
 
@@ -261,6 +273,15 @@ public sealed interface Step {
   record RemoveMember(String member, String id, String reason) implements Step {}
 
   record UpdatePeerUrl(String member, String id, String peerUrl, String reason) implements Step {}
+
+  /// Drops the history before `revision`.
+  record Compact(long revision, String reason) implements Step {}
+
+  /// Shrinks the database file of an upstream etcd member, which serves nothing meanwhile.
+  record Defragment(String member, String id, String reason) implements Step {}
+
+  /// Ends an alarm whose cause has ended.
+  record Disarm(StoreAlarm alarm, String reason) implements Step {}
 
   /// Written only if the progress is unchanged since it was observed.
   record UpdateOperationStatus(OperationRequest request, OperationRequest.Progress progress)

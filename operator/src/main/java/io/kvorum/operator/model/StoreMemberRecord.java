@@ -10,17 +10,19 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariant: `memberId` and `volumeUid` never change once set. A member list without that ID means
 /// that the member was removed, and a different volume means that its data is gone. `peerUrl` is
-/// the last value from the member list, for use while no member responds.
+/// the last value from the member list, for use while no member responds. `node` is where it last
+/// ran, or empty.
 public record StoreMemberRecord(
     MemberPhase phase,
     String peerUrl,
     @Nullable String memberId,
     @Nullable String volumeUid,
+    String node,
     @Nullable Outage outage,
     String reason) {
 
   public static StoreMemberRecord announced(String peerUrl) {
-    return new StoreMemberRecord(MemberPhase.JOINING, peerUrl, null, null, null, "");
+    return new StoreMemberRecord(MemberPhase.JOINING, peerUrl, null, null, "", null, "");
   }
 
   /// The member's entry in the last member list that was read; empty if it had none.
@@ -34,8 +36,9 @@ public record StoreMemberRecord(
   }
 
   /// A period in which every observation found the member down. It restarts after a gap between
-  /// observations, because the member may have been up during the gap.
-  public record Outage(Instant since, Instant seen) {
+  /// observations, because the member may have been up during the gap. It also restarts when the
+  /// member is no longer `drained`, because only then can it return.
+  public record Outage(Instant since, Instant seen, boolean drained) {
 
     /// The longest gap between two observations. A failover of the operator takes less.
     public static final Duration LONGEST_PAUSE = Duration.ofMinutes(2);
@@ -43,15 +46,16 @@ public record StoreMemberRecord(
     private static final Duration UPDATE_INTERVAL = Duration.ofMinutes(1);
 
     /// Extends the outage by one observation. The result changes only once a minute.
-    public static Outage extend(@Nullable Outage before, Instant now) {
+    public static Outage extend(@Nullable Outage before, Instant now, boolean drained) {
       if (before == null
+          || (before.drained && !drained)
           || now.isBefore(before.seen)
           || now.isAfter(before.seen.plus(LONGEST_PAUSE))) {
-        return new Outage(now, now);
+        return new Outage(now, now, drained);
       }
-      return now.isBefore(before.seen.plus(UPDATE_INTERVAL))
+      return now.isBefore(before.seen.plus(UPDATE_INTERVAL)) && drained == before.drained
           ? before
-          : new Outage(before.since, now);
+          : new Outage(before.since, now, drained);
     }
   }
 }

@@ -10,7 +10,9 @@ public sealed interface VolumeState {
   record Foreign() implements VolumeState {}
 
   /// The claim exists. `lost` means that its volume is gone. `bytes` is the requested size, and
-  /// `capacity` is the actual size, or 0 until the claim is bound.
-  record Present(String uid, boolean terminating, boolean lost, long bytes, long capacity)
+  /// `capacity` is the actual size, or 0 until the claim is bound. `outdated` means that the spec
+  /// has since asked for another class or a smaller size.
+  record Present(
+      String uid, boolean terminating, boolean lost, long bytes, long capacity, boolean outdated)
       implements VolumeState {}
 }

@@ -31,6 +31,7 @@ import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Step;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -161,6 +162,10 @@ public final class ClusterObjects {
         .withMetadata(
             metadata(settings, member)
                 .addToAnnotations(Labels.PEER_SCHEME, peerScheme.text())
+                .addToAnnotations(Labels.SIZE, Long.toString(ClusterSettings.bytes(size)))
+                .addToAnnotations(
+                    Labels.CLASS,
+                    Objects.toString(settings.spec().storage().storageClassName(), ""))
                 .addToLabels(Labels.MEMBER, member)
                 .removeFromLabels(Labels.INSTANCE)
                 .withOwnerReferences(List.of())
@@ -175,6 +180,20 @@ public final class ClusterObjects {
         .endResources()
         .endSpec()
         .build();
+  }
+
+  /// Whether the spec has asked for another class or a smaller size since the claim was made. An
+  /// expansion that was never granted does not count.
+  public static boolean isOutdated(
+      ClusterSettings settings, PersistentVolumeClaim claim, long capacity) {
+    long bytes = settings.desired().volumeBytes();
+    Map<String, String> made = claim.getMetadata().getAnnotations();
+    String size = made.getOrDefault(Labels.SIZE, "");
+    String wanted = settings.spec().storage().storageClassName();
+    return (size.matches("[0-9]{1,18}") && Long.parseLong(size) > bytes && capacity > bytes)
+        || (wanted != null
+            && !wanted.equals(made.get(Labels.CLASS))
+            && !wanted.equals(claim.getSpec().getStorageClassName()));
   }
 
   /// Whether Kubernetes deletes the object with the cluster.

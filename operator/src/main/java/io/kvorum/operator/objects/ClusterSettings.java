@@ -2,9 +2,11 @@ package io.kvorum.operator.objects;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.crds.BootstrapSpec;
+import io.kvorum.crds.ConfigSpec;
 import io.kvorum.crds.DataPolicy;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.Engine;
@@ -23,10 +25,12 @@ import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Scheme;
 import java.time.DayOfWeek;
+import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +50,12 @@ public final class ClusterSettings {
   private static final List<String> POD_FIELDS =
       List.of("engine", "version", "image", "resources", "config", "podTemplate");
 
+  /// The size that the default quota follows from. It joins the Pod fields while no quota is set.
+  private static final String VOLUME_BYTES = "volumeBytes";
+
+  /// More data makes backups and new members slow, so the owner must ask for it.
+  private static final long LARGEST_DEFAULT_QUOTA = 8L << 30;
+
   private record OfPod(ObjectNode spec, String trust) {}
 
   private final Naming naming;
@@ -54,13 +64,23 @@ public final class ClusterSettings {
   private final PodPolicy policy;
   private final String trust;
 
+  /// `spec.storage.size`, as far as all volumes have reached it; 0 if that is unknown.
+  private final long reachedBytes;
+
   /// Computed on first use, because it requires building and hashing two Pods.
   private @Nullable DesiredState desired;
 
   private @Nullable ObjectNode specOfPods;
+  private @Nullable PodSpec podSpec;
 
   private ClusterSettings(
-      Naming naming, String uid, StoreClusterSpec spec, PodPolicy policy, String trust) {
+      Naming naming,
+      String uid,
+      StoreClusterSpec spec,
+      PodPolicy policy,
+      String trust,
+      long reachedBytes) {
+    this.reachedBytes = reachedBytes;
     this.naming = naming;
     this.uid = uid;
     this.spec = spec;
@@ -71,19 +91,32 @@ public final class ClusterSettings {
   /// The settings with all defaults. `cluster` may have no spec.
   public static ClusterSettings of(StoreCluster cluster, PodPolicy policy) {
     var metadata = cluster.getMetadata();
+
     return new ClusterSettings(
         new Naming(metadata.getName(), metadata.getNamespace()),
         Objects.requireNonNullElse(metadata.getUid(), ""),
         Defaults.apply(
             Objects.requireNonNullElse(cluster.getSpec(), Map.of()), StoreClusterSpec.class),
         policy,
-        "");
+        "",
+        0);
   }
 
   /// The settings with the hash of the CA certificates that members currently receive.
   public ClusterSettings withCaHash(String authorities) {
     String hash = authorities.isEmpty() ? "" : ContentHash.hash(authorities);
-    return hash.equals(trust) ? this : new ClusterSettings(naming, uid, spec, policy, hash);
+    return hash.equals(trust)
+        ? this
+        : new ClusterSettings(naming, uid, spec, policy, hash, reachedBytes);
+  }
+
+  /// The settings with the size of the smallest volume that a member has. The default quota rises
+  /// only when all volumes have grown.
+  public ClusterSettings withSmallestVolume(long volumeBytes) {
+    long reached = Math.min(volumeBytes, bytes(spec.storage().size()));
+    return reached == volumeBytes()
+        ? this
+        : new ClusterSettings(naming, uid, spec, policy, trust, reached);
   }
 
   /// Restores the Pod settings of an earlier [DesiredState]. The policy's limits do not apply to
@@ -92,12 +125,14 @@ public final class ClusterSettings {
     OfPod pod = JSON.unmarshal(text, OfPod.class);
     ObjectNode earlier = JSON.convertValue(spec, ObjectNode.class).remove(POD_FIELDS);
     earlier.setAll(pod.spec());
+    earlier.remove(VOLUME_BYTES);
     return new ClusterSettings(
         naming,
         uid,
         Defaults.apply(earlier, StoreClusterSpec.class),
         policy.withoutLimits(),
-        pod.trust());
+        pod.trust(),
+        pod.spec().path(VOLUME_BYTES).asLong(reachedBytes));
   }
 
   /// The part of the spec that affects Pods. They mount bundles, so the source of certificates is
@@ -114,6 +149,9 @@ public final class ClusterSettings {
       if (encrypts(Plane.CLIENT)) {
         tls.withObjectProperty(Plane.CLIENT.text())
             .put("clientAuth", spec.tls().client().clientAuth().text());
+      }
+      if (spec.config().quotaBackendBytes() == null) {
+        fields.put(VOLUME_BYTES, volumeBytes());
       }
       specOfPods = fields;
     }
@@ -142,6 +180,14 @@ public final class ClusterSettings {
     return policy;
   }
 
+  /// The spec of a member's Pod, without its identity. Do not change it.
+  public PodSpec podSpec() {
+    if (podSpec == null) {
+      podSpec = PodPatch.of(PodTemplate.unpatched(this), PodTemplate.FIELD, podTemplate()).spec();
+    }
+    return podSpec;
+  }
+
   /// The desired state for the planner.
   public DesiredState desired() {
     if (desired == null) {
@@ -163,6 +209,10 @@ public final class ClusterSettings {
         new DesiredState.Templates(
             PodRevision.hash(this, Scheme.HTTP), PodRevision.hash(this, Scheme.HTTPS)),
         bytes(spec.storage().size()),
+        new DesiredState.Quota(
+            quotaBytes(),
+            spec.config().quotaBackendBytes() == null,
+            spec.config().autoCompaction().mode() == ConfigSpec.CompactionMode.PRESSURE),
         new DesiredState.Retention(
             retention.whenScaled() == DataPolicy.RETAIN,
             retention.whenReplaced() == DataPolicy.RETAIN,
@@ -172,6 +222,10 @@ public final class ClusterSettings {
         new DesiredState.FailurePolicy(
             failures.mode() == FailurePolicySpec.Mode.AUTO,
             GoDuration.parse(failures.replaceAfter()),
+            Collections.max(
+                List.of(
+                    GoDuration.parse(failures.replaceAfter()),
+                    GoDuration.parse(failures.replaceAfterDrain()))),
             failures.nodeLost() == FailurePolicySpec.NodeLost.REPLACE,
             failures.crashLoopRestarts(),
             GoDuration.parse(failures.minTimeBetweenReplacements())),
@@ -190,6 +244,24 @@ public final class ClusterSettings {
   /// The backup that a new cluster starts from; null if it starts empty.
   public BootstrapSpec.@Nullable Restore restore() {
     return spec.bootstrap() == null ? null : spec.bootstrap().restore();
+  }
+
+  /// By default the rest of the volume is left for the log, for merges and for a snapshot. Upstream
+  /// etcd also needs room for a copy when it is defragmented.
+  long quotaBytes() {
+    Quantity set = spec.config().quotaBackendBytes();
+    return set != null
+        ? bytes(set)
+        : Math.clamp(volumeBytes() / (runsEtcd() ? 4 : 2), 1, LARGEST_DEFAULT_QUOTA);
+  }
+
+  private long volumeBytes() {
+    return reachedBytes > 0 ? reachedBytes : bytes(spec.storage().size());
+  }
+
+  /// The history that no automatic compaction drops.
+  public Duration retention() {
+    return GoDuration.parse(spec.config().autoCompaction().retention());
   }
 
   public int replicas() {

@@ -30,9 +30,22 @@ public final class Labels {
   /// that the operator is waiting for.
   public static final String AWAITED_BUNDLE = "kvorum.io/awaited-bundle-";
 
+  /// On a Secret: since when applications can load the CAs in its `ca.crt`.
+  public static final String OVERLAP_SINCE = "kvorum.io/overlap-since";
+
   /// On a volume claim: the scheme of the member's peer URL. It may still be http after the member
   /// has switched to https, but never the reverse.
   public static final String PEER_SCHEME = "kvorum.io/peer-scheme";
+
+  /// On a volume claim: `spec.storage.size` in bytes when the operator last asked for space. A
+  /// claim that somebody else has expanded is not too large.
+  public static final String SIZE = "kvorum.io/storage-size";
+
+  /// On a volume claim: `spec.storage.storageClassName` when it was created.
+  static final String CLASS = "kvorum.io/storage-class";
+
+  /// On a Pod: the nodes and zones that the operator has kept it away from.
+  public static final String AVOIDS = "kvorum.io/avoids";
 
   /// On a Job and its Pods: the name of the cluster that it works for.
   public static final String JOB_OF = "kvorum.io/job-of";

@@ -3,7 +3,6 @@ package io.kvorum.operator.objects;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.Quantity;
 import io.kvorum.crds.ConfigSpec;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.net.time.GoDuration;
@@ -25,6 +24,8 @@ public final class MemberArguments {
   public static final String INITIAL_CLUSTER = "--initial-cluster=";
 
   private static final String LISTEN_TO_PEERS = "--listen-peer-urls=";
+
+  private static final String QUOTA = "--quota-backend-bytes=";
 
   private final ClusterSettings settings;
   private final Scheme peerScheme;
@@ -66,22 +67,24 @@ public final class MemberArguments {
   private List<String> configFlags() {
     var flags = new ArrayList<String>();
     ConfigSpec config = settings.spec().config();
-    Quantity quota = config.quotaBackendBytes();
-    flag(flags, "quota-backend-bytes", quota == null ? null : ClusterSettings.bytes(quota));
+    flags.add(QUOTA + settings.quotaBytes());
     flag(flags, "heartbeat-interval", GoDuration.parse(config.heartbeatInterval()).toMillis());
     flag(flags, "election-timeout", GoDuration.parse(config.electionTimeout()).toMillis());
     flag(flags, "max-request-bytes", config.maxRequestBytes());
     flag(flags, "max-txn-ops", config.maxTxnOps());
     flag(flags, "max-feature-level", settings.runsEtcd() ? null : config.maxFeatureLevel());
     ConfigSpec.AutoCompaction compaction = config.autoCompaction();
-    if (compaction.mode() != ConfigSpec.CompactionMode.NONE) {
+    // Upstream etcd lacks this mode, so the operator compacts for it.
+    boolean byOperator =
+        settings.runsEtcd() && compaction.mode() == ConfigSpec.CompactionMode.PRESSURE;
+    if (compaction.mode() != ConfigSpec.CompactionMode.NONE && !byOperator) {
       flag(flags, "auto-compaction-mode", compaction.mode().text().toLowerCase(Locale.ROOT));
       flag(
           flags,
           "auto-compaction-retention",
-          compaction.mode() == ConfigSpec.CompactionMode.PERIODIC
-              ? compaction.retention()
-              : compaction.revisions());
+          compaction.mode() == ConfigSpec.CompactionMode.REVISION
+              ? compaction.revisions()
+              : compaction.retention());
     }
     return flags;
   }
@@ -193,5 +196,16 @@ public final class MemberArguments {
     return pod.getSpec().getContainers().stream()
         .flatMap(container -> container.getArgs().stream())
         .anyMatch(argument -> argument.startsWith(LISTEN_TO_PEERS + Scheme.HTTPS.text()));
+  }
+
+  /// The quota that the Pod's member runs with; 0 if its arguments do not tell.
+  public static long quotaBytes(Pod pod) {
+    return pod.getSpec().getContainers().stream()
+        .filter(container -> container.getName().equals(PodTemplate.CONTAINER))
+        .flatMap(container -> container.getArgs().stream())
+        .filter(argument -> argument.matches(QUOTA + "[0-9]{1,18}"))
+        .mapToLong(argument -> Long.parseLong(argument.substring(QUOTA.length())))
+        .findFirst()
+        .orElse(0);
   }
 }

@@ -14,11 +14,8 @@ public interface ObjectCache {
   /// An object with a cluster's label, or a StoreState.
   <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name);
 
-  /// False without permission to read Nodes. A Node that `node` does not find is then unknown, not
-  /// deleted.
-  boolean knowsNodes();
-
-  Optional<Node> node(String name);
+  /// All Nodes; empty without permission to read them.
+  List<Node> nodes();
 
   /// False if Pods cannot be validated with a dry run.
   default boolean mayCreatePods(String namespace) {

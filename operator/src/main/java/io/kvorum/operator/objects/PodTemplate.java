@@ -1,11 +1,8 @@
 package io.kvorum.operator.objects;
 
-import io.fabric8.kubernetes.api.model.Affinity;
-import io.fabric8.kubernetes.api.model.AffinityBuilder;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.KeyToPath;
-import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
 import io.fabric8.kubernetes.api.model.LocalObjectReference;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
@@ -14,8 +11,6 @@ import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
 import io.fabric8.kubernetes.api.model.PodSpec;
-import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
-import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
@@ -26,6 +21,7 @@ import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,6 +62,11 @@ public final class PodTemplate {
 
   /// The arguments with which the member's program opens nothing, and waits.
   private static final List<String> SUSPEND = List.of("suspend");
+
+  /// Upstream etcd has no such command. Its gateway opens no data either, and nobody knows its
+  /// port.
+  private static final List<String> SUSPEND_ETCD =
+      List.of("gateway", "start", "--listen-addr=127.0.0.1:0");
 
   private final ClusterSettings settings;
   private final MemberArguments flags;
@@ -121,42 +122,28 @@ public final class PodTemplate {
     if (step.role() == PodState.Role.SUSPENDED) {
       pod.getSpec().getContainers().stream()
           .filter(each -> each.getName().equals(CONTAINER))
-          .forEach(PodTemplate::suspend);
+          .forEach(this::suspend);
     }
     if (!step.predecessor().isEmpty()) {
-      pod.getSpec()
-          .setTopologySpreadConstraints(
-              pod.getSpec().getTopologySpreadConstraints().stream()
-                  .map(spread -> without(step.predecessor(), spread))
-                  .toList());
+      PodScheduling.ignore(pod.getSpec(), step.predecessor());
+    }
+    if (!step.avoided().equals(Spread.Avoided.NOTHING)) {
+      PodScheduling.avoid(pod, step.avoided());
     }
     return pod;
   }
 
   /// The readiness probe stays, so that the Pod never counts as ready. It kills nothing.
-  private static void suspend(Container store) {
-    store.setArgs(SUSPEND);
+  private void suspend(Container store) {
+    store.setArgs(settings.runsEtcd() ? SUSPEND_ETCD : SUSPEND);
     store.setStartupProbe(null);
     store.setLivenessProbe(null);
   }
 
   /// Whether this is the container of a suspended member.
   public static boolean isSuspended(Container container) {
-    return CONTAINER.equals(container.getName()) && SUSPEND.equals(container.getArgs());
-  }
-
-  /// Excludes a departing member from the spread constraint, so that its replacement can use its
-  /// zone.
-  private static TopologySpreadConstraint without(String member, TopologySpreadConstraint spread) {
-    return spread.getLabelSelector() == null
-        ? spread
-        : spread
-            .edit()
-            .editLabelSelector()
-            .addToMatchExpressions(
-                new LabelSelectorRequirement(Labels.MEMBER, "NotIn", List.of(member)))
-            .endLabelSelector()
-            .build();
+    return CONTAINER.equals(container.getName())
+        && (SUSPEND.equals(container.getArgs()) || SUSPEND_ETCD.equals(container.getArgs()));
   }
 
   private Pod own(Step.CreatePod step, String hash) {
@@ -174,8 +161,8 @@ public final class PodTemplate {
         .withTerminationGracePeriodSeconds(GRACE_SECONDS)
         .withSecurityContext(securityContext())
         .withImagePullSecrets(pullSecrets())
-        .withAffinity(antiAffinity())
-        .withTopologySpreadConstraints(overZones())
+        .withAffinity(PodScheduling.antiAffinity(settings.naming()))
+        .withTopologySpreadConstraints(PodScheduling.overZones(settings.naming()))
         .endSpec()
         .build();
   }
@@ -220,6 +207,7 @@ public final class PodTemplate {
         .withName("metrics")
         .withContainerPort(METRICS_PORT)
         .endPort()
+        .withTerminationMessagePolicy("FallbackToLogsOnError")
         .withResources(settings.spec().resources())
         .withVolumeMounts(mounts())
         .withStartupProbe(probes.startup())
@@ -314,36 +302,5 @@ public final class PodTemplate {
         .stream()
         .map(secret -> new LocalObjectReference(secret.name()))
         .toList();
-  }
-
-  /// Spreads members over zones as a soft constraint: a member in a crowded zone is better than
-  /// none.
-  private List<TopologySpreadConstraint> overZones() {
-    return List.of(
-        new TopologySpreadConstraintBuilder()
-            .withTopologyKey(ZONE)
-            .withMaxSkew(1)
-            .withWhenUnsatisfiable("ScheduleAnyway")
-            .withNewLabelSelector()
-            .addToMatchLabels(Labels.CLUSTER, settings.naming().cluster())
-            .endLabelSelector()
-            .build());
-  }
-
-  /// Prefers a separate node for each member, because members on one node fail together.
-  private Affinity antiAffinity() {
-    return new AffinityBuilder()
-        .withNewPodAntiAffinity()
-        .addNewPreferredDuringSchedulingIgnoredDuringExecution()
-        .withWeight(100)
-        .withNewPodAffinityTerm()
-        .withTopologyKey("kubernetes.io/hostname")
-        .withNewLabelSelector()
-        .addToMatchLabels(Labels.CLUSTER, settings.naming().cluster())
-        .endLabelSelector()
-        .endPodAffinityTerm()
-        .endPreferredDuringSchedulingIgnoredDuringExecution()
-        .endPodAntiAffinity()
-        .build();
   }
 }

@@ -10,7 +10,7 @@ import io.kvorum.operator.model.Plane;
 /// Liveness checks only the process, because a restart does not help a member that lacks a quorum.
 /// Readiness checks the quorum. Early versions of upstream etcd have no `/livez` and `/readyz`, so
 /// they get a TCP probe and `/health`. The kubelet cannot present a client certificate, so with
-/// client TLS the probes use the metrics port.
+/// client TLS the probes use the metrics port. A full store stays ready, for reads and deletions.
 final class Probes {
 
   /// Seconds a member may take to replay its log before it counts as stuck.
@@ -39,7 +39,8 @@ final class Probes {
   }
 
   Probe readiness() {
-    ProbeBuilder probe = settings.runsEtcd() ? http("/health") : probe("/readyz", Naming.PEER_PORT);
+    ProbeBuilder probe =
+        settings.runsEtcd() ? http("/health?exclude=NOSPACE") : probe("/readyz", Naming.PEER_PORT);
     return probe.withPeriodSeconds(2).withTimeoutSeconds(5).withFailureThreshold(3).build();
   }
 

@@ -9,6 +9,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.jobs.JobFields;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.SavedStatus;
@@ -64,7 +65,10 @@ public final class RecoveryObserver {
     RestoreRecord restore = clusterRecord.bootstrapped() ? null : clusterRecord.origin().restore();
     String filled =
         recovery != null ? recovery.member() : restore != null ? restore.member() : null;
-    RestoreJobState job = filled == null ? new RestoreJobState.Absent() : job(cluster, filled, now);
+    RestoreJobState job =
+        filled == null
+            ? new RestoreJobState.Absent()
+            : job(cluster, filled, recovery == null ? JobFields.RESTORE : JobFields.RECOVERY, now);
     long highest = remember(clusterRecord, statuses);
     if (recovery != null && job instanceof RestoreJobState.Succeeded) {
       highest = Math.max(highest, highestInBackups(cluster, recovery.formerClusterId()));
@@ -100,11 +104,14 @@ public final class RecoveryObserver {
 
   private Set<String> ready(List<String> nodes) {
     return nodes.stream()
-        .filter(name -> caches.node(name).filter(node -> PodMapper.isReady(node)).isPresent())
+        .filter(name ->
+            caches.nodes().stream()
+                .anyMatch(
+                    node -> node.getMetadata().getName().equals(name) && PodMapper.isReady(node)))
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  private RestoreJobState job(StoreCluster cluster, String member, Instant now) {
+  private RestoreJobState job(StoreCluster cluster, String member, JobFields fields, Instant now) {
     String name = Naming.restoreJob(member);
     String namespace = cluster.getMetadata().getNamespace();
     try {
@@ -116,14 +123,14 @@ public final class RecoveryObserver {
         return new RestoreJobState.Unsettled("Job " + name + " is being deleted");
       }
       return cluster.getMetadata().getUid().equals(PodMapper.label(job, Labels.OWNER_UID))
-          ? state(job.getMetadata().getUid(), new Jobs(client, cluster).state(name, now))
+          ? state(job.getMetadata().getUid(), new Jobs(client, cluster).state(name, now), fields)
           : new RestoreJobState.Unsettled("Job " + name + " belongs to something else; delete it");
     } catch (KubernetesClientException e) {
       return new RestoreJobState.Unsettled("cannot read Job " + name + ": " + e.getMessage());
     }
   }
 
-  private static RestoreJobState state(String uid, JobState job) {
+  private static RestoreJobState state(String uid, JobState job, JobFields fields) {
     return switch (job) {
       case JobState.Absent() -> new RestoreJobState.Absent();
       case JobState.Waiting waiting ->
@@ -135,7 +142,7 @@ public final class RecoveryObserver {
               : new RestoreJobState.Failed(
                   uid, Reason.NO_RESULT, "ctl reported no cluster ID or revision");
       case JobState.Failed failed ->
-          new RestoreJobState.Failed(uid, failed.reason(), failed.message());
+          new RestoreJobState.Failed(uid, failed.reason(), fields.translate(failed.message()));
     };
   }
 

@@ -119,8 +119,9 @@ public final class RecoveryRequests {
     if (id != null && !id.equals(request.confirmedClusterId())) {
       return refuse(
           Reason.CLUSTER_ID_MISMATCH,
-          "%s is not the ID of this cluster; kubectl kvorum recover %s shows it"
-              .formatted(request.confirmedClusterId(), s.naming().cluster()));
+          "%s is not the ID of this cluster; kubectl kvorum recover %s -n %s shows it"
+              .formatted(
+                  request.confirmedClusterId(), s.naming().cluster(), s.naming().namespace()));
     }
     return quorum(s).or(() -> unusable(s, request.member())).or(() -> endangeredVolume(s));
   }
@@ -132,9 +133,8 @@ public final class RecoveryRequests {
     return request.runs() || starting.size() < shortfall(s).voters()
         ? Optional.empty()
         : Optional.of(
-            ("members that are starting may bring the quorum back: %s; suspend those that never"
-                    + " will, with kubectl kvorum suspend")
-                .formatted(names(starting)));
+            "members that are starting may bring the quorum back: %s; suspend those that never will, as with kubectl kvorum suspend %s -n %s"
+                .formatted(names(starting), starting.getFirst().name(), s.naming().namespace()));
   }
 
   /// One restart is normal, because a node that comes back restarts its containers.
@@ -299,8 +299,8 @@ public final class RecoveryRequests {
                   && candidate.pod() instanceof PodState.Present pod
                   && (pod.restarts() > 0 || pod.trouble() != PodState.Trouble.NONE)
               ? Optional.of(
-                  "Pod %s does not start; see kubectl describe pod %1$s"
-                      .formatted(candidate.name()))
+                  "Pod %s does not start; see kubectl describe pod %1$s -n %2$s"
+                      .formatted(candidate.name(), s.naming().namespace()))
               : Optional.empty();
       case UNDOING, SWITCHING, DONE, ACKNOWLEDGED -> Optional.empty();
     };

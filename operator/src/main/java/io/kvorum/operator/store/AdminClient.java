@@ -14,7 +14,13 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.proto.etcd.AlarmMember;
+import io.kvorum.node.proto.etcd.AlarmRequest;
+import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.CompactionRequest;
+import io.kvorum.node.proto.etcd.DefragmentRequest;
+import io.kvorum.node.proto.etcd.HashKVRequest;
+import io.kvorum.node.proto.etcd.HashKVResponse;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
@@ -27,13 +33,15 @@ import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
-import io.kvorum.operator.model.MemberDetails;
+import io.kvorum.operator.model.SpaceUsage;
+import io.kvorum.operator.model.StoreAlarm;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.security.GeneralSecurityException;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +54,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -62,16 +71,24 @@ public final class AdminClient implements AutoCloseable {
   /// A leadership transfer waits for the new leader, and a removal for the member's clients.
   private static final long HAND_OVER_MILLIS = 5_000;
 
+  /// A longer compaction, defragmentation or hash goes on, but the operator no longer waits for it.
+  private static final long LONG_CALL_MILLIS = 30_000;
+
+  private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
+  private static final String FUTURE = "etcdserver: mvcc: required revision is a future revision";
+
   /// Detects dead connections. Servers reject pings that are less than 5 s apart.
   private static final long KEEP_ALIVE_SECONDS = 10;
 
   /// A Kvorum member answers this header with its product version in a trailer. The Status response
   /// holds the etcd API version instead.
-  private static final Metadata.Key<String> PRODUCT_VERSION =
-      Metadata.Key.of("kvorum-version", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> PRODUCT_VERSION = key("kvorum-version");
 
-  private static final Metadata.Key<String> FEATURE_LEVEL =
-      Metadata.Key.of("kvorum-feature-level", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> FEATURE_LEVEL = key("kvorum-feature-level");
+
+  private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
+  private static final Metadata.Key<String> DISK_FREE_BYTES = key("kvorum-disk-free-bytes");
+  private static final Metadata.Key<String> DISK_TOTAL_BYTES = key("kvorum-disk-total-bytes");
 
   /// The messages with which etcd's API refuses a caller that is not root. Their codes say less.
   private static final Set<String> NOT_ROOT =
@@ -88,6 +105,8 @@ public final class AdminClient implements AutoCloseable {
   private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   private final SeenRevisions revisions;
+  private final SpaceMemory memory =
+      new SpaceMemory(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
   private @Nullable String accessDenied;
 
   /// The result of a Status call: a reply, or the reason why there is none.
@@ -100,6 +119,10 @@ public final class AdminClient implements AutoCloseable {
   /// `revisions` receives the revisions in the replies to [#statuses].
   public AdminClient(SeenRevisions revisions) {
     this.revisions = revisions;
+  }
+
+  public SpaceMemory memory() {
+    return memory;
   }
 
   /// The store's message, if it has refused the operator as not root since the last call of this.
@@ -170,33 +193,55 @@ public final class AdminClient implements AutoCloseable {
         response.getLeader() == 0 ? "" : hex(response.getLeader()),
         response.getIsLearner(),
         Objects.requireNonNullElse(trailers.get(PRODUCT_VERSION), response.getVersion()),
-        featureLevel(trailers),
-        response.getDbSize(),
+        (int) figure(trailers, FEATURE_LEVEL, 0),
+        new SpaceUsage(
+            response.getDbSize(),
+            figure(trailers, LIVE_BYTES, response.getDbSizeInUse()),
+            figure(trailers, DISK_FREE_BYTES, 0),
+            figure(trailers, DISK_TOTAL_BYTES, 0)),
         response.getErrorsList().stream().flatMap(error -> alarm(error).stream()).toList(),
-        response.getHeader().getRevision());
+        response.getHeader().getRevision(),
+        "");
   }
 
   /// Status gives each alarm in protobuf's text format.
-  private static Optional<MemberDetails.Alarm> alarm(String error) {
+  private static Optional<StoreAlarm> alarm(String error) {
     try {
       AlarmMember alarm = TextFormat.parse(error, AlarmMember.class);
-      return Stream.of(MemberDetails.Alarm.Type.values())
+      return Stream.of(StoreAlarm.Type.values())
           .filter(type -> type.name().equals(alarm.getAlarm().name()))
           .findFirst()
-          .map(type -> new MemberDetails.Alarm(type, hex(alarm.getMemberID())));
+          .map(type -> new StoreAlarm(type, hex(alarm.getMemberID())));
     } catch (TextFormat.ParseException _) {
       return Optional.empty();
     }
   }
 
-  private static int featureLevel(Metadata trailers) {
-    String level = trailers.get(FEATURE_LEVEL);
-    return level != null && level.matches("[0-9]{1,9}") ? Integer.parseInt(level) : 0;
+  private static Metadata.Key<String> key(String name) {
+    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+  }
+
+  private static long figure(Metadata trailers, Metadata.Key<String> key, long otherwise) {
+    String text = trailers.get(key);
+    return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : otherwise;
   }
 
   /// The current member list. etcd before 3.5 serves it from local state, so a linearizable read on
   /// the same member comes first to bring that state up to date.
   public List<MemberReply> members(MemberEndpoint endpoint) {
+    read(endpoint);
+    var request = MemberListRequest.newBuilder().setLinearizable(true).build();
+    return call(
+        endpoint,
+        "MemberList",
+        channel ->
+            cluster(channel).memberList(request).getMembersList().stream()
+                .map(AdminClient::listed)
+                .toList());
+  }
+
+  /// A linearizable read. It fails unless the member is serving.
+  public void read(MemberEndpoint endpoint) {
     call(
         endpoint,
         "linearizable read",
@@ -208,14 +253,6 @@ public final class AdminClient implements AutoCloseable {
                         .setKey(ByteString.copyFromUtf8("\0"))
                         .setCountOnly(true)
                         .build()));
-    var request = MemberListRequest.newBuilder().setLinearizable(true).build();
-    return call(
-        endpoint,
-        "MemberList",
-        channel ->
-            cluster(channel).memberList(request).getMembersList().stream()
-                .map(AdminClient::listed)
-                .toList());
   }
 
   private static MemberReply listed(Member member) {
@@ -263,6 +300,74 @@ public final class AdminClient implements AutoCloseable {
             MaintenanceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS)
                 .moveLeader(request));
+  }
+
+  /// Waits until the member has freed the pages. A client may have compacted further already.
+  public void compact(MemberEndpoint endpoint, long revision) {
+    var request = CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
+    try {
+      call(
+          endpoint,
+          "Compact",
+          channel ->
+              KVGrpc.newBlockingStub(channel)
+                  .withDeadlineAfter(LONG_CALL_MILLIS, TimeUnit.MILLISECONDS)
+                  .compact(request));
+    } catch (StoreException e) {
+      if (!String.valueOf(e.getMessage()).endsWith(COMPACTED)) {
+        throw e;
+      }
+    }
+    memory.noteCompaction(revision);
+  }
+
+  public void defragment(MemberEndpoint endpoint, String id) {
+    // An attempt that times out counts too, because the member completes it.
+    memory.noteDefragmentation(id);
+    call(
+        endpoint,
+        "Defragment",
+        channel ->
+            MaintenanceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(LONG_CALL_MILLIS, TimeUnit.MILLISECONDS)
+                .defragment(DefragmentRequest.getDefaultInstance()));
+  }
+
+  /// The hash of the member's keys up to a revision that a quorum has reached; empty if the member
+  /// does not tell. It begins at the last compaction, whose revision goes to `compacted`.
+  public String dataHash(MemberEndpoint endpoint, long revision, LongConsumer compacted) {
+    var request = HashKVRequest.newBuilder().setRevision(revision).build();
+    try {
+      read(endpoint);
+      HashKVResponse hashed =
+          call(
+              endpoint,
+              "HashKV",
+              channel ->
+                  MaintenanceGrpc.newBlockingStub(channel)
+                      .withDeadlineAfter(LONG_CALL_MILLIS, TimeUnit.MILLISECONDS)
+                      .hashKV(request));
+      compacted.accept(hashed.getCompactRevision());
+      return Integer.toHexString(hashed.getHash());
+    } catch (StoreException e) {
+      return String.valueOf(e.getMessage()).endsWith(FUTURE) ? "revisions are missing" : "";
+    }
+  }
+
+  public void disarm(MemberEndpoint endpoint, StoreAlarm alarm) {
+    var request =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+            .setAlarm(AlarmType.valueOf(alarm.type().name()))
+            .setMemberID(number(alarm.memberId()))
+            .build();
+    call(
+        endpoint,
+        "Alarm",
+        channel ->
+            MaintenanceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
+                .alarm(request));
   }
 
   private static ClusterGrpc.ClusterBlockingStub cluster(ManagedChannel channel) {

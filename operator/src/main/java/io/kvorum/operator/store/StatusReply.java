@@ -1,6 +1,7 @@
 package io.kvorum.operator.store;
 
-import io.kvorum.operator.model.MemberDetails;
+import io.kvorum.operator.model.SpaceUsage;
+import io.kvorum.operator.model.StoreAlarm;
 import java.util.List;
 
 /// A member's response to Status. IDs are hexadecimal. `leader` is empty if it has no leader, and
@@ -12,6 +13,21 @@ public record StatusReply(
     boolean learner,
     String version,
     int featureLevel,
-    long dbSize,
-    List<MemberDetails.Alarm> alarms,
-    long revision) {}
+    SpaceUsage space,
+    List<StoreAlarm> alarms,
+    long revision,
+    String dataHash) {
+  public StatusReply with(SpaceUsage otherSpace, String otherHash) {
+    return new StatusReply(
+        clusterId,
+        memberId,
+        leader,
+        learner,
+        version,
+        featureLevel,
+        otherSpace,
+        alarms,
+        revision,
+        otherHash);
+  }
+}

@@ -28,6 +28,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -48,6 +49,7 @@ final class CertificateStepsIT {
   private static final Certificates EMPTY = new Certificates("any", Map.of());
   private static final String OWN = "{peer: {source: Secret, secretRef: {name: own}}}";
   private static final String BOTH = "{client: {source: Operator}}";
+  private static final Duration WEEK = Duration.ofDays(7);
   private static final int MOST_STEPS = 20;
   private static final String BUNDLE = "demo-peer-bundle";
   private static final List<String> HOSTS = List.of("*.demo-peer.default.svc");
@@ -141,19 +143,118 @@ final class CertificateStepsIT {
         .isInstanceOf(CertificateException.class);
   }
 
+  /// Takes all steps that are due. The members serve this application after each of them.
+  private void keepServing(Certificates application, String tls, Instant time)
+      throws CertificateException {
+    while (step(settings(tls), time)) {
+      assertTrust(read("demo-client-bundle"), application);
+    }
+  }
+
+  private void deleteClientAuthority() {
+    client.secrets().inNamespace("default").withName("demo-client-ca").delete();
+  }
+
+  private Optional<String> overlap(String tls, Instant time) {
+    CertificateState state = keep(settings(tls), time);
+    assertThat(TlsRotationRules.progress(state)).as("what keeps the cluster from Ready").isEmpty();
+    return TlsRotationRules.overlap(state);
+  }
+
+  private String weekAfter(Instant start) {
+    return "until " + start.plus(WEEK).truncatedTo(ChronoUnit.SECONDS);
+  }
+
   @Test
-  void applicationsAndMembers_trustEachOtherAtEveryStep() throws Exception {
+  void newAuthority_givesApplicationsAWeek() throws Exception {
     keep(BOTH, 0);
     Certificates first = read("demo-client-app");
-    client.secrets().inNamespace("default").withName("demo-client-ca").delete();
+    deleteClientAuthority();
+    keepServing(first, BOTH, now);
+    Certificates reloaded = read("demo-client-app");
+    keepServing(first, BOTH, now.plus(WEEK).minusSeconds(2));
+    assertThat(overlap(BOTH, now.plus(Duration.ofDays(6))))
+        .get()
+        .asString()
+        .contains(weekAfter(now));
 
-    Certificates members = read("demo-client-bundle");
-    while (step(settings(BOTH), now)) {
-      assertTrust(members, read("demo-client-app"));
-      members = read("demo-client-bundle");
+    keepServing(reloaded, BOTH, now.plus(WEEK));
+    assertThat(overlap(BOTH, now.plus(WEEK))).isEmpty();
+    for (String secret : List.of("demo-client-app", "demo-client-bundle")) {
+      assertThat(read(secret).chain("ca.crt")).doesNotContainAnyElementsOf(first.chain("ca.crt"));
     }
-    assertThat(read("demo-client-app").chain("ca.crt"))
-        .doesNotContainAnyElementsOf(first.chain("ca.crt"));
+  }
+
+  @Test
+  void renewedAuthority_needsNoOverlap() throws Exception {
+    Instant due = now.minus(Duration.ofDays(2_434));
+    keep(settings(BOTH), due);
+    keep(BOTH, 2);
+    Certificates before = read("demo-client-app");
+    keepServing(before, BOTH, now);
+    assertThat(read("demo-client-bundle").chain("ca.crt"))
+        .doesNotContainAnyElementsOf(before.chain("ca.crt"));
+  }
+
+  @Test
+  void overlap_waitsForMembersToBegin_butNotWhileItRuns() throws Exception {
+    keep(BOTH, 0);
+    String first = read("demo-client-app").pem("tls.crt");
+    pod().delete();
+    client.resource(Demo.pod(settings(BOTH))).create();
+    silencePod();
+    deleteClientAuthority();
+    assertThat(TlsRotationRules.progress(keep(BOTH, 0))).get().asString().contains("demo-1");
+    assertThat(read("demo-client-app").pem("tls.crt")).isEqualTo(first);
+
+    pod().edit(pod -> pod.edit().withStatus(null).build());
+    keep(BOTH, 0);
+    silencePod();
+    assertThat(overlap(BOTH, now)).isPresent();
+  }
+
+  @Test
+  void overlap_beginsAgain_withAnotherAuthorityOrALostSecret() throws Exception {
+    keep(BOTH, 3);
+    Certificates first = read("demo-client-app");
+    deleteClientAuthority();
+    keep(BOTH, 2);
+    deleteClientAuthority();
+    Instant yesterday = now.minus(Duration.ofDays(1));
+    assertThat(overlap(BOTH, yesterday)).get().asString().contains(weekAfter(yesterday));
+    client.secrets().inNamespace("default").withName("demo-client-app").delete();
+    assertThat(overlap(BOTH, now)).get().asString().contains(weekAfter(now));
+    assertTrust(read("demo-client-bundle"), first);
+  }
+
+  @Test
+  void overlap_endsSooner_ifTheOwnerAsks() throws Exception {
+    keep(BOTH, 1);
+    deleteClientAuthority();
+    assertThat(overlap(BOTH, now.minusSeconds(301))).isPresent();
+    assertThat(overlap("{client: {source: Operator, caOverlap: 5m}}", now)).isEmpty();
+    assertThat(read("demo-client-bundle").chain("ca.crt")).hasSize(1);
+  }
+
+  @Test
+  void overlap_endsBeforeTheMembersCertificateExpires() {
+    String tls = "{client: {source: Operator, caOverlap: 9999h}}";
+    Instant expiry = Objects.requireNonNull(keep(tls, 0).expiries().get(Plane.CLIENT));
+    deleteClientAuthority();
+    assertThat(overlap(tls, now)).get().asString().contains("until " + expiry.minusSeconds(3_600));
+  }
+
+  @Test
+  void ownSecretWithAnotherAuthority_overlapsToo() throws Exception {
+    keep(BOTH, 0);
+    Certificates first = read("demo-client-app");
+    Certificates own = issued(List.of(HOSTS.getFirst(), "db.example"));
+    secret("own", own);
+    String tls = OWN.replace("peer", "client");
+    keepServing(first, tls, now);
+    assertThat(overlap(tls, now)).get().asString().contains(weekAfter(now), "with the new names");
+    keep(settings(tls), now.plus(WEEK));
+    assertThat(read("demo-client-bundle").pems()).isEqualTo(own.pems());
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
+import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
@@ -15,10 +16,12 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.StoreMemberRecord.Outage;
 import io.kvorum.operator.model.VolumeState;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +71,7 @@ final class BuggyPlanners {
         p.restarts(),
         exitCode,
         p.initialPeerUrls(),
-        p.zone());
+        p.placement());
   }
 
   private static ObservedMember with(
@@ -83,7 +86,8 @@ final class BuggyPlanners {
             m,
             m.record(),
             new ReadResult.Known<>(
-                new VolumeState.Present(v.uid(), false, v.lost(), v.bytes(), v.capacity())))
+                new VolumeState.Present(
+                    v.uid(), false, v.lost(), v.bytes(), v.capacity(), v.outdated())))
         : m;
   }
 
@@ -123,7 +127,7 @@ final class BuggyPlanners {
             o.requests(),
             o.recovery(),
             o.certificates(),
-            o.rolloutsAhead()));
+            o.nodes()));
   }
 
   static Step ofPauses(DesiredState desired, ObservedState o) {
@@ -133,7 +137,10 @@ final class BuggyPlanners {
             o,
             m -> {
               StoreMemberRecord r = m.record();
-              Outage outage = r.outage() == null ? null : new Outage(r.outage().since(), o.now());
+              Outage outage =
+                  r.outage() == null
+                      ? null
+                      : new Outage(r.outage().since(), o.now(), r.outage().drained());
               return with(m, with(r, outage), m.volume());
             });
     if (!(step instanceof Step.UpdateMemberState(var name, var _, var record, var reason))) {
@@ -146,7 +153,7 @@ final class BuggyPlanners {
 
   private static StoreMemberRecord with(StoreMemberRecord r, @Nullable Outage outage) {
     return new StoreMemberRecord(
-        r.phase(), r.peerUrl(), r.memberId(), r.volumeUid(), outage, r.reason());
+        r.phase(), r.peerUrl(), r.memberId(), r.volumeUid(), r.node(), outage, r.reason());
   }
 
   static Step ofSuccessors(DesiredState desired, ObservedState o) {
@@ -198,7 +205,7 @@ final class BuggyPlanners {
             o.requests(),
             o.recovery(),
             o.certificates(),
-            o.rolloutsAhead()));
+            o.nodes()));
   }
 
   static Step ofExitCodes(DesiredState desired, ObservedState o) {
@@ -234,6 +241,7 @@ final class BuggyPlanners {
             d.peerScheme(),
             d.templates(),
             d.volumeBytes(),
+            d.quota(),
             d.retention(),
             d.existingVolumes(),
             List.of(),
@@ -293,7 +301,7 @@ final class BuggyPlanners {
             o.requests(),
             o.recovery(),
             o.certificates(),
-            o.rolloutsAhead()));
+            o.nodes()));
   }
 
   /// The budget of one or two members keeps them all.
@@ -320,19 +328,23 @@ final class BuggyPlanners {
                     m.record(),
                     new ReadResult.Known<>(
                         new VolumeState.Present(
-                            v.uid(), v.terminating(), v.lost(), v.bytes(), v.bytes())))
+                            v.uid(),
+                            v.terminating(),
+                            v.lost(),
+                            v.bytes(),
+                            v.bytes(),
+                            v.outdated())))
                 : m);
   }
 
-  static Step ofPodsThatNeverStart(DesiredState desired, ObservedState o) {
-    return PlannerSimulationTest.sound(
-        desired,
+  static UnaryOperator<ObservedState> without(PodState.Trouble trouble) {
+    return o ->
         withPods(
             o,
             p ->
-                p.trouble() == PodState.Trouble.STUCK
+                p.trouble() == trouble
                     ? with(p, p.template(), PodState.Trouble.NONE, p.exitCode())
-                    : p));
+                    : p);
   }
 
   static Step ofLostRecords(DesiredState desired, ObservedState o) {
@@ -360,6 +372,38 @@ final class BuggyPlanners {
 
   /// Each step of a rotation follows the last at once.
   static Step ofHandshakes(DesiredState desired, ObservedState o) {
+    return withBundles(
+        desired,
+        o,
+        b ->
+            new CertificateState.Bundle(
+                b.trustsSource(),
+                b.showsSource(),
+                b.equalsSource(),
+                List.of(),
+                List.of(),
+                b.applicationSecretIsCurrent(),
+                b.overlap()));
+  }
+
+  /// A rotation waits for the members, but not for applications.
+  static Step ofApplications(DesiredState desired, ObservedState o) {
+    return withBundles(
+        desired,
+        o,
+        b ->
+            new CertificateState.Bundle(
+                b.trustsSource(),
+                b.showsSource(),
+                b.equalsSource(),
+                b.behind(),
+                b.unrefreshed(),
+                b.applicationSecretIsCurrent(),
+                new CertificateState.Overlap.None()));
+  }
+
+  private static Step withBundles(
+      DesiredState desired, ObservedState o, UnaryOperator<CertificateState.Bundle> mistake) {
     CertificateState c = o.certificates();
     List<CertificateState.OfPlane> hasty =
         c.planes().stream()
@@ -367,15 +411,7 @@ final class BuggyPlanners {
                 p.bundle() == null
                     ? p
                     : new CertificateState.OfPlane(
-                        p.plane(),
-                        p.source(),
-                        new CertificateState.Bundle(
-                            p.bundle().trustsSource(),
-                            p.bundle().showsSource(),
-                            p.bundle().equalsSource(),
-                            List.of(),
-                            List.of(),
-                            true)))
+                        p.plane(), p.source(), mistake.apply(p.bundle())))
             .toList();
     return PlannerSimulationTest.sound(
         desired,
@@ -391,6 +427,111 @@ final class BuggyPlanners {
             o.requests(),
             o.recovery(),
             new CertificateState(hasty, null, c.usable(), "", Map.of()),
-            o.rolloutsAhead()));
+            o.nodes()));
+  }
+
+  /// The planner sees what `seen` makes of the observation.
+  static BiFunction<DesiredState, ObservedState, Step> seeing(UnaryOperator<ObservedState> seen) {
+    return (desired, o) -> PlannerSimulationTest.sound(desired, seen.apply(o));
+  }
+
+  private static ObservedState withNodes(ObservedState o, UnaryOperator<NodeView> seen) {
+    var nodes = new HashMap<>(o.nodes());
+    nodes.replaceAll((_, node) -> seen.apply(node));
+    return new ObservedState(
+        o.now(),
+        o.clusterRecord(),
+        o.supports(),
+        o.members(),
+        o.membership(),
+        o.clusterId(),
+        o.leftovers(),
+        o.refused(),
+        o.requests(),
+        o.recovery(),
+        o.certificates(),
+        nodes);
+  }
+
+  static ObservedState withoutCordons(ObservedState o) {
+    return withNodes(o, node -> new NodeView(node.zone(), node.ready(), false, node.open()));
+  }
+
+  static ObservedState withoutRoom(ObservedState o) {
+    return withNodes(o, node -> new NodeView(node.zone(), node.ready(), node.cordoned(), false));
+  }
+
+  static ObservedState withoutZones(ObservedState o) {
+    return withNodes(o, node -> new NodeView("", node.ready(), node.cordoned(), node.open()));
+  }
+
+  static ObservedState withoutLostNodes(ObservedState o) {
+    return withPods(
+        o,
+        p ->
+            with(
+                p,
+                p.node() == PodState.NodeState.NOT_READY ? PodState.NodeState.READY : p.node(),
+                p.restarts()));
+  }
+
+  static ObservedState withoutRestartsOfReadyPods(ObservedState o) {
+    return withPods(o, p -> with(p, p.node(), p.ready() ? 0 : p.restarts()));
+  }
+
+  private static PodState.Present with(PodState.Present p, PodState.NodeState node, int restarts) {
+    return new PodState.Present(
+        p.uid(),
+        p.terminating(),
+        p.phase(),
+        p.ready(),
+        p.template(),
+        p.role(),
+        node,
+        p.trouble(),
+        restarts,
+        p.exitCode(),
+        p.initialPeerUrls(),
+        p.placement());
+  }
+
+  static ObservedState withoutOutdatedVolumes(ObservedState o) {
+    return withMembers(
+        o,
+        m ->
+            m.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present v)
+                ? with(
+                    m,
+                    m.record(),
+                    new ReadResult.Known<>(
+                        new VolumeState.Present(
+                            v.uid(), v.terminating(), v.lost(), v.bytes(), v.capacity(), false)))
+                : m);
+  }
+
+  static Step ofPlacement(DesiredState desired, ObservedState o) {
+    Step step = PlannerSimulationTest.sound(desired, o);
+    return step instanceof Step.CreatePod c && c.role() == PodState.Role.VOTER
+        ? new Step.CreatePod(
+            c.member(), c.startsAs(), c.initialCluster(), c.peerScheme(), c.role(), c.reason())
+        : step;
+  }
+
+  static UnaryOperator<ObservedState> withHash(String hash) {
+    return o ->
+        withMembers(
+            o,
+            m ->
+                m.health() instanceof MemberHealth.Up up
+                    ? PlannerSimulationTest.with(
+                        m,
+                        new MemberHealth.Up(
+                            up.memberId(),
+                            up.leaderId(),
+                            up.learner(),
+                            up.space(),
+                            up.alarms(),
+                            hash))
+                    : m);
   }
 }

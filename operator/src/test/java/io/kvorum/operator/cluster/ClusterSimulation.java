@@ -24,7 +24,9 @@ import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import java.time.Duration;
@@ -38,6 +40,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +57,7 @@ public final class ClusterSimulation {
 
   final FakeKubernetes kubernetes = new FakeKubernetes();
   final FakeStore store = new FakeStore();
+  final FakeSpace space = new FakeSpace(this);
   final FakeRecovery recoveries = new FakeRecovery(this);
   final FakeCertificates certificates = new FakeCertificates(kubernetes);
   private final Set<String> namesAnnounced = new HashSet<>();
@@ -102,12 +106,12 @@ public final class ClusterSimulation {
         false,
         Scheme.HTTP,
         new DesiredState.Templates("t1", "t1s"),
-        100,
+        FakeKubernetes.VOLUME_BYTES,
+        new DesiredState.Quota(FakeSpace.QUOTA_BYTES, false, true),
         new DesiredState.Retention(false, false, true),
         StorageSpec.ExistingVolumes.WAIT,
         List.of(),
-        new DesiredState.FailurePolicy(
-            true, Duration.ofMinutes(2), true, 5, Duration.ofMinutes(10)),
+        failurePolicy(Duration.ofMinutes(2)),
         null,
         false,
         "pod",
@@ -155,6 +159,7 @@ public final class ClusterSimulation {
         scheme,
         templates,
         bytes,
+        desired.quota(),
         desired.retention(),
         existing,
         desired.maintenanceWindows(),
@@ -166,7 +171,16 @@ public final class ClusterSimulation {
         desired.dataLossAcknowledgedFor());
   }
 
+  private static DesiredState.FailurePolicy failurePolicy(Duration replaceAfter) {
+    return new DesiredState.FailurePolicy(
+        true, replaceAfter, Duration.ofHours(2), true, 5, Duration.ofMinutes(10));
+  }
+
   void follow(boolean keepOnClusterDelete, List<MaintenanceWindow> windows) {
+    follow(keepOnClusterDelete, windows, desired.failurePolicy().replaceAfter());
+  }
+
+  void follow(boolean keepOnClusterDelete, List<MaintenanceWindow> windows, Duration replaceAfter) {
     desired =
         new DesiredState(
             desired.naming(),
@@ -176,10 +190,11 @@ public final class ClusterSimulation {
             desired.peerScheme(),
             desired.templates(),
             desired.volumeBytes(),
+            desired.quota(),
             new DesiredState.Retention(false, false, keepOnClusterDelete),
             desired.existingVolumes(),
             windows,
-            desired.failurePolicy(),
+            failurePolicy(replaceAfter),
             desired.restore(),
             desired.runsEtcd(),
             desired.podSettings(),
@@ -220,15 +235,39 @@ public final class ClusterSimulation {
             desired.peerScheme(),
             desired.templates(),
             desired.volumeBytes(),
+            desired.quota(),
             desired.retention(),
             desired.existingVolumes(),
             desired.maintenanceWindows(),
             desired.failurePolicy(),
             restore,
-            false,
+            desired.runsEtcd(),
             desired.podSettings(),
             suspended,
             acknowledged);
+  }
+
+  /// Sets the quota, and tells the planner which engine the members are.
+  void limitSpace(long quotaBytes) {
+    desired =
+        new DesiredState(
+            desired.naming(),
+            desired.replicas(),
+            desired.maxLearners(),
+            desired.paused(),
+            desired.peerScheme(),
+            desired.templates(),
+            desired.volumeBytes(),
+            new DesiredState.Quota(quotaBytes, false, true),
+            desired.retention(),
+            desired.existingVolumes(),
+            desired.maintenanceWindows(),
+            desired.failurePolicy(),
+            desired.restore(),
+            upstream,
+            desired.podSettings(),
+            desired.suspendedMembers(),
+            desired.dataLossAcknowledgedFor());
   }
 
   /// Every status is wiped. An operation that has begun has a copy of its own.
@@ -295,10 +334,21 @@ public final class ClusterSimulation {
   public void tick(Duration time) {
     now = now.plus(time);
     kubernetes.tick(now);
+    if (store.voters().size() < 3) {
+      // No operator could help with these now.
+      kubernetes
+          .volumes
+          .values()
+          .forEach(volume -> {
+            volume.failsWith = 0;
+            volume.cutOff = false;
+          });
+    }
     recoveries.tick();
     kubernetes.pods.forEach(this::run);
     certificates.tick(now);
     store.elect(runningVoters(Duration.ZERO));
+    space.tick(time);
   }
 
   private void run(String name, Pod pod) {
@@ -309,6 +359,17 @@ public final class ClusterSimulation {
     if (pod.role == PodState.Role.SUSPENDED) {
       return;
     }
+    if (pod.running
+        && volume != null
+        && volume.failsWith != 0
+        && now.isAfter(pod.runningSince.plusSeconds(10))) {
+      stop(pod, volume.failsWith);
+    }
+    if (pod.running && now.isAfter(pod.runningSince.plus(FakeKubernetes.STABLE))) {
+      pod.restarts = 0;
+      pod.exitCode = OptionalInt.empty();
+    }
+    pod.readyAt = !pod.running || isReady(name, pod) ? now : pod.readyAt;
     if (pod.running || pod.finished || pod.terminating || !kubernetes.nodeAlive(pod)) {
       return;
     }
@@ -332,8 +393,7 @@ public final class ClusterSimulation {
     }
     pod.running = true;
     pod.runningSince = now;
-    pod.restarts = 0;
-    pod.exitCode = OptionalInt.empty();
+    pod.readyAt = now;
   }
 
   private boolean takeIdentity(String name, Pod pod, Volume volume) {
@@ -378,13 +438,16 @@ public final class ClusterSimulation {
   }
 
   void stop(Pod pod, int exitCode) {
+    if (!pod.mounted) {
+      return;
+    }
     pod.running = false;
     pod.restarts++;
     pod.exitCode = OptionalInt.of(exitCode);
     pod.next = now.plusSeconds(Math.min(300, 1L << Math.min(8, pod.restarts)));
   }
 
-  private boolean runs(String name) {
+  boolean runs(String name) {
     Pod pod = kubernetes.pods.get(name);
     return pod != null && pod.running && !pod.terminating;
   }
@@ -424,8 +487,27 @@ public final class ClusterSimulation {
     Scheme scheme = Scheme.of(url(to));
     return dialling != null
         && dialled != null
+        && !isCutOff(from)
+        && !isCutOff(to)
         && (dialled.scheme == scheme || (!upstream && scheme == Scheme.HTTPS))
         && (scheme == Scheme.HTTP || (dialling.hasFiles && dialled.hasFiles));
+  }
+
+  private boolean isCutOff(String name) {
+    Volume volume = kubernetes.volumes.get(name);
+    return volume != null && volume.cutOff;
+  }
+
+  private boolean isReady(String name, Pod pod) {
+    return pod.running && store.leader() != null && !isCutOff(name);
+  }
+
+  /// Whether the store would serve without the nodes that `lost` accepts.
+  boolean survives(IntPredicate lost) {
+    return runningVoters(Duration.ZERO).stream()
+            .filter(id -> !lost.test(nodeOf(nameOf(id))))
+            .count()
+        >= Situation.quorum(store.voters().size());
   }
 
   boolean hasQuorum() {
@@ -488,7 +570,7 @@ public final class ClusterSimulation {
         unfinishedRequests(),
         recoveries.observe(kubernetes.clusterRecord),
         certificates.observe(),
-        List.of());
+        kubernetes.views(now));
   }
 
   public List<OperationRequest> unfinishedRequests() {
@@ -544,12 +626,18 @@ public final class ClusterSimulation {
           .containsKey(remove.id());
       return;
     }
+    Pod own = kubernetes.pods.get(nameOf(remove.id()));
+    if (volume.damaged
+        || volume.wrongKeys != 0
+        || (own != null && own.restarts >= desired.failurePolicy().crashLoopRestarts())) {
+      // It is of no use, even if it has answered in between.
+      return;
+    }
     Duration silent = Duration.between(silentSince.getOrDefault(remove.id(), now), now);
     assertThat(silent)
         .as("how long %s was waited for", remove)
         .isGreaterThanOrEqualTo(desired.failurePolicy().replaceAfter());
-    Pod own = kubernetes.pods.get(nameOf(remove.id()));
-    boolean crashes = volume.damaged || (own != null && own.mounted && own.restarts > 0);
+    boolean crashes = own != null && own.mounted && (own.restarts > 0 || volume.cutOff);
     assertThat(
             crashes
                 || kubernetes.pods.entrySet().stream()
@@ -666,12 +754,19 @@ public final class ClusterSimulation {
     return volume == null
         ? new VolumeState.Absent()
         : new VolumeState.Present(
-            volume.uid, volume.terminating, false, volume.bytes, volume.capacity);
+            volume.uid,
+            volume.terminating,
+            false,
+            volume.bytes,
+            volume.capacity,
+            volume.ofFormerClass
+                || (volume.askedBytes > desired.volumeBytes()
+                    && volume.capacity > desired.volumeBytes()));
   }
 
   private PodState podState(String name) {
     Pod pod = kubernetes.pods.get(name);
-    return podState(pod, pod != null && pod.running && store.leader() != null);
+    return podState(pod, pod != null && isReady(name, pod));
   }
 
   PodState podState(@Nullable Pod pod, boolean ready) {
@@ -690,11 +785,17 @@ public final class ClusterSimulation {
         pod.template,
         pod.role,
         kubernetes.node(pod, now),
-        pod.trouble,
+        pod.running && now.isAfter(pod.readyAt.plus(FakeKubernetes.STABLE))
+            ? PodState.Trouble.UNREADY
+            : pod.trouble,
         pod.restarts,
         pod.exitCode,
         pod.initialPeerUrls,
-        "");
+        new PodState.Placement(
+            FakeKubernetes.nodeName(pod.node),
+            kubernetes.zone(pod.node),
+            !pod.avoided.equals(Spread.Avoided.NOTHING),
+            pod.node < 0 && !kubernetes.cordoned.isEmpty()));
   }
 
   private MemberHealth health(String name) {
@@ -706,7 +807,12 @@ public final class ClusterSimulation {
     boolean learner = store.byId(id).map(FakeStore.Entry::learner).orElse(false);
     String leader = store.leader();
     return new MemberHealth.Up(
-        id, leader != null && areLinked(name, nameOf(leader)) ? leader : "", learner);
+        id,
+        leader != null && areLinked(name, nameOf(leader)) ? leader : "",
+        learner,
+        space.usage(id),
+        List.copyOf(store.alarms),
+        store.isCorrupt() ? "hash " + volume.wrongKeys : "");
   }
 
   // ---- what is done
@@ -778,6 +884,9 @@ public final class ClusterSimulation {
       case Step.RemoveMember(var _, var id, var _) ->
           store.remove(id, runningVoters(Duration.ZERO));
       case Step.UpdatePeerUrl(var _, var id, var url, var _) -> store.update(id, url);
+      case Step.Compact compact -> space.compact(compact);
+      case Step.Defragment defragment -> space.defragment(defragment);
+      case Step.Disarm disarm -> disarm(disarm.alarm());
       case Step.Wait _ -> {}
       case Step.Done _ -> {}
     }
@@ -789,7 +898,12 @@ public final class ClusterSimulation {
       throw new FakeKubernetes.Forbidden("the claim is somebody else's");
     }
     kubernetes.volumes.computeIfAbsent(
-        name, _ -> new Volume(kubernetes.newUid(), create.bytes(), create.peerScheme()));
+        name,
+        _ -> {
+          var volume = new Volume(kubernetes.newUid(), create.bytes(), create.peerScheme());
+          volume.askedBytes = desired.volumeBytes();
+          return volume;
+        });
   }
 
   private void growVolume(String name, long bytes) {
@@ -799,6 +913,7 @@ public final class ClusterSimulation {
     Volume volume = kubernetes.volumes.get(name);
     if (volume != null) {
       volume.bytes = bytes;
+      volume.askedBytes = bytes;
     }
   }
 
@@ -816,7 +931,7 @@ public final class ClusterSimulation {
         && next.operation() != null
         && next.operation().type() == ChangeType.UPDATE_MEMBER
         && !next.operation().equals(kubernetes.clusterRecord.operation())) {
-      assertThat(MaintenanceWindow.isOpen(desired.maintenanceWindows(), now))
+      assertThat(MaintenanceWindow.isOpen(desired.maintenanceWindows(), now) || space.isFull())
           .as("a window is open for %s", step)
           .isTrue();
     }
@@ -979,6 +1094,16 @@ public final class ClusterSimulation {
     store.addLearner(url, runningVoters(CONNECTED_AFTER), upstream, maxLearners);
   }
 
+  private void disarm(StoreAlarm alarm) {
+    if (alarm.type() == StoreAlarm.Type.CORRUPT) {
+      assertThat(store.voters())
+          .as("the voters when CORRUPT ends")
+          .allMatch(voter ->
+              Objects.requireNonNull(kubernetes.volumes.get(nameOf(voter.id()))).wrongKeys == 0);
+    }
+    store.disarm(alarm);
+  }
+
   private void moveLeader(String to) {
     if (!runningVoters(Duration.ZERO).contains(to)) {
       throw new FakeStore.Refused("etcdserver: bad leader transferee");
@@ -1013,6 +1138,12 @@ public final class ClusterSimulation {
         && kubernetes.pods.values().stream().filter(p -> kubernetes.nodeAlive(p)).count()
             == replicas
         && kubernetes.clusterRecord.operation() == null
+        && kubernetes.volumes.values().stream()
+            .allMatch(volume -> volume.failsWith == 0 || volume.terminating)
+        && kubernetes.pods.values().stream()
+            .allMatch(pod ->
+                pod.restarts < desired.failurePolicy().crashLoopRestarts()
+                    || !kubernetes.nodeAlive(pod))
         && unfinishedRequests().isEmpty()
         && kubernetes.clientService
         && volumesFollowThePolicy()

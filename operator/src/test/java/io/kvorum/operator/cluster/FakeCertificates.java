@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Step;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -15,12 +16,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The peer certificates of a [ClusterSimulation]. A CA is a number, and a certificate is the
-/// number of its CA. Kubelets deliver the bundle late, each at its own time.
+/// The certificates of a [ClusterSimulation]. A CA is a number, and a certificate is the number of
+/// its CA. Kubelets deliver the bundle late, each at its own time.
 ///
-/// Invariant: any two running members trust each other.
+/// Invariant: any two running members trust each other, and so do each of them and each
+/// application.
 final class FakeCertificates {
   private static final int NONE = 0;
+
+  /// The overlap. One application has a slow kubelet, and one loads its files only when it
+  /// restarts.
+  private static final Duration OVERLAP = Duration.ofMinutes(4);
+
+  private static final List<Duration> RELOADS =
+      List.of(Duration.ofSeconds(80), Duration.ofMinutes(3));
 
   private record Bundle(Set<Integer> trusted, int shown) {}
 
@@ -34,9 +43,16 @@ final class FakeCertificates {
   private int authority;
   private int certificate;
   private @Nullable Bundle bundle;
+  private @Nullable Bundle applicationSecret;
+  private @Nullable Instant overlapSince;
+  private final Map<Duration, Mount> applications = new HashMap<>();
+  private Instant now = Instant.EPOCH;
 
   /// Without it the cluster has no TLS.
   boolean inUse;
+
+  /// Only the client plane has applications.
+  Plane plane = Plane.PEER;
 
   FakeCertificates(FakeKubernetes kubernetes) {
     this.kubernetes = kubernetes;
@@ -44,6 +60,11 @@ final class FakeCertificates {
 
   void deleteAuthority() {
     authority = NONE;
+    kubernetes.stateVersion++;
+  }
+
+  void loseOverlapNote() {
+    overlapSince = null;
     kubernetes.stateVersion++;
   }
 
@@ -56,6 +77,7 @@ final class FakeCertificates {
   }
 
   void tick(Instant now) {
+    this.now = now;
     Bundle current = bundle;
     if (current == null) {
       return;
@@ -80,6 +102,22 @@ final class FakeCertificates {
                     running.stream().allMatch(other -> one.trusted().contains(other.shown()))))
         .as("members trust each other: %s", running)
         .isTrue();
+    Bundle secret = applicationSecret;
+    if (secret != null) {
+      for (Duration reload : RELOADS) {
+        Bundle loaded =
+            applications
+                .merge(
+                    reload,
+                    new Mount(secret, now.plus(reload)),
+                    (old, next) -> now.isBefore(old.next()) ? old : next)
+                .bundle();
+        assertThat(running)
+            .as("the members and the application with %s trust each other", loaded)
+            .allMatch(one ->
+                one.trusted().contains(loaded.shown()) && loaded.trusted().contains(one.shown()));
+      }
+    }
   }
 
   CertificateState observe() {
@@ -95,7 +133,7 @@ final class FakeCertificates {
     return new CertificateState(
         List.of(
             new CertificateState.OfPlane(
-                Plane.PEER,
+                plane,
                 source,
                 source == CertificateState.Source.READY && bundle != null
                     ? compare(bundle)
@@ -128,7 +166,36 @@ final class FakeCertificates {
         equal,
         behind,
         behind.stream().filter(name -> !stored.equals(refreshed.get(name))).toList(),
-        true);
+        plane == Plane.PEER || application(stored).equals(applicationSecret),
+        overlap(stored));
+  }
+
+  private boolean hasBegun(Bundle stored) {
+    return overlapSince != null
+        && applicationSecret != null
+        && stored.trusted().contains(authority)
+        && applicationSecret.trusted().equals(stored.trusted());
+  }
+
+  private Bundle application(Bundle stored) {
+    return new Bundle(
+        stored.trusted(),
+        applicationSecret == null || stored.shown() == authority
+            ? authority
+            : applicationSecret.shown());
+  }
+
+  private CertificateState.Overlap overlap(Bundle stored) {
+    if (plane == Plane.PEER || stored.shown() == authority) {
+      return new CertificateState.Overlap.None();
+    }
+    if (!hasBegun(stored)) {
+      return new CertificateState.Overlap.Due();
+    }
+    Instant until = Objects.requireNonNull(overlapSince).plus(OVERLAP);
+    return now.isBefore(until)
+        ? new CertificateState.Overlap.Running(until, false)
+        : new CertificateState.Overlap.None();
   }
 
   /// The Secrets share the StoreState's version, which stands for their optimistic locking.
@@ -150,8 +217,15 @@ final class FakeCertificates {
       case USE_NEW_CERTIFICATE ->
           bundle = new Bundle(Objects.requireNonNull(bundle).trusted(), authority);
       case COPY_SOURCE -> bundle = source();
-      case REQUEST_CERTIFICATE, UPDATE_APPLICATION_SECRET ->
-          throw new AssertionError("nothing here calls for " + change);
+      case UPDATE_APPLICATION_SECRET -> {
+        applicationSecret = application(Objects.requireNonNull(bundle));
+        overlapSince = null;
+      }
+      case BEGIN_OVERLAP -> {
+        applicationSecret = new Bundle(Objects.requireNonNull(bundle).trusted(), authority);
+        overlapSince = now;
+      }
+      case REQUEST_CERTIFICATE -> throw new AssertionError("nothing here calls for " + change);
     }
   }
 

@@ -1,16 +1,19 @@
 package io.kvorum.operator.cluster;
 
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedState.BootstrapState;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.PodState.NodeState;
 import io.kvorum.operator.model.PodState.Role;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -20,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Pods, volumes, nodes and records, with the ways they move by themselves.
@@ -27,10 +31,14 @@ final class FakeKubernetes {
 
   static final Duration NODE_NOT_READY_AFTER = Duration.ofSeconds(40);
   static final Duration NODE_EVICTS_AFTER = Duration.ofSeconds(340);
-  private static final int NODES = 5;
+
+  /// The kubelet forgets the restarts of a container that has run for this long.
+  static final Duration STABLE = Duration.ofMinutes(10);
 
   /// The storage system has no room for a larger volume, though the API takes its claim.
-  static final long LARGEST_VOLUME = 1_000;
+  static final long LARGEST_VOLUME = 10_000_000;
+
+  static final long VOLUME_BYTES = 1_000_000;
 
   private static final Duration STUCK_AFTER = Duration.ofMinutes(5);
 
@@ -45,6 +53,8 @@ final class FakeKubernetes {
     final boolean hasFiles;
 
     final Set<String> initialPeerUrls;
+    final String predecessor;
+    final Spread.Avoided avoided;
     Role role;
     boolean terminating;
     boolean finished;
@@ -54,6 +64,7 @@ final class FakeKubernetes {
     Instant next;
     boolean running;
     Instant runningSince;
+    Instant readyAt = Instant.EPOCH;
     int restarts;
     OptionalInt exitCode = OptionalInt.empty();
     PodState.Trouble trouble = PodState.Trouble.NONE;
@@ -69,6 +80,8 @@ final class FakeKubernetes {
               .map(Step.InitialMember::peerUrl)
               .collect(Collectors.toSet());
       this.role = step.role();
+      this.predecessor = step.predecessor();
+      this.avoided = step.avoided();
       this.next = now.plusSeconds(2);
       this.runningSince = now;
     }
@@ -79,11 +92,27 @@ final class FakeKubernetes {
     final String uid;
     long bytes;
     long capacity;
+
+    /// The size in the spec when the operator last asked for space.
+    long askedBytes;
+
     Scheme peerScheme;
     boolean terminating;
 
     /// A member that starts on it finds its data damaged.
     boolean damaged;
+
+    /// A member that runs on it exits after ten seconds, with this code; 0 if it does not.
+    int failsWith;
+
+    /// A member that runs on it reaches no other.
+    boolean cutOff;
+
+    /// Not 0 if its keys differ from those that were written.
+    int wrongKeys;
+
+    /// It is of a class that the spec no longer names.
+    boolean ofFormerClass;
 
     /// No node can mount it.
     boolean unmountable;
@@ -118,6 +147,20 @@ final class FakeKubernetes {
   final Map<String, OperationRequest> requests = new LinkedHashMap<>();
 
   final Map<Integer, Instant> deadNodes = new HashMap<>();
+  final Set<Integer> cordoned = new HashSet<>();
+  int nodes = 5;
+
+  /// The number of zones; 0 if nodes have none.
+  int zones;
+
+  /// Whether a volume can be attached to any node of its zone.
+  boolean volumesMove;
+
+  /// Whether the scheduler puts other things before the Pods' wish to be apart.
+  boolean packs;
+
+  /// Nodes that look open, but have no room for another Pod.
+  final Set<Integer> full = new HashSet<>();
 
   /// Templates whose Pods no node takes, and those the API does not.
   final Set<String> unplaceable = new HashSet<>();
@@ -186,13 +229,34 @@ final class FakeKubernetes {
   }
 
   NodeState node(Pod pod, Instant now) {
-    if (pod.node < 0) {
-      return NodeState.UNBOUND;
+    return pod.node < 0
+        ? NodeState.UNBOUND
+        : looksReady(pod.node, now) ? NodeState.READY : NodeState.NOT_READY;
+  }
+
+  private boolean looksReady(int node, Instant now) {
+    Instant dead = deadNodes.get(node);
+    return dead == null || !now.isAfter(dead.plus(NODE_NOT_READY_AFTER));
+  }
+
+  static String nodeName(int node) {
+    return node < 0 ? "" : "node-" + (node + 1);
+  }
+
+  String zone(int node) {
+    return zones == 0 || node < 0 ? "" : "zone" + node % zones;
+  }
+
+  Map<String, NodeView> views(Instant now) {
+    var views = new HashMap<String, NodeView>();
+    for (int node = 0; node < nodes; node++) {
+      boolean ready = looksReady(node, now);
+      views.put(
+          nodeName(node),
+          new NodeView(
+              zone(node), ready, cordoned.contains(node), ready && !cordoned.contains(node)));
     }
-    Instant dead = deadNodes.get(pod.node);
-    return dead != null && now.isAfter(dead.plus(NODE_NOT_READY_AFTER))
-        ? NodeState.NOT_READY
-        : NodeState.READY;
+    return views;
   }
 
   boolean nodeAlive(Pod pod) {
@@ -230,13 +294,13 @@ final class FakeKubernetes {
     if (pod.node >= 0 || pod.terminating || volume == null) {
       return;
     }
-    int node = volume.node >= 0 ? volume.node : emptiestNode();
+    int node = bestNode(pod, volume);
     boolean nowhere =
         node < 0
             || unplaceable.contains(pod.template)
             || volume.terminating
             || volume.capacity == 0;
-    if (nowhere || deadNodes.containsKey(node)) {
+    if (nowhere) {
       pod.trouble = PodState.Trouble.UNSCHEDULABLE;
       return;
     }
@@ -255,17 +319,32 @@ final class FakeKubernetes {
     }
   }
 
-  int emptiestNode() {
-    int best = -1;
-    long fewest = Long.MAX_VALUE;
-    for (int node = 0; node < NODES; node++) {
-      int candidate = node;
-      long there = pods.values().stream().filter(p -> p.node == candidate).count();
-      if (!deadNodes.containsKey(node) && there < fewest) {
-        best = node;
-        fewest = there;
-      }
+  /// The node that the scheduler chooses; -1 if none fits.
+  int bestNode(Pod pod, Volume volume) {
+    return IntStream.range(0, nodes)
+        .filter(node ->
+            volume.node < 0
+                ? !full.contains(node)
+                : node == volume.node
+                    || (volumesMove
+                        && !full.contains(node)
+                        && zone(node).equals(zone(volume.node))))
+        .filter(node -> !deadNodes.containsKey(node) && !cordoned.contains(node))
+        .filter(node ->
+            !pod.avoided.nodes().contains(nodeName(node))
+                && !pod.avoided.zones().contains(zone(node)))
+        .boxed()
+        .min(Comparator.comparingInt(node -> packs ? 0 : crowd(pod, node)))
+        .orElse(-1);
+  }
+
+  private int crowd(Pod pod, int node) {
+    int crowd = 0;
+    for (var other : pods.entrySet()) {
+      int there = other.getKey().equals(pod.predecessor) ? -1 : other.getValue().node;
+      crowd +=
+          there == node ? 10 : there >= 0 && zones > 0 && there % zones == node % zones ? 1 : 0;
     }
-    return best;
+    return crowd;
   }
 }

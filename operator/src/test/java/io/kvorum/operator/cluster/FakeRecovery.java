@@ -209,7 +209,7 @@ final class FakeRecovery {
     if (pod.terminating || pod.running || volume == null || world.now.isBefore(pod.next)) {
       return;
     }
-    pod.node = kubernetes.emptiestNode();
+    pod.node = kubernetes.bestNode(pod, volume);
     pod.mounted = true;
     pod.running = filled.containsKey(volume) || volume.identity != null;
     volume.node = pod.node;

@@ -1,9 +1,12 @@
 package io.kvorum.operator.cluster;
 
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.StoreAlarm;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,7 @@ final class FakeStore {
   private final TreeMap<Integer, Entry> list = new TreeMap<>();
   private final List<String> removed = new ArrayList<>();
   private final List<String> former = new ArrayList<>();
+  final Set<StoreAlarm> alarms = new LinkedHashSet<>();
   private int ids;
   private boolean formed;
   private @Nullable String leader;
@@ -54,6 +58,7 @@ final class FakeStore {
   String formAnew(String url) {
     list.values().forEach(entry -> former.add(entry.id()));
     list.clear();
+    alarms.clear();
     leader = null;
     formed = false;
     form(url);
@@ -158,6 +163,15 @@ final class FakeStore {
   void moveLeader(String to) {
     requireLeader();
     leader = to;
+  }
+
+  boolean isCorrupt() {
+    return alarms.stream().anyMatch(alarm -> alarm.type() == StoreAlarm.Type.CORRUPT);
+  }
+
+  void disarm(StoreAlarm alarm) {
+    requireLeader();
+    alarms.remove(alarm);
   }
 
   private void requireLeader() {

@@ -12,6 +12,7 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
@@ -47,20 +48,19 @@ final class FaultScenario {
   private static final int TURBULENT_PASSES = 150;
   private static final int CALM_PASSES = 2_000;
   private static final int CACHE_DEPTH = 5;
-  private static final long VOLUME_BYTES = 100;
-  private static final List<MaintenanceWindow> NEVER =
+  static final List<MaintenanceWindow> NEVER =
       List.of(new MaintenanceWindow(Set.of(), LocalTime.NOON, Duration.ofHours(1), ZoneOffset.UTC));
 
   private final RandomGenerator random;
   private final BiFunction<DesiredState, ObservedState, Step> planner;
   final ClusterSimulation world;
-  private final StatusChecker status;
+  final StatusChecker status;
   private final Deque<Seen> cache = new ArrayDeque<>();
   private final double faultRate;
   private int template = 1;
 
   /// How much time passes while the planner waits.
-  private Duration idle = Duration.ofSeconds(20);
+  Duration idle = Duration.ofSeconds(20);
 
   private @Nullable Decided zombie;
 
@@ -96,8 +96,7 @@ final class FaultScenario {
   /// At last one of each type is asked of the cluster at rest, and must succeed.
   void runWithOperations(RandomGenerator asking) {
     liveThroughFaults(() -> askOrCancel(asking));
-    world.kubernetes.deadNodes.clear();
-    idle = Duration.ofSeconds(4);
+    reviveNodes();
     status.expectNoTrouble();
     String member = anyMember(asking);
     requireSuccess(OperationType.MOVE_LEADER, member);
@@ -134,9 +133,12 @@ final class FaultScenario {
   /// The same faults, while the CA is deleted at random moments. The last rotation ends.
   void runWithCertificates(RandomGenerator deleting) {
     world.certificates.inUse = true;
+    world.certificates.plane = deleting.nextBoolean() ? Plane.PEER : Plane.CLIENT;
     beTurbulent(() -> {
       if (deleting.nextInt(25) == 0) {
         world.certificates.deleteAuthority();
+      } else if (deleting.nextInt(50) == 0) {
+        world.certificates.loseOverlapNote();
       }
     });
     undoEdits();
@@ -189,13 +191,15 @@ final class FaultScenario {
     world.kubernetes.unplaceable.clear();
     world.kubernetes.refused.clear();
     world.kubernetes.mostPods = Integer.MAX_VALUE;
-    world.grow(Math.min(world.desired.volumeBytes(), 2 * VOLUME_BYTES));
+    world.grow(Math.min(world.desired.volumeBytes(), 2 * FakeKubernetes.VOLUME_BYTES));
   }
 
   void calmDown() {
     undoEdits();
     awaitHealthyVoters(_ -> world.converged());
-    world.grow(VOLUME_BYTES);
+    // An expansion that was asked for takes effect first.
+    world.kubernetes.tick(world.now);
+    world.grow(FakeKubernetes.VOLUME_BYTES);
     // Repairs wait for no window.
     awaitHealthyVoters(this::isDone);
     world.follow(true, List.of());
@@ -208,9 +212,18 @@ final class FaultScenario {
     return step instanceof Step.Done && world.converged();
   }
 
-  void drill() {
+  /// Members that share a node then move apart.
+  private void reviveNodes() {
     world.kubernetes.deadNodes.clear();
+    if (!isDone(planner.apply(world.desired, world.observe()))) {
+      awaitHealthyVoters(this::isDone);
+      requireRest();
+    }
     idle = Duration.ofSeconds(4);
+  }
+
+  void drill() {
+    reviveNodes();
     switch (random.nextInt(9)) {
       case 0, 1 -> heal("lost nodes", 3, this::nodeDown, this::nodeDown);
       case 2 -> heal("a wipe", 1, this::wipe);
@@ -229,7 +242,7 @@ final class FaultScenario {
   }
 
   /// The cluster is whole again within so many minutes.
-  private void heal(String what, int minutes, Runnable... faults) {
+  void heal(String what, int minutes, Runnable... faults) {
     List.of(faults).forEach(Runnable::run);
     Instant limit = world.now.plus(Duration.ofMinutes(minutes));
     world.tick(idle);
@@ -350,7 +363,9 @@ final class FaultScenario {
   private void discardDamaged() {
     world.kubernetes.volumes.forEach((name, volume) -> {
       Pod pod = world.kubernetes.pods.get(name);
-      if (volume.damaged && pod != null && status.callsFor(name)) {
+      if ((volume.damaged || volume.cutOff || volume.failsWith != 0)
+          && pod != null
+          && status.callsFor(name)) {
         volume.terminating = true;
         pod.terminating = true;
       }
@@ -432,7 +447,7 @@ final class FaultScenario {
             o.requests(),
             world.recoveries.observe(o.clusterRecord()),
             o.certificates(),
-            o.rolloutsAhead()),
+            o.nodes()),
         old.version());
   }
 
@@ -455,7 +470,7 @@ final class FaultScenario {
         o.requests(),
         o.recovery(),
         o.certificates(),
-        o.rolloutsAhead());
+        o.nodes());
   }
 
   /// False if the store refused the step, which is tried again after a while. What Kubernetes
@@ -564,7 +579,7 @@ final class FaultScenario {
   /// The storage class does not let volumes grow.
   private void growInVain() {
     world.kubernetes.volumesGrow = false;
-    world.grow(2 * VOLUME_BYTES);
+    world.grow(2 * FakeKubernetes.VOLUME_BYTES);
   }
 
   private <T> Optional<T> pick(SortedMap<String, T> from) {
@@ -642,13 +657,13 @@ final class FaultScenario {
     }
   }
 
-  private String pickName() {
+  String pickName() {
     var names = List.copyOf(world.kubernetes.volumes.keySet());
     return names.isEmpty() ? "" : names.get(random.nextInt(names.size()));
   }
 
   /// Whether enough voters keep their data, on nodes that live, without these.
-  private boolean quorumKeepsData(List<String> without) {
+  boolean quorumKeepsData(List<String> without) {
     if (!world.store.formed()) {
       return false;
     }
@@ -660,7 +675,13 @@ final class FaultScenario {
       Pod pod = world.kubernetes.pods.get(named.getKey());
       boolean held = pod != null && !pod.terminating && pod.node >= 0;
       boolean there = (!v.terminating || held) && !world.kubernetes.deadNodes.containsKey(v.node);
-      if (voter && there && !v.damaged && !v.unmountable && !without.contains(named.getKey())) {
+      if (voter
+          && there
+          && !v.damaged
+          && !v.unmountable
+          && !v.cutOff
+          && v.failsWith == 0
+          && !without.contains(named.getKey())) {
         intact++;
       }
     }

@@ -87,7 +87,7 @@ final class ObserverTest {
           .observe(
               Demo.cluster(""),
               Demo.settings(""),
-              new Observer.Surroundings(CertificateState.NONE, Map.of(), List.of()))
+              new Observer.Surroundings(CertificateState.NONE, Map.of()))
           .observed();
     }
   }
@@ -193,7 +193,8 @@ final class ObserverTest {
     cached.add(recordOf(Demo.UID));
     server.expect().get().withPath(CLAIM).andReturn(200, volumeOf(Demo.UID)).always();
     assertThat(look().members().getFirst().volume())
-        .isEqualTo(new ReadResult.Known<>(new VolumeState.Present("claim", false, false, 1, 0)));
+        .isEqualTo(
+            new ReadResult.Known<>(new VolumeState.Present("claim", false, false, 1, 0, false)));
   }
 
   @Test
@@ -235,7 +236,7 @@ final class ObserverTest {
 
   @Test
   void whatARestoredStoreMemberHadLearned_isIgnored() {
-    var learned = new StoreMemberRecord(MemberPhase.VOTER, "http://a", "id", "claim", null, "");
+    var learned = new StoreMemberRecord(MemberPhase.VOTER, "http://a", "id", "claim", "", null, "");
     StoreMember record = recordOf(Demo.UID);
     record.getMetadata().setUid("first");
     record.setSpec(MemberMapper.spec(record, learned));
@@ -261,13 +262,8 @@ final class ObserverTest {
     }
 
     @Override
-    public boolean knowsNodes() {
-      return true;
-    }
-
-    @Override
-    public Optional<Node> node(String name) {
-      return Optional.empty();
+    public List<Node> nodes() {
+      return List.of();
     }
   }
 }

@@ -60,7 +60,6 @@ final class OwnershipTest {
             client,
             new Informers(false),
             PodPolicy.DEFAULT,
-            new RolloutLimit(1),
             new SeenRevisions(),
             new EventRecorder(client, "test"),
             new OperatorMetrics(Clock.systemUTC()),
@@ -187,7 +186,7 @@ final class OwnershipTest {
     record.setSpec(
         MemberMapper.spec(
             record,
-            new StoreMemberRecord(MemberPhase.VOTER, "http://a", "id", volumeUid, null, "")));
+            new StoreMemberRecord(MemberPhase.VOTER, "http://a", "id", volumeUid, "", null, "")));
     client.resource(record).update();
     repair(record);
     repair(claim);

@@ -6,6 +6,7 @@ import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.operator.cluster.status.Stall;
+import io.kvorum.operator.members.SpaceRules;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
@@ -15,6 +16,7 @@ import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.OperationRequest;
@@ -24,6 +26,8 @@ import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.SpaceUsage;
+import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.testkit.Golden;
@@ -48,8 +52,8 @@ import org.jspecify.annotations.Nullable;
 /// person has to do.
 ///
 /// `desired`, `cluster` and `list` lines change the defaults, which are a formed cluster of three
-/// that nothing is done to; an `operation` line is a StoreOperation; every other line is a member:
-/// its name, then words.
+/// that nothing is done to; an `operation` line is a StoreOperation, and a `node` line a Node;
+/// every other line is a member: its name, then words.
 final class PlanScript {
 
   private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));
@@ -60,6 +64,7 @@ final class PlanScript {
   private final List<MemberListEntry> listed = new ArrayList<>();
   private final List<OperationRequest> requests = new ArrayList<>();
   private final Naming naming = new Naming("demo", "default");
+  private final Map<String, NodeView> nodes = new HashMap<>();
   private String unknown = "";
   private String leader = "";
 
@@ -98,6 +103,14 @@ final class PlanScript {
         case "desired" -> desired.putAll(line);
         case "cluster" -> cluster.putAll(line);
         case "list" -> unknown = "the call timed out";
+        case "node" ->
+            nodes.put(
+                line.getOrDefault("name", ""),
+                new NodeView(
+                    line.getOrDefault("zone", ""),
+                    !line.containsKey("down"),
+                    line.containsKey("cordoned"),
+                    !line.containsKey("down") && !line.containsKey("cordoned")));
         case "operation" -> requests.add(request(line));
         default -> member(line);
       }
@@ -105,6 +118,9 @@ final class PlanScript {
     return StepText.of(Planner.next(desired(), observed()).step())
         + Stall.of(desired(), observed())
             .map(stall -> "\nStalled %s — %s".formatted(stall.reason().text(), stall.why()))
+            .orElse("")
+        + SpaceRules.quotaRefusal(desired(), members)
+            .map("\nStalled QuotaTooSmall — "::concat)
             .orElse("")
         + SuspensionRules.refusal(desired(), observed())
             .map("\nSuspensionRefused — "::concat)
@@ -159,6 +175,8 @@ final class PlanScript {
         desired.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP,
         new DesiredState.Templates("t1", "t1s"),
         Long.parseLong(desired.getOrDefault("volume", "100")),
+        new DesiredState.Quota(
+            number(desired, "quota", 100), false, !desired.containsKey("noCompaction")),
         new DesiredState.Retention(
             desired.containsKey("keepOnScaleDown"), desired.containsKey("keepOnReplace"), true),
         StorageSpec.ExistingVolumes.valueOf(desired.getOrDefault("existingVolumes", "WAIT")),
@@ -166,6 +184,7 @@ final class PlanScript {
         new DesiredState.FailurePolicy(
             !desired.containsKey("manual"),
             Duration.ofMinutes(5),
+            Duration.ofHours(2),
             !desired.containsKey("waitForNode"),
             5,
             Duration.ofMinutes(10)),
@@ -210,12 +229,13 @@ final class PlanScript {
         new ObservedState.Refused(
             Optional.ofNullable(cluster.get("podRefused"))
                 .map(why -> why.replace('_', ' '))
+                .or(() -> SpaceRules.quotaRefusal(desired(), members))
                 .orElse(null),
             Map.of()),
         requests,
         RecoveryState.NONE,
         CertificateState.NONE,
-        Optional.ofNullable(cluster.get("rolloutAhead")).stream().toList());
+        nodes);
   }
 
   private ObservedState.Leftovers leftovers() {
@@ -252,6 +272,7 @@ final class PlanScript {
         replaced.length < 2
             ? null
             : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test"),
+        null,
         1,
         DataOrigin.NONE,
         new ClusterRecord.LastSeen(
@@ -301,7 +322,28 @@ final class PlanScript {
     return new MemberHealth.Up(
         line.getOrDefault("answersAs", id(line)),
         line.containsKey("leaderless") ? "" : leader,
-        learner);
+        learner,
+        space(line),
+        Stream.ofNullable(cluster.get("nospace"))
+            .map(id -> new StoreAlarm(StoreAlarm.Type.NOSPACE, String.valueOf(id)))
+            .toList(),
+        "");
+  }
+
+  private SpaceUsage space(Map<String, String> line) {
+    long live = number(line, "live", 0);
+    return new SpaceUsage(
+        number(line, "file", live),
+        live,
+        0,
+        0,
+        number(line, "quota", 100),
+        number(cluster, "oldRevision", 0),
+        line.containsKey("defragmented"));
+  }
+
+  private static long number(Map<String, String> line, String word, long otherwise) {
+    return Long.parseLong(line.getOrDefault(word, "" + otherwise));
   }
 
   private StoreMemberRecord record(Map<String, String> line, boolean learner) {
@@ -316,16 +358,25 @@ final class PlanScript {
           url,
           memberId,
           volume,
-          new StoreMemberRecord.Outage(ago(line.getOrDefault("suspect", "")), NOW),
+          line.getOrDefault("on", ""),
+          new StoreMemberRecord.Outage(
+              ago(line.getOrDefault("suspect", "")), NOW, line.containsKey("drained")),
           line.getOrDefault("because", "").replace('_', ' '));
     }
     if (line.containsKey("gone")) {
       return new StoreMemberRecord(
-          MemberPhase.REMOVED, url, memberId, volume, null, "it is no longer in the member list");
+          MemberPhase.REMOVED,
+          url,
+          memberId,
+          volume,
+          line.getOrDefault("on", ""),
+          null,
+          "it is no longer in the member list");
     }
     MemberPhase phase =
         memberId == null ? MemberPhase.JOINING : learner ? MemberPhase.LEARNER : MemberPhase.VOTER;
-    return new StoreMemberRecord(phase, url, memberId, volume, null, "");
+    return new StoreMemberRecord(
+        phase, url, memberId, volume, line.getOrDefault("on", ""), null, "");
   }
 
   private static ReadResult<VolumeState> volume(Map<String, String> line) {
@@ -335,14 +386,17 @@ final class PlanScript {
       case "unknown" -> new ReadResult.Unknown<>("the call timed out");
       case "gone" -> new ReadResult.Known<>(new VolumeState.Absent());
       case "other" ->
-          new ReadResult.Known<>(new VolumeState.Present("w", false, false, bytes, capacity));
+          new ReadResult.Known<>(
+              new VolumeState.Present("w", false, false, bytes, capacity, false));
       case "foreign" -> new ReadResult.Known<>(new VolumeState.Foreign());
       case "lost" ->
-          new ReadResult.Known<>(new VolumeState.Present("v", false, true, bytes, capacity));
+          new ReadResult.Known<>(new VolumeState.Present("v", false, true, bytes, capacity, false));
       case "deleting" ->
-          new ReadResult.Known<>(new VolumeState.Present("v", true, false, bytes, capacity));
+          new ReadResult.Known<>(new VolumeState.Present("v", true, false, bytes, capacity, false));
       default ->
-          new ReadResult.Known<>(new VolumeState.Present("v", false, false, bytes, capacity));
+          new ReadResult.Known<>(
+              new VolumeState.Present(
+                  "v", false, false, bytes, capacity, line.containsKey("outdated")));
     };
   }
 
@@ -382,6 +436,10 @@ final class PlanScript {
             .map(name ->
                 naming.peerUrl(name, line.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP))
             .collect(Collectors.toSet()),
-        line.getOrDefault("zone", ""));
+        new PodState.Placement(
+            line.getOrDefault("node", "").equals("UNBOUND") ? "" : line.getOrDefault("on", ""),
+            line.getOrDefault("zone", ""),
+            line.containsKey("restricted"),
+            line.containsKey("metCordon")));
   }
 }

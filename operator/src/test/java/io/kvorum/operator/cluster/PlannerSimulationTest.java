@@ -14,6 +14,7 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
@@ -63,6 +65,16 @@ final class PlannerSimulationTest {
   }
 
   @Test
+  void ordinaryDays_needNoPerson() {
+    Seeds.forEach(
+        SEEDS,
+        random ->
+            OrdinaryDays.run(
+                new SplittableRandom(random.nextLong()),
+                new FaultScenario(random, PlannerSimulationTest::sound, o -> o)));
+  }
+
+  @Test
   void members_trustEachOtherWhileTheCaChanges() {
     Seeds.forEach(SEEDS / 2, random -> runWithCertificates(random, PlannerSimulationTest::sound));
   }
@@ -76,6 +88,17 @@ final class PlannerSimulationTest {
               }
             })
         .hasMessageContaining("members trust each other");
+  }
+
+  @Test
+  void rotationThatIgnoresApplications_isFound() {
+    assertThatThrownBy(
+            () -> {
+              for (int seed = 1; seed <= SEEDS; seed++) {
+                runWithCertificates(new SplittableRandom(seed), BuggyPlanners::ofApplications);
+              }
+            })
+        .hasMessageContaining("and the application with");
   }
 
   private static void runWithCertificates(
@@ -172,7 +195,9 @@ final class PlannerSimulationTest {
             new Bug("the budget of a small cluster allows nothing", BuggyPlanners::ofSmallClusters)
                 .from(58),
             new Bug("a volume counts as what it asks for", BuggyPlanners::ofWhatVolumesGot),
-            new Bug("a Pod that never starts is waited for", BuggyPlanners::ofPodsThatNeverStart),
+            new Bug(
+                "a Pod that never starts is waited for",
+                BuggyPlanners.seeing(BuggyPlanners.without(PodState.Trouble.STUCK))),
             new Bug("volumes without records are not taken up", BuggyPlanners::ofLostRecords),
             Bug.inStatus("a planned restart counts as trouble", BuggyPlanners::ofOperations),
             Bug.inStatus("a Pod that fits no node is not told", BuggyPlanners::ofTroubles).from(24),
@@ -182,7 +207,60 @@ final class PlannerSimulationTest {
             Bug.inStatus("who is listed counts as serving", PlannerSimulationTest::allWell)
                 .shownBy("Ready while")
                 .from(134))
-        .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug)));
+        .map(bug ->
+            DynamicTest.dynamicTest(
+                bug.name(), () -> assertFound(bug, (_, scenario) -> scenario.run())));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> plantedBugsOfOrdinaryDaysAreFound() {
+    return Stream.of(
+            new Bug(
+                    "a drained node counts as lost",
+                    BuggyPlanners.seeing(BuggyPlanners::withoutCordons))
+                .shownBy("not announced")
+                .from(11),
+            new Bug(
+                    "members that share a node stay there",
+                    BuggyPlanners.seeing(BuggyPlanners::withoutRoom))
+                .shownBy("the nodes of the members")
+                .from(23),
+            new Bug("a drained member joins another on its node", BuggyPlanners::ofPlacement)
+                .shownBy("during a drain")
+                .from(48),
+            new Bug(
+                    "each return ends the outage",
+                    BuggyPlanners.seeing(BuggyPlanners::withoutRestartsOfReadyPods))
+                .shownBy("keeps failing"),
+            new Bug("a damaged member counts as one that crashes", BuggyPlanners::ofExitCodes)
+                .shownBy("after damage")
+                .from(12),
+            new Bug(
+                    "a member that is cut off is waited for",
+                    BuggyPlanners.seeing(BuggyPlanners.without(PodState.Trouble.UNREADY)))
+                .shownBy("last step: Wait")
+                .from(3),
+            new Bug(
+                    "volumes keep their class and size",
+                    BuggyPlanners.seeing(BuggyPlanners::withoutOutdatedVolumes))
+                .shownBy("a change of the storage"),
+            new Bug("CORRUPT is left to a person", BuggyPlanners.seeing(BuggyPlanners.withHash("")))
+                .shownBy("after a corruption"),
+            new Bug(
+                    "CORRUPT ends without a comparison",
+                    BuggyPlanners.seeing(BuggyPlanners.withHash("same")))
+                .shownBy("when CORRUPT ends"),
+            Bug.inStatus("zones are not counted", BuggyPlanners::withoutZones)
+                .shownBy("one may fail"),
+            Bug.inStatus("a drain is told like a lost node", BuggyPlanners::withoutCordons)
+                .shownBy("not NodeCordoned")
+                .from(11),
+            Bug.inStatus(
+                    "a member without power is told to be starting",
+                    BuggyPlanners::withoutLostNodes)
+                .shownBy("not true")
+                .from(23))
+        .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug, OrdinaryDays::run)));
   }
 
   static Step sound(DesiredState desired, ObservedState observed) {
@@ -214,17 +292,21 @@ final class PlannerSimulationTest {
     }
   }
 
-  private static void assertFound(Bug bug) {
+  private static void assertFound(Bug bug, BiConsumer<RandomGenerator, FaultScenario> story) {
     for (int seed = bug.firstSeed(); seed <= SEEDS_FOR_A_BUG; seed++) {
       try {
-        new FaultScenario(new SplittableRandom(seed), bug.planner(), bug.reported()).run();
+        story.accept(
+            new SplittableRandom(-seed),
+            new FaultScenario(new SplittableRandom(seed), bug.planner(), bug.reported()));
       } catch (AssertionError | RuntimeException found) {
         String how = String.valueOf(found.getMessage()).strip().replaceAll("\\s+", " ");
         if (!how.contains(bug.sign())) {
           continue;
         }
         // It is the bug that was found only if the same world is passed without it.
-        new FaultScenario(new SplittableRandom(seed), PlannerSimulationTest::sound, o -> o).run();
+        story.accept(
+            new SplittableRandom(-seed),
+            new FaultScenario(new SplittableRandom(seed), PlannerSimulationTest::sound, o -> o));
         System.out.printf("seed %d finds: %s: %.100s%n", seed, bug.name(), how);
         return;
       }
@@ -261,7 +343,7 @@ final class PlannerSimulationTest {
     ClusterRecord l = o.clusterRecord();
     var forgot =
         new ClusterRecord(
-            false, null, l.lastSerial(), l.operation(), null, 0, l.origin(), l.lastSeen());
+            false, null, l.lastSerial(), l.operation(), null, null, 0, l.origin(), l.lastSeen());
     var noIds = new ArrayList<ObservedMember>();
     for (ObservedMember m : o.members()) {
       noIds.add(
@@ -302,7 +384,7 @@ final class PlannerSimulationTest {
             o.requests(),
             o.recovery(),
             o.certificates(),
-            o.rolloutsAhead()));
+            o.nodes()));
   }
 
   private static Step noRecord(DesiredState desired, ObservedState o) {
@@ -334,6 +416,7 @@ final class PlannerSimulationTest {
             Math.min(highest, l.lastSerial()),
             l.operation(),
             l.lastReplacement(),
+            null,
             l.lastOperationId(),
             l.origin(),
             l.lastSeen());
@@ -371,6 +454,6 @@ final class PlannerSimulationTest {
         o.requests(),
         o.recovery(),
         o.certificates(),
-        o.rolloutsAhead());
+        o.nodes());
   }
 }

@@ -161,7 +161,7 @@ final class RecoverySimulationTest {
         p.restarts(),
         p.exitCode(),
         p.initialPeerUrls(),
-        p.zone());
+        p.placement());
   }
 
   private static Step cleansUp(DesiredState desired, ObservedState o) {

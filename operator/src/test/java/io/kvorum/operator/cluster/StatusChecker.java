@@ -1,11 +1,16 @@
 package io.kvorum.operator.cluster;
 
-import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.Demo;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
+import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
@@ -14,30 +19,28 @@ import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
-import io.kvorum.operator.objects.PodPolicy;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
+import java.util.regex.Pattern;
 
 /// Checks the status of a simulated cluster against its real state.
 final class StatusChecker {
-  /// By the number of replicas.
-  private static final List<ClusterSettings> SETTINGS =
-      IntStream.rangeClosed(0, 5)
-          .mapToObj(
-              "{\"metadata\":{\"name\":\"demo\",\"namespace\":\"default\"},\"spec\":{\"replicas\":%d,\"storage\":{\"size\":\"100\"}}}"
-                  ::formatted)
-          .map(text ->
-              ClusterSettings.of(
-                  Serialization.unmarshal(text, StoreCluster.class), PodPolicy.DEFAULT))
-          .toList();
+  /// By the fields of their spec. Building them takes long.
+  private static final Map<String, ClusterSettings> SETTINGS = new ConcurrentHashMap<>();
+
+  private static final Pattern WITHOUT_NAMESPACE =
+      Pattern.compile("kubectl (?!uncordon|[^;]* -n default)");
 
   private final ClusterSimulation world;
   private final UnaryOperator<ObservedState> reported;
   private final StoreCluster cluster = new StoreCluster();
   private boolean noTrouble;
+  private boolean noHelp;
 
   StatusChecker(ClusterSimulation world, UnaryOperator<ObservedState> reported) {
     this.world = world;
@@ -54,12 +57,19 @@ final class StatusChecker {
             || (world.silentVoters() == 0
                 && world.store.voters().size() >= world.desired.replicas()),
         "Ready while a member is missing");
+    require(!is("Available") || !world.space.isFull(), "Available without space");
+    require(!is("Available") || !world.store.isCorrupt(), "Available while CORRUPT");
     require(!noTrouble || !(is("Degraded") || is("Stalled")), "trouble in planned work");
     require(
         !is("Ready")
             || world.desired.replicas() > 0
             || world.kubernetes.pods.values().stream().noneMatch(pod -> pod.running),
         "Ready as hibernated while a member runs");
+    judgeTolerance();
+    judgeCause(observed);
+    if (noHelp) {
+      judgePromises(step);
+    }
     boolean recovers = observed.clusterRecord().origin().recovery() != null;
     if (step instanceof Step.Wait && !recovers && world.desired.replicas() > 0 && !is("Degraded")) {
       require(
@@ -69,6 +79,99 @@ final class StatusChecker {
           observed.members().stream().noneMatch(StatusChecker::losesItsVolume),
           "all well while a claim is being deleted");
     }
+  }
+
+  private void judgeTolerance() {
+    FakeKubernetes kubernetes = world.kubernetes;
+    if (Objects.requireNonNullElse(cluster.getStatus().failuresTolerated(), 0) > 0) {
+      for (int node = 0; node < kubernetes.nodes; node++) {
+        int lost = node;
+        require(
+            world.survives(each ->
+                each == lost
+                    || (kubernetes.zones > 1
+                        && kubernetes.zone(each).equals(kubernetes.zone(lost)))),
+            "one may fail, but not that node or zone");
+      }
+    }
+  }
+
+  /// The reason for a member's trouble is true, and the commands in its message would work.
+  private void judgeCause(ObservedState observed) {
+    Finding finding =
+        ConditionList.ifTrue(cluster.getStatus().conditions(), ConditionType.DEGRADED).orElse(null);
+    ObservedMember member =
+        finding == null
+            ? null
+            : observed.members().stream()
+                .filter(each ->
+                    finding.message().startsWith(each.name() + " on ")
+                        || finding.message().startsWith(each.name() + ":"))
+                .findFirst()
+                .orElse(null);
+    if (finding == null || member == null) {
+      return;
+    }
+    FakeKubernetes kubernetes = world.kubernetes;
+    FakeKubernetes.Pod pod = kubernetes.pods.get(member.name());
+    FakeKubernetes.Volume volume = kubernetes.volumes.get(member.name());
+    boolean nodeLost =
+        pod != null && kubernetes.node(pod, world.now) == PodState.NodeState.NOT_READY;
+    require(
+        switch (finding.reason()) {
+          case NODE_CORDONED -> !kubernetes.cordoned.isEmpty() && (pod == null || !pod.running);
+          case NODE_LOST -> !kubernetes.deadNodes.isEmpty();
+          case POD_MISSING -> pod == null;
+          case DAMAGED -> volume != null && volume.damaged;
+          case STARTING, RESTARTING, NOT_RESPONDING -> pod != null && !nodeLost;
+          default -> true;
+        },
+        "a cause that is not true");
+    require(
+        !finding.message().contains("kubectl logs")
+            || (pod != null
+                && pod.mounted
+                && !nodeLost
+                && (pod.restarts > 0 || !finding.message().contains("--previous"))),
+        "logs that do not exist");
+    require(
+        !WITHOUT_NAMESPACE.matcher(finding.message()).find(), "a command without the namespace");
+  }
+
+  /// A member that is down is replaced neither before the time in the status nor long after it.
+  private void judgePromises(Step step) {
+    require(!is("Stalled"), "a person is called although the operator copes");
+    for (MemberStatus member : Objects.requireNonNull(cluster.getStatus().members())) {
+      Instant now = world.now.plus(world.skew);
+      Instant promised = member.replacementTime();
+      require(
+          promised == null
+              || member.role() != MemberStatus.Role.VOTER
+              || !(step instanceof Step.Wait)
+              || promised.isAfter(now.minus(Duration.ofMinutes(2))),
+          "a promise that was not kept");
+      boolean givenUp =
+          step instanceof Step.RemoveMember
+              && step.member().equals(member.name())
+              && member.role() == MemberStatus.Role.VOTER
+              && !member.healthy()
+              && world.store.voters().size() <= world.desired.replicas();
+      require(
+          !givenUp || (promised != null && !promised.isAfter(now)),
+          "a replacement that was not announced");
+    }
+  }
+
+  /// From now on nothing happens that needs a person.
+  void expectNoHelp() {
+    noHelp = true;
+  }
+
+  void requireReason(ConditionType type, Reason reason) {
+    reportNow();
+    require(
+        ConditionList.hasReason(cluster.getStatus().conditions(), type, reason),
+        "not " + reason.text());
   }
 
   void wipe() {
@@ -122,7 +225,15 @@ final class StatusChecker {
   }
 
   private void report(ObservedState observed, Decision decision) {
-    ClusterSettings settings = SETTINGS.get(world.desired.replicas());
+    ClusterSettings settings =
+        SETTINGS.computeIfAbsent(
+            "replicas: %d, engine: %s, storage: {size: 1M}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}"
+                .formatted(
+                    world.desired.replicas(),
+                    world.desired.runsEtcd() ? "Etcd" : "Kvorum",
+                    world.desired.quota().bytes(),
+                    world.desired.failurePolicy().replaceAfter().toSeconds()),
+            Demo::settings);
     // The world's templates are mere names.
     String template = settings.desired().templates().https();
     ObservedState seen =

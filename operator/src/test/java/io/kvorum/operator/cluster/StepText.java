@@ -1,6 +1,7 @@
 package io.kvorum.operator.cluster;
 
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import java.util.stream.Collectors;
 
@@ -28,14 +29,21 @@ final class StepText {
 
       case Step.CreatePod s ->
           "CreatePod %s %s %s [%s]%s"
-              .formatted(
-                  s.member(),
-                  s.role().text(),
-                  s.startsAs() == Step.StartsAs.EXISTING ? "existing" : "as-told",
-                  s.initialCluster().stream()
-                      .map(i -> i.name() + "=" + i.peerUrl().replaceFirst("://.*", ""))
-                      .collect(Collectors.joining(" ")),
-                  s.predecessor().isEmpty() ? "" : " for " + s.predecessor());
+                  .formatted(
+                      s.member(),
+                      s.role().text(),
+                      s.startsAs() == Step.StartsAs.EXISTING ? "existing" : "as-told",
+                      s.initialCluster().stream()
+                          .map(i -> i.name() + "=" + i.peerUrl().replaceFirst("://.*", ""))
+                          .collect(Collectors.joining(" ")),
+                      s.predecessor().isEmpty() ? "" : " for " + s.predecessor())
+              + (s.avoided().equals(Spread.Avoided.NOTHING)
+                  ? ""
+                  : " not on "
+                      + String.join(",", s.avoided().nodes())
+                      + s.avoided().zones().stream()
+                          .map(","::concat)
+                          .collect(Collectors.joining()));
 
       case Step.LabelPod s -> "LabelPod " + s.member() + " " + s.role().text();
 
@@ -43,6 +51,8 @@ final class StepText {
       case Step.CreateFencedPod s -> subject(s.pod()) + " fenced";
       case Step.FencePod s -> (s.fenced() ? "FencePod " : "UnfencePod ") + s.member();
 
+      case Step.Compact s -> "Compact " + s.revision();
+      case Step.Disarm s -> "Disarm " + s.alarm().type() + " of " + s.alarm().memberId();
       case Step.MoveLeader s -> "MoveLeader " + s.from() + " to " + s.to();
 
       case Step.UpdatePeerUrl s -> "UpdatePeerUrl " + s.member() + " " + s.peerUrl();

@@ -61,6 +61,7 @@ final class StoreStatesTest {
             4,
             new ClusterRecord.Operation(5, ChangeType.REPLACE_MEMBER, "demo-2", TIME, "it is down"),
             new ClusterRecord.Replacement("demo-2", TIME, "it is down"),
+            null,
             5,
             new DataOrigin(
                 restore, recovery, recovery.copied(data, 9).at(RecoveryRecord.Stage.DONE)),

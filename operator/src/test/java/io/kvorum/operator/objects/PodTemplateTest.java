@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -81,6 +82,7 @@ final class PodTemplateTest {
             Scheme.HTTPS,
             PodState.Role.LEARNER,
             "demo-2",
+            Spread.Avoided.NOTHING,
             "");
     ClusterSettings settings = Demo.settings("");
 
@@ -107,6 +109,34 @@ final class PodTemplateTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          storage: {size: 1Gi}                                    | 1024   | 512
+          storage: {size: 1Gi}, engine: Etcd                      | 1024   | 256
+          storage: {size: 100Gi}                                  | 102400 | 8192
+          storage: {size: 4Gi}                                    | 1024   | 512
+          storage: {size: 1Gi}                                    | 4096   | 512
+          storage: {size: 4Gi}, config: {quotaBackendBytes: 3Gi}  | 1024   | 3072
+          """)
+  void quota_followsTheSizeThatAllVolumesHave(String spec, long smallestMib, long quotaMib) {
+    Pod pod = Demo.pod(Demo.settings(spec).withSmallestVolume(smallestMib << 20));
+
+    assertThat(MemberArguments.quotaBytes(pod)).isEqualTo(quotaMib << 20);
+  }
+
+  @Test
+  void largerSize_restartsMembersOnceTheVolumesHaveGrown() {
+    Pod pod = Demo.pod(Demo.settings("storage: {size: 1Gi}"));
+    ClusterSettings grown = Demo.settings("storage: {size: 2Gi}");
+    ClusterSettings growing = grown.withSmallestVolume(1L << 30);
+
+    assertThat(PodRevision.identity(growing, pod)).isEqualTo(growing.desired().templates().https());
+    assertThat(PodRevision.identity(grown, pod)).isNotEqualTo(grown.desired().templates().https());
+  }
+
   @Test
   void podOfTheAcceptedText_isTheOneOfItsSpec_whateverIsWantedByNow() {
     String spec =
@@ -115,7 +145,8 @@ final class PodTemplateTest {
          config: {maxTxnOps: 5}, podTemplate: {spec: {enableServiceLinks: null, priority: 1}}\
         """;
     ClusterSettings accepted = Demo.settings(spec).withCaHash("authorities");
-    ClusterSettings wanted = Demo.settings("version: '2', " + Demo.CLIENT_TLS);
+    ClusterSettings wanted =
+        Demo.settings("version: '2', storage: {size: 1Gi}, " + Demo.CLIENT_TLS);
 
     assertThat(podOfAnEarlierOperator(wanted.withPodSettings(accepted.desired().podSettings())))
         .isEqualTo(podOfAnEarlierOperator(accepted));

@@ -253,6 +253,8 @@ final class DamageIT {
     Row row = row("block of a table", _ -> {}, 67, "checksum mismatch");
     assertThat(victim.program().awaitExit(FaultyCluster.BOUND)).isEqualTo(row.code());
     assertThat(lastLine(victim.program())).contains(row.why(), row.remedy());
+    // A start reads no such block.
+    assertEnds(cluster, victim, row);
   }
 
   /// Every version of every key; false when that is refused.
@@ -284,7 +286,7 @@ final class DamageIT {
     long _ = write(cluster);
     assertThat(victim.program().awaitExit(FaultyCluster.BOUND)).isEqualTo(74);
     assertThat(lastLine(victim.program()))
-        .contains("the disk failed", "free disk space", "restart the member");
+        .contains("File too large", "replace the disk", "restart the member");
     cluster.launch(victim);
     victim.awaitHealthy();
   }

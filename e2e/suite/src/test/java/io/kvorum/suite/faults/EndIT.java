@@ -85,7 +85,7 @@ final class EndIT {
       }
       case PORT_TAKEN -> {
         program.signal("TERM");
-        yield program.awaitExit(BOUND) == 0 && startWithTakenPort(member) == 1;
+        yield program.awaitExit(BOUND) == 0 && startWithTakenPort(member) == 71;
       }
     };
   }

@@ -129,7 +129,9 @@ final class CertificatesIT {
     String hosts = hosts("own");
     certificates.issue("own", hosts);
     secret("own", Map.of("tls.crt", "own.crt", "tls.key", "own.key"));
-    apply("own", "replicas: 1, tls: {client: {source: Secret, secretRef: {name: own}}}");
+    apply(
+        "own",
+        "replicas: 1, tls: {client: {source: Secret, secretRef: {name: own}, caOverlap: 0s}}");
     kubernetes.awaitCondition("own", "Stalled", "Secret own has no ca.crt");
     secret("own", "own", "ca");
     kubernetes.awaitCondition("own", "Ready", "");
@@ -176,6 +178,12 @@ final class CertificatesIT {
             List.of("secure"),
             () -> {
               kubernetes.kubectl("delete", "secret", "secure-client-ca");
+              kubernetes.awaitCondition("secure", "CertificatesReady", "applications have until");
+              kubernetes.awaitCondition("secure", "Ready", "");
+              assertThat(version(curl(folder)))
+                  .as("with the files from before")
+                  .contains("etcdserver");
+              kubernetes.patch("secure", "{\"tls\":{\"client\":{\"caOverlap\":\"1s\"}}}");
               Kubernetes.await(
                   "the former authority is no longer trusted",
                   TrialCluster.SETTLES,
@@ -203,6 +211,11 @@ final class CertificatesIT {
     for (String key : List.of("ca.crt", "tls.crt", "tls.key")) {
       Files.write(folder.resolve(key), Base64.getDecoder().decode(field("secure-client-app", key)));
     }
+    return curl(folder);
+  }
+
+  /// A curl with the files that the folder has.
+  private static Program.Launch curl(Path folder) {
     return Program.command(
             "curl",
             "-sS",

@@ -126,9 +126,12 @@ class LocalKubernetes extends Kubernetes {
 
   @Override
   void removeData(String member, Container container) {
+    Program.command("rm", "-r", dataDirectory(member).toString()).run(COMMAND_BOUND);
+  }
+
+  Path dataDirectory(String member) {
     String volume = kubectl("get", "pvc", member, "-o", "jsonpath={.spec.volumeName}");
-    Program.command("rm", "-r", stateFolder.resolve("volumes").resolve(volume) + "/data")
-        .run(COMMAND_BOUND);
+    return stateFolder.resolve("volumes").resolve(volume).resolve("data");
   }
 
   /// Its image stands for the machine's program.

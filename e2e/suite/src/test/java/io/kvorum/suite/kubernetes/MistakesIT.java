@@ -1,7 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.suite.history.StoreClient;
@@ -12,7 +11,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -299,26 +297,6 @@ final class MistakesIT {
 
     awaitReady("weekly");
     assertHoldsItsData("weekly", 1);
-  }
-
-  @Test
-  void storeThatIsFull_isNotReady() {
-    kubernetes.apply(
-        """
-        apiVersion: kvorum.io/v1beta1
-        kind: StoreCluster
-        metadata: {name: full}
-        spec: {replicas: 1, config: {quotaBackendBytes: 1Mi}}
-        """);
-    awaitReady("full");
-
-    try (var client = new StoreClient(kubernetes.endpoints("full").getFirst(), BOUND)) {
-      assertThatThrownBy(
-              () -> IntStream.range(0, 100).forEach(i -> client.put("k" + i, "v".repeat(500_000))))
-          .hasMessageContaining("database space exceeded");
-    }
-
-    awaitCondition("full", "Stalled", "the store has exceeded its quota");
   }
 
   @Test

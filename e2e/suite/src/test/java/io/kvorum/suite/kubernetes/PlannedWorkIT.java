@@ -8,7 +8,6 @@ import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashSet;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -104,40 +103,17 @@ final class PlannedWorkIT {
   }
 
   @Test
-  void clustersEditedAtOnce_takeTurns() throws IOException {
+  void clusterWithABadImage_holdsUpNoOther() {
     List<String> both = List.of("left", "right");
     both.forEach(name -> kubernetes.applyCluster(name, "replicas: 1"));
     both.forEach(name -> kubernetes.awaitCondition(name, "Ready", ""));
-    Runnable edit =
-        () -> {
-          kubernetes.kubectl(
-              "patch", "kvc", "left", "right", "--type=merge", "-p", "{\"spec\":" + EDIT + "}");
-          both.forEach(name -> kubernetes.awaitCondition(name, "Ready", ""));
-        };
-
-    List<JsonNode> states = kubernetes.statesDuring(both, edit);
-
-    assertThat(states.stream().filter(PlannedWorkIT::isRenewed).map(PlannedWorkIT::name))
-        .containsAll(both);
-    var renewed = new HashSet<String>();
-    for (JsonNode state : states) {
-      renewed.remove(name(state));
-      if (isRenewed(state)) {
-        renewed.add(name(state));
-      }
-      assertThat(renewed).hasSizeLessThan(2);
-    }
-  }
-
-  private static boolean isRenewed(JsonNode state) {
-    return state.at("/status/change/type").asText().equals("UpdateMember");
+    kubernetes.patch("left", "{\"image\":{\"repository\":\"typo\"}}");
+    kubernetes.awaitCondition("left", "Stalled", "its image cannot be pulled");
+    kubernetes.patch("right", "{\"config\":{\"maxTxnOps\":200}}");
+    kubernetes.awaitCondition("right", "Ready", "");
   }
 
   private static boolean is(JsonNode state, String type) {
     return condition(state, type).path("status").asText().equals("True");
-  }
-
-  private static String name(JsonNode state) {
-    return state.at("/metadata/name").asText();
   }
 }

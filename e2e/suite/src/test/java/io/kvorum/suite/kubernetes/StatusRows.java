@@ -46,13 +46,14 @@ final class StatusRows implements AutoCloseable {
     }
 
     /// Whether it says what cannot be: all is well while something is missing, or the store answers
-    /// without a quorum.
+    /// without a quorum. Fewer failures are tolerated than the count allows if members share a
+    /// node.
     boolean lies() {
       int spare = ready - (voters / 2 + 1);
       boolean whole = ready == voters && voters == desired;
       return (generation == observed && health.equals("Healthy") && !whole)
           || (available && spare < 0)
-          || tolerated.orElse(spare) != spare
+          || tolerated.orElse(spare) > spare
           || (available && tolerated.isEmpty());
     }
   }

@@ -29,7 +29,7 @@ final class UpIT {
     Path state = folder.resolve("state");
     try (var kubernetes = LocalKubernetes.start(state)) {
       put(kubernetes);
-      Chart.OPERATOR.install(kubernetes.kubeconfig(), "maxConcurrentRollouts: 2", "--wait");
+      Chart.OPERATOR.install(kubernetes.kubeconfig(), "clusterDomain: cluster.local", "--wait");
       Chart.CLUSTER.install(kubernetes.kubeconfig(), "{}", "--wait");
       Program.Result second = kubernetes.up().run(BOUND);
       assertThat(second.exitCode()).isEqualTo(1);
@@ -60,7 +60,7 @@ final class UpIT {
       assertIsThere(kubernetes);
       assertThat(kubernetes.kubectl("get", "deploy", "--all-namespaces", "-o", "yaml"))
           .as("what Helm has set")
-          .contains("--max-concurrent-rollouts=2");
+          .contains("--cluster-domain=cluster.local");
       up.signal("INT");
       assertThat(up.awaitExit(BOUND)).isEqualTo(INTERRUPTED);
     }

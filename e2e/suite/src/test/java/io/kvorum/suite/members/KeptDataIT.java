@@ -53,7 +53,16 @@ final class KeptDataIT {
       String archive = next.resolve(DATA).toString();
       String data = member.dataFolder().toString();
       // RocksDB's own messages and the empty next segment of the log are not data.
-      run("tar", "--exclude=LOG*", "--exclude=*.spare", "-czf", archive, "-C", data, ".");
+      run(
+          "tar",
+          "--exclude=LOG*",
+          "--exclude=*.spare",
+          "--exclude=RESERVE",
+          "-czf",
+          archive,
+          "-C",
+          data,
+          ".");
     }
 
     assertOpens(next);

@@ -60,11 +60,9 @@ public final class ProxyLauncher {
       SystemdNotify.notifyReady();
       Signals.logReceived(asked.join());
     } catch (StartFailure e) {
-      log.atError().addKeyValue("exit-code", e.exitCode().code()).log(e.getMessage());
-      return e.exitCode();
+      return ProcessExit.logReason(e);
     } catch (Exception e) {
-      log.error("a bug in Kvorum", e);
-      return ExitCode.INTERNAL;
+      return ProcessExit.logReason(new StartFailure(ExitCode.INTERNAL, "a bug in Kvorum: " + e, e));
     }
     log.info("stopped");
     return ExitCode.GRACEFUL;

@@ -3,7 +3,6 @@ package io.kvorum.node.server;
 import io.kvorum.node.proxy.ProxyLauncher;
 import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.ProxyConfigReader;
-import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.logging.LogProvider;
 import io.kvorum.node.runtime.logging.Logs;
 import io.kvorum.node.runtime.process.ProcessExit;
@@ -14,8 +13,6 @@ import io.kvorum.node.server.offline.OfflineCommands;
 import io.kvorum.node.server.peer.GrpcClusterProbe;
 import java.security.Security;
 import java.util.List;
-import java.util.Optional;
-import org.slf4j.LoggerFactory;
 
 /// The entry point of `kvorum node`, `kvorum grpc-proxy` and `kvorum gateway`.
 public final class Main {
@@ -32,10 +29,7 @@ public final class Main {
     } catch (Throwable defect) {
       // Not rethrown: running threads would keep the process alive and its ports open.
       Logs.openIfClosed();
-      Optional<StartFailure> known = StopReasons.ofInstallation(defect);
-      LoggerFactory.getLogger("node")
-          .error(known.map(Throwable::getMessage).orElse("a bug in Kvorum"), defect);
-      code = known.map(StartFailure::exitCode).orElse(ExitCode.INTERNAL);
+      code = ProcessExit.logReason(StopReasons.ofDefect(defect));
     }
     ProcessExit.now(code.code());
   }

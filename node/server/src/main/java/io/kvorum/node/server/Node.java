@@ -10,7 +10,6 @@ import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.V2ProxyConfig;
 import io.kvorum.node.runtime.config.Version;
-import io.kvorum.node.runtime.logging.Logs;
 import io.kvorum.node.runtime.logging.RateLimitedLog;
 import io.kvorum.node.runtime.port.EarlySockets;
 import io.kvorum.node.runtime.port.EventLoops;
@@ -19,6 +18,7 @@ import io.kvorum.node.runtime.process.Signals;
 import io.kvorum.node.runtime.process.SystemdNotify;
 import io.kvorum.node.runtime.tls.NodeTls;
 import io.kvorum.node.server.bootstrap.Bootstrap;
+import io.kvorum.node.server.bootstrap.DamageRecord;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.discovery.FullClusterException;
@@ -40,7 +40,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -105,12 +104,11 @@ final class Node {
         return forward(known.read());
       }
       return config.proxy().mode() == V2ProxyConfig.Mode.OFF ? takePart() : forward(founders());
-    } catch (StartFailure e) {
-      return logExitReason(e.exitCode(), e.getMessage(), null);
     } catch (IOException e) {
-      return logExitReason(ExitCode.DISK_FAILED, "the disk failed", e);
+      return ProcessExit.logReason(
+          StartFailure.ofDisk("cannot use the data directory " + config.dataDirectory(), e));
     } catch (RuntimeException | Error e) {
-      return logExitReason(e);
+      return ProcessExit.logReason(StopReasons.ofDefect(e));
     }
   }
 
@@ -121,11 +119,16 @@ final class Node {
         DataDirectory directory =
             DataDirectory.open(config.dataDirectory(), config.logDirectory());
         var early = new EarlySockets()) {
+      var damage = new DamageRecord(directory, Version.product());
+      if (config.cluster().forgetsDamage()) {
+        damage.forget();
+      }
+      damage.check();
       // A new member refuses clients, because it may wait for its cluster without end.
       if (directory.isFormed()) {
         ClientPorts.listenEarly(config.listen(), early);
       }
-      return run(directory, early);
+      return run(directory, damage, early);
     } catch (FullClusterException full) {
       if (!config.proxy().fallback()
           || !(config.cluster().discovery().orElse(null) instanceof DiscoveryConfig.Http)) {
@@ -204,7 +207,8 @@ final class Node {
         .log("starting");
   }
 
-  private ExitCode run(DataDirectory directory, EarlySockets early) throws IOException {
+  private ExitCode run(DataDirectory directory, DamageRecord damage, EarlySockets early)
+      throws IOException {
     NodeTls tls = NodeTls.load(config);
     var metrics =
         new MemberMetrics(config.extensiveMetrics(), config.comparisons(), config.dataDirectory());
@@ -214,12 +218,19 @@ final class Node {
       var front = new ClientPorts(config, loops, metrics, tls.clients(), early);
       front.requirePortsFree();
       Bootstrap.Decision decision = decide(directory, new BootstrapPeers(tls, port));
-      Member member =
-          start.start(
-              MemberConfigs.of(config, decision, directory.folders(), peers),
-              port,
-              new RecordingFront(front, directory),
-              new Events(directory, metrics));
+      Member member;
+      try {
+        member =
+            start.start(
+                MemberConfigs.of(config, decision, directory.folders(), peers),
+                port,
+                new RecordingFront(front, directory),
+                new Events(directory, damage, metrics));
+      } catch (StartFailure failure) {
+        // Bootstrap's findings are not recorded: a log that is missing may only be mounted late.
+        damage.maybeWrite(failure);
+        throw failure;
+      }
       try {
         front.openMetrics(member.status());
         log.atInfo()
@@ -301,52 +312,18 @@ final class Node {
   }
 
   private static ExitCode exitCode(StopReason reason) {
-    return switch (reason) {
-      case StopReason.Removed() ->
-          logExitReason(ExitCode.REMOVED, "this member was removed from its cluster", null);
-      case StopReason.DiskFailed(Throwable cause) ->
-          logExitReason(ExitCode.DISK_FAILED, "the disk failed: " + cause.getMessage(), cause);
-      case StopReason.Damaged(Throwable cause) ->
-          logExitReason(
-              StopReasons.isOfTheLog(cause) ? ExitCode.DAMAGED_LOG : ExitCode.DAMAGED_STATE,
-              "the write-ahead log or the state database is damaged: " + cause.getMessage(),
-              cause);
-      case StopReason.Newer(Throwable cause) ->
-          logExitReason(
-              ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage(), null);
-      case StopReason.Defect(StartFailure known) ->
-          logExitReason(known.exitCode(), known.getMessage(), null);
-      case StopReason.Defect(Throwable cause) -> logExitReason(cause);
-    };
-  }
-
-  private static ExitCode logExitReason(Throwable unexpected) {
-    return StopReasons.ofInstallation(unexpected)
-        .map(known -> logExitReason(known.exitCode(), known.getMessage(), null))
-        .orElseGet(() -> logExitReason(ExitCode.INTERNAL, "a bug in Kvorum", unexpected));
-  }
-
-  /// Ends the log with a line that says why the run ends and what to do. It also sets an exit
-  /// deadline, so that nothing can block the exit, not even a stalled log reader.
-  private static ExitCode logExitReason(
-      ExitCode code, @Nullable String why, @Nullable Throwable cause) {
-    ProcessExit.atLatest(code);
-    LoggingEventBuilder line = log.atError().addKeyValue("exit-code", code.code());
-    if (!code.remedy().isEmpty()) {
-      line = line.addKeyValue("what-to-do", code.remedy());
-    }
-    LoggingEventBuilder last = cause == null ? line : line.setCause(cause);
-    Logs.endWith(() -> last.log(why));
-    return code;
+    return ProcessExit.logReason(StopReasons.explain(reason));
   }
 
   /// Handles the member's events: durations for the metrics, and its stop.
   private final class Events implements MemberEvents {
     private final DataDirectory directory;
+    private final DamageRecord damage;
     private final MemberMetrics metrics;
     private final RateLimitedLog slowReads = new RateLimitedLog(log, MAX_SLOW_READ_LINES);
 
-    Events(DataDirectory directory, MemberMetrics metrics) {
+    Events(DataDirectory directory, DamageRecord damage, MemberMetrics metrics) {
+      this.damage = damage;
       this.directory = directory;
       this.metrics = metrics;
     }
@@ -396,6 +373,7 @@ final class Node {
       if (reason instanceof StopReason.Removed) {
         directory.recordRemoved();
       }
+      damage.maybeWrite(StopReasons.explain(reason));
       var _ = end.complete(new End.Stopped(reason));
     }
   }

@@ -45,10 +45,9 @@ final class NodeLauncher {
         case Request.Run(NodeConfig config, List<ConfigNotice> notices) -> run(config, notices);
       };
     } catch (StartFailure e) {
-      System.err.println("kvorum node: " + e.getMessage());
-      if (e.exitCode() == ExitCode.UNKNOWN_FLAG) {
-        System.err.println("Usage: kvorum node [flags]; kvorum node --help lists them");
-      }
+      String hint =
+          e.exitCode() == ExitCode.UNKNOWN_FLAG ? "; kvorum node --help lists the flags" : "";
+      System.err.println("kvorum node: " + e.getMessage() + hint);
       return e.exitCode();
     }
   }

@@ -23,7 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.LoggerFactory;
 
 /// A process with everything but a store: its member joins at once, answers every range with
-/// nothing, and ends as the key that was asked for last says (`removed`, `disk`, `defect`, `hang`).
+/// nothing, and ends as the key that was asked for last says (`removed`, `damaged`, `defect`,
+/// `hang`, or the words of a failed disk).
 public final class FakeMemberMain {
 
   private FakeMemberMain() {}
@@ -65,15 +66,16 @@ public final class FakeMemberMain {
       observer.onCompleted();
       switch (request.getKey().toStringUtf8()) {
         case "removed" -> events.stopping(new MemberEvents.StopReason.Removed());
-        case "disk" ->
-            events.stopping(
-                new MemberEvents.StopReason.DiskFailed(new IOException("no space left")));
+        case "damaged" ->
+            events.stopping(new MemberEvents.StopReason.Damaged(new IOException("a bad block")));
         case "defect" ->
             Thread.ofPlatform()
                 .start(() -> {
                   throw new IllegalStateException("a defect");
                 });
         case "hang" -> member.hangs = true;
+        case String text when text.contains(" ") ->
+            events.stopping(new MemberEvents.StopReason.DiskFailed(new IOException(text)));
         case String _ -> {}
       }
     }
@@ -127,6 +129,9 @@ public final class FakeMemberMain {
           0,
           1,
           1,
+          0,
+          0,
+          0,
           0,
           0);
     }

@@ -5,14 +5,16 @@ import static io.kvorum.node.server.Calls.delete;
 import static io.kvorum.node.server.Calls.errorOf;
 import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.put;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmRequest.AlarmAction;
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.CompactionRequest;
-import io.kvorum.node.proto.etcd.DefragmentRequest;
 import io.kvorum.node.proto.etcd.DowngradeInfo;
 import io.kvorum.node.proto.etcd.DowngradeRequest;
 import io.kvorum.node.proto.etcd.DowngradeRequest.DowngradeAction;
@@ -22,10 +24,14 @@ import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
+import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,26 +43,28 @@ final class MaintenanceTest {
       "RESOURCE_EXHAUSTED etcdserver: mvcc: database space exceeded";
   private static final String CORRUPT = "DATA_LOSS etcdserver: corrupt cluster";
   private static final long QUOTA_BYTES = 200_000;
+  private static final String VALUE = "x".repeat(10_000);
 
   @TempDir Path folder;
 
   private LocalCluster cluster(long quotaBytes, Retention retention) {
-    LocalCluster cluster =
-        LocalCluster.of(folder, 1)
-            .withLimits(
-                new NodeConfig.Limits(quotaBytes, 1_572_864, 128, 1, true, 5_000, retention, 0));
+    LocalCluster cluster = LocalCluster.of(folder, 1).withLimits(limits(quotaBytes, retention));
     cluster.node(1).found();
     cluster.node(1).awaitOpen();
     return cluster;
+  }
+
+  private static NodeConfig.Limits limits(long quotaBytes, Retention retention) {
+    return new NodeConfig.Limits(quotaBytes, 1_572_864, 128, 1, true, 5_000, retention, 0);
   }
 
   @Test
   void fullStore_isAlarmed_andWritableOnceSpaceIsFree() {
     try (var cluster = cluster(QUOTA_BYTES, new Retention.Everything())) {
       LocalCluster.Node node = cluster.node(1);
-      String value = "x".repeat(10_000);
+
       int writes = 0;
-      while (errorOf(() -> put(node, "k", value)).equals("OK")) {
+      while (errorOf(() -> put(node, "k", VALUE)).equals("OK")) {
         writes++;
         assertThat(writes).isLessThan(100);
       }
@@ -69,18 +77,124 @@ final class MaintenanceTest {
               "memberID:%s alarm:NOSPACE "
                   .formatted(Long.toUnsignedString(alarms(node).getFirst().getMemberID())));
       assertThat(delete(node, "k")).isOne();
-      long revision = status(node).getHeader().getRevision();
-      var _ =
-          node.kv()
-              .compact(
-                  CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
-      var _ = node.maintenance().defragment(DefragmentRequest.getDefaultInstance());
-      assertThat(errorOf(() -> put(node, "k", "v"))).isEqualTo(NO_SPACE);
-      AlarmMember raised = alarms(node).getFirst();
-      assertThat(alarm(node, AlarmAction.DEACTIVATE, raised)).containsExactly(raised);
-      assertThat(alarm(node, AlarmAction.DEACTIVATE, raised)).isEmpty();
+      compact(node, status(node).getHeader().getRevision());
+      Await.until("the alarm ends", LocalCluster.BOUND, () -> alarms(node).isEmpty());
       put(node, "k", "v");
       assertThat(get(node, "k")).isEqualTo("v");
+    }
+  }
+
+  @Test
+  void largerQuota_endsTheMembersAlarm_butNotThatOfAPerson() {
+    try (var cluster = cluster(QUOTA_BYTES, new Retention.Everything())) {
+      LocalCluster.Node node = cluster.node(1);
+      fill(node);
+      AlarmMember byHand = alarms(node).getFirst().toBuilder().setMemberID(7).build();
+      alarm(node, AlarmAction.ACTIVATE, byHand);
+
+      restart(cluster, 2 * QUOTA_BYTES, new Retention.Everything());
+
+      Await.until("one alarm ends", LocalCluster.BOUND, () -> alarms(node).size() < 2);
+      assertThat(alarms(node)).containsExactly(byHand);
+      assertThat(errorOf(() -> put(node, "k", "v"))).isEqualTo(NO_SPACE);
+      assertThat(alarm(node, AlarmAction.DEACTIVATE, byHand)).containsExactly(byHand);
+      put(node, "k", "v");
+
+      // Clients see one alarm for a member, and can disarm either kind.
+      fill(node);
+      AlarmMember own = alarms(node).getFirst();
+      assertThat(alarm(node, AlarmAction.DEACTIVATE, own)).containsExactly(own);
+      assertThat(alarm(node, AlarmAction.DEACTIVATE, own)).isEmpty();
+      fill(node);
+      alarm(node, AlarmAction.ACTIVATE, own);
+      assertThat(alarms(node)).containsExactly(own);
+    }
+  }
+
+  @Test
+  void pressure_servesOverwritesOfManyQuotas_andRefusesOnlyWhatCannotFit() {
+    try (var cluster = cluster(QUOTA_BYTES, new Retention.Pressure(Duration.ofMillis(300)))) {
+      LocalCluster.Node node = cluster.node(1);
+      for (int i = 0; i < 3 * QUOTA_BYTES / VALUE.length(); i++) {
+        put(node, "k" + i % 2, VALUE);
+      }
+
+      LocalStatus.Summary summary = node.status().currentStatus();
+      assertThat(summary.compactRevision()).isStrictlyBetween(1L, summary.revision());
+
+      assertThat(errorOf(() -> compact(node, summary.compactRevision() - 1))).isEqualTo("OK");
+
+      fill(node);
+      assertThat(node.status().currentStatus().liveBytes()).isGreaterThan(QUOTA_BYTES * 9 / 10);
+    }
+  }
+
+  @Test
+  void pressure_afterARestartWithALowerQuota_compacts() {
+    var retention = new Retention.Pressure(Duration.ofMillis(300));
+    try (var cluster = cluster(0, retention)) {
+      LocalCluster.Node node = cluster.node(1);
+      for (int i = 0; i < 2 * QUOTA_BYTES / VALUE.length(); i++) {
+        put(node, "k", VALUE);
+      }
+      assertThat(node.status().currentStatus().compactRevision()).isNegative();
+
+      restart(cluster, QUOTA_BYTES, retention);
+
+      put(node, "k", VALUE);
+      Await.until(
+          "the store fits", LocalCluster.BOUND, () -> status(node).getDbSizeInUse() < QUOTA_BYTES);
+    }
+  }
+
+  private static void restart(LocalCluster cluster, long quotaBytes, Retention retention) {
+    cluster.node(1).kill();
+    cluster.withLimits(limits(quotaBytes, retention)).node(1).resume();
+    cluster.node(1).awaitOpen();
+  }
+
+  /// Writes new keys until the member raises its alarm.
+  private static void fill(LocalCluster.Node node) {
+    var keys = new AtomicInteger();
+    Await.until(
+        "the store is full",
+        LocalCluster.BOUND,
+        Duration.ZERO,
+        () -> errorOf(() -> put(node, "new" + keys.incrementAndGet(), VALUE)).equals(NO_SPACE));
+    Await.until("the alarm is raised", LocalCluster.BOUND, () -> alarms(node).size() == 1);
+  }
+
+  private static void compact(LocalCluster.Node node, long revision) {
+    var _ = node.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+  }
+
+  @Test
+  void status_hasTheLiveBytesAndTheDisk_inTrailers() {
+    try (var cluster = cluster(0, new Retention.Everything())) {
+      LocalCluster.Node node = cluster.node(1);
+      put(node, "k", "x".repeat(50_000));
+      put(node, "k", "x".repeat(10_000));
+      var asked = new Metadata();
+      asked.put(Metadata.Key.of("kvorum-version", Metadata.ASCII_STRING_MARSHALLER), "?");
+      var trailers = new AtomicReference<>(new Metadata());
+
+      var _ =
+          node.maintenance()
+              .withInterceptors(
+                  MetadataUtils.newAttachHeadersInterceptor(asked),
+                  MetadataUtils.newCaptureMetadataInterceptor(new AtomicReference<>(), trailers))
+              .status(StatusRequest.getDefaultInstance());
+
+      Function<String, Long> bytes =
+          name ->
+              Long.valueOf(
+                  requireNonNull(trailers.get())
+                      .get(
+                          Metadata.Key.of(
+                              "kvorum-" + name + "-bytes", Metadata.ASCII_STRING_MARSHALLER)));
+      assertThat(bytes.apply("live")).isBetween(10_000L, 15_000L);
+      assertThat(bytes.apply("disk-total")).isEqualTo(folder.toFile().getTotalSpace());
+      assertThat(bytes.apply("disk-free")).isStrictlyBetween(0L, bytes.apply("disk-total"));
     }
   }
 

@@ -29,6 +29,7 @@ import io.kvorum.node.server.member.MemberBackend;
 import io.kvorum.node.server.peer.Forger;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.storage.log.DiskLog;
+import io.kvorum.node.storage.log.SegmentFolder;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
@@ -52,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MemberAnyLogTest {
   private static final long STRANGER = 0x99;
 
-  /// Of all members and all types.
+  /// Of all members, and of all types that do not end by themselves.
   private static final List<Alarm> ALARMS =
       LongStream.rangeClosed(1, 3)
           .boxed()
@@ -196,7 +197,10 @@ final class MemberAnyLogTest {
   private static void writeWhatever(Path home, LocalCluster.Node node, AnyCommands commands) {
     var identity = new LogIdentity(LocalCluster.CLUSTER_ID, node.id);
     try (DiskLog keeper =
-        DiskLog.open(home.resolve("m" + node.id + "/log"), LogOptions.DEFAULT, identity)) {
+        DiskLog.open(
+            new SegmentFolder(home.resolve("m" + node.id + "/log")),
+            LogOptions.DEFAULT,
+            identity)) {
       Log log = keeper.log();
       HardState before = log.recovered().hardState();
       long term = before.term() + 10;

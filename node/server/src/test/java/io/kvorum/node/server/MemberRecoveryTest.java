@@ -120,7 +120,7 @@ class MemberRecoveryTest {
     }
   }
 
-  /// The row of the state's numbers ends with the feature level and a count of bytes.
+  /// The row of the state's numbers ends with the feature level and two counts of bytes.
   private void raiseFeatureLevel() throws IOException {
     RocksStore store = RocksStore.open(generation(), StoreSettings.DEFAULT, _ -> {});
     byte[] row;
@@ -131,7 +131,7 @@ class MemberRecoveryTest {
       row = cursor.value();
     }
     ByteBuffer.wrap(row)
-        .putInt(row.length - Long.BYTES - Integer.BYTES, KvStateMachine.MAX_FEATURE_LEVEL + 1);
+        .putInt(row.length - 2 * Long.BYTES - Integer.BYTES, KvStateMachine.MAX_FEATURE_LEVEL + 1);
     KvStore.Batch batch = store.newBatch();
     batch.put(Space.META, key, row);
     store.write(batch);

@@ -51,7 +51,8 @@ final class ProcessIT {
     Program.Result unknown = node("--bogus").run(BOUND);
     assertThat(unknown.exitCode()).isEqualTo(2);
     assertThat(unknown.errors())
-        .startsWith("kvorum node: flag provided but not defined: -bogus\nUsage: ");
+        .startsWith("kvorum node: flag provided but not defined: -bogus; ")
+        .hasLineCount(1);
     Program.Result wrong = node("--heartbeat-interval=x").run(BOUND);
     assertThat(wrong.exitCode()).isEqualTo(1);
     assertThat(wrong.errors())
@@ -133,7 +134,7 @@ final class ProcessIT {
     String address = Loopback.next(2379, 2380);
     try (var _ = new ServerSocket(2380, 0, InetAddress.ofLiteral(address))) {
       Program.Result result = member(address).run(BOUND);
-      assertThat(result.exitCode()).isEqualTo(1);
+      assertThat(result.exitCode()).isEqualTo(71);
       assertThat(result.errors().lines().toList().getLast())
           .contains("cannot listen on http://" + address + ":2380: Address already in use");
     }
@@ -212,7 +213,7 @@ final class ProcessIT {
     try (var taken = new ServerSocket(0, 0, InetAddress.ofLiteral(address))) {
       String url = "http://" + address + ":" + taken.getLocalPort();
       Program.Result result = member(address).with("--listen-metrics-urls=" + url).run(BOUND);
-      assertThat(result.exitCode()).isEqualTo(1);
+      assertThat(result.exitCode()).isEqualTo(71);
       assertThat(result.errors().lines().toList().getLast())
           .contains("cannot listen on " + url, "Address already in use");
     }
@@ -224,6 +225,23 @@ final class ProcessIT {
     Program.Result result =
         java(List.of(), HeldMain.class, List.of(folder.resolve("state").toString())).run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isEqualTo(HeldMain.EXIT_CODE);
+  }
+
+  @Test
+  void damagedMember_runsAgainOnlyIfAsked() {
+    String address = Loopback.next(2379, 2380);
+    try (Program node = trial(address).start()) {
+      awaitServing(node, address);
+      ask(address, "damaged");
+      assertThat(node.awaitExit(BOUND)).isEqualTo(67);
+    }
+    Program.Result again = trial(address).run(BOUND);
+    assertThat(again.exitCode()).isEqualTo(67);
+    assertThat(again.errors().lines().toList().getLast())
+        .contains("a bad block", "--forget-damage");
+    try (Program node = trial(address).environment("ETCD_FORGET_DAMAGE", "true").start()) {
+      awaitServing(node, address);
+    }
   }
 
   @Test
@@ -241,8 +259,11 @@ final class ProcessIT {
 
   @ParameterizedTest
   @CsvSource({
-    "disk, 74, 'the disk failed: no space left'",
-    "defect, 70, a bug in Kvorum",
+    "No space left on device, 73, No space left",
+    "Input/output error, 74, Input/output error",
+    "Permission denied, 77, Permission denied",
+    "Read-only file system, 77, Read-only",
+    "defect, 70, IllegalStateException: a defect",
     "removed, 65, this member was removed"
   })
   void failure_hasItsCode_andTheLastLine(String failure, int code, String reason) {
@@ -251,7 +272,9 @@ final class ProcessIT {
       awaitServing(node, address);
       ask(address, failure);
       assertThat(node.awaitExit(BOUND)).isEqualTo(code);
-      assertThat(node.errors().lines().toList().getLast()).contains(reason, "what-to-do");
+      assertThat(node.errors().lines().toList().getLast())
+          .contains(reason, "what-to-do")
+          .doesNotContain("\\tat ");
     }
   }
 
@@ -265,7 +288,7 @@ final class ProcessIT {
       assertThat(sameFolder.errors()).contains("is in use by process " + node.pid());
       Program.Result samePort =
           member(address).with("--data-dir=" + folder.resolve("other")).run(BOUND);
-      assertThat(samePort.exitCode()).isEqualTo(1);
+      assertThat(samePort.exitCode()).isEqualTo(71);
       assertThat(samePort.errors())
           .contains("cannot listen on http://" + address + ":2379: Address already in use");
       node.kill();

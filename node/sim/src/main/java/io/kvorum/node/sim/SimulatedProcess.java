@@ -375,7 +375,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
         simulation.bug == PlantedBug.CUTS_LOG_AHEAD_OF_STATE
             ? applyStage.appliedIndex()
             : applyStage.persistedIndex();
-    post(replica -> replica.flushed(flushed));
+    post(replica -> replica.flushed(flushed, 0));
   }
 
   private void scheduleMaintenance() {

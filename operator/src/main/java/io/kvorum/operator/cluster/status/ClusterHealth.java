@@ -14,8 +14,10 @@ import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,7 @@ final class ClusterHealth {
   private final Map<String, MemberDetails> details;
   private final ObservedState observed;
   private final StepResult result;
+  private final Situation situation;
   private final ClusterRecord clusterRecord;
   private final StoreClusterStatus previous;
   private final List<MemberListEntry> list;
@@ -47,6 +50,7 @@ final class ClusterHealth {
     this.observed = observed;
     this.details = details;
     this.result = result;
+    this.situation = new Situation(settings.desired(), observed);
     this.clusterRecord =
         result.step() instanceof Step.UpdateClusterState save
                 && result.outcome() instanceof StepOutcome.Made
@@ -70,6 +74,10 @@ final class ClusterHealth {
 
   ObservedState observed() {
     return observed;
+  }
+
+  Situation situation() {
+    return situation;
   }
 
   StoreClusterStatus previous() {
@@ -182,7 +190,7 @@ final class ClusterHealth {
         && (!settings.spec().paused() || details.isEmpty());
   }
 
-  boolean hasAlarm(MemberDetails.Alarm.Type type) {
+  boolean hasAlarm(StoreAlarm.Type type) {
     return alarms().anyMatch(alarm -> alarm.type() == type);
   }
 
@@ -190,7 +198,7 @@ final class ClusterHealth {
     List<String> all =
         alarms()
             .map(alarm ->
-                "member %s has raised the alarm %s".formatted(alarm.memberId(), alarm.type()))
+                "%s has raised the alarm %s".formatted(nameOf(alarm.memberId()), alarm.type()))
             .distinct()
             .sorted()
             .toList();
@@ -199,8 +207,21 @@ final class ClusterHealth {
         : Optional.of(new Finding(Reason.ALARM_ACTIVE, String.join("; ", all)));
   }
 
-  private Stream<MemberDetails.Alarm> alarms() {
-    return allDetails().flatMap(each -> each.alarms().stream());
+  /// The name of the member with this ID, for messages.
+  String nameOf(String id) {
+    return Stream.concat(
+            observed.members().stream()
+                .filter(member -> id.equals(member.record().memberId()))
+                .map(ObservedMember::name),
+            list.stream()
+                .filter(entry -> entry.id().equals(id) && !entry.name().isEmpty())
+                .map(MemberListEntry::name))
+        .findFirst()
+        .orElse(listKnown ? "a former member" : "a member");
+  }
+
+  private Stream<StoreAlarm> alarms() {
+    return observed.alarms().stream();
   }
 
   Stream<MemberDetails> allDetails() {

@@ -68,6 +68,8 @@ final class Conditions {
         ConditionType.DEGRADED,
         degraded != null,
         degraded != null ? degraded : asExpected("no member has a problem"));
+    addSpread(list);
+    new SpaceProblems(cluster).addCondition(list);
     addCertificatesReady(list);
     addDataLossPossible(list);
     return list.list();
@@ -86,7 +88,12 @@ final class Conditions {
     if (trouble != null || cluster.alarm().isPresent()) {
       return Health.DEGRADED;
     }
-    return notReady == null ? Health.HEALTHY : Health.PROGRESSING;
+    if (notReady != null) {
+      return Health.PROGRESSING;
+    }
+    return new SpreadCondition(cluster.situation()).dependsOnOneNode()
+        ? Health.DEGRADED
+        : Health.HEALTHY;
   }
 
   /// Why the cluster does not match its spec. With no replicas it does once all members have
@@ -111,6 +118,7 @@ final class Conditions {
             && cluster.ownVoters() == settings.replicas()
             && cluster.clusterRecord().operation() == null;
     return Optional.ofNullable(stall)
+        .or(stalls::writesRefused)
         .or(cluster::alarm)
         .or(() -> settled ? pendingRollout() : progressing())
         .or(() ->
@@ -236,6 +244,16 @@ final class Conditions {
     }
   }
 
+  private void addSpread(ConditionList list) {
+    Optional<Finding> problem = new SpreadCondition(cluster.situation()).problem();
+    list.add(
+        ConditionType.SPREAD,
+        cluster.listKnown() ? Boolean.valueOf(problem.isEmpty()) : null,
+        cluster.listKnown()
+            ? problem.orElse(asExpected("no two voters share a node"))
+            : new Finding(Reason.NO_QUORUM, "the voters are unknown"));
+  }
+
   private void addCertificatesReady(ConditionList list) {
     Optional<Finding> problem =
         TlsRotationRules.fault(observed)
@@ -247,6 +265,9 @@ final class Conditions {
         ConditionType.CERTIFICATES_READY,
         problem.isEmpty(),
         problem
+            .or(() ->
+                TlsRotationRules.overlap(observed.certificates())
+                    .map(what -> new Finding(Reason.AWAITING_APPLICATIONS, what)))
             .or(() ->
                 observed.certificates().expiries().values().stream()
                     .min(Comparator.naturalOrder())

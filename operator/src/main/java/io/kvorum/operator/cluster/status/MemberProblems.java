@@ -8,6 +8,7 @@ import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Outlook;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Duration;
@@ -43,12 +44,8 @@ final class MemberProblems {
   }
 
   private Optional<Finding> trouble(ObservedMember member) {
-    if (member.isSuspended()) {
-      return Optional.of(
-          new Finding(
-              Reason.SUSPENDED,
-              "Pod %s runs without the store, and the member is not replaced; end that with kubectl kvorum resume %1$s"
-                  .formatted(member.name())));
+    if (member.isSuspended() && member.record().phase().votes()) {
+      return Optional.of(finding(member));
     }
     // The operator itself deletes the claims of members that left or never joined.
     boolean belongs =
@@ -66,32 +63,31 @@ final class MemberProblems {
       case VOTER -> troubleOfVoter(member);
       case REMOVED -> Optional.empty();
       case UNREACHABLE ->
-          isPlanned(member)
-              ? Optional.empty()
-              : Optional.of(new Finding(reason(member), message(member, member.record().reason())));
+          member.seesLeader()
+              ? troubleOfVoter(member)
+              : Optional.of(finding(member)).filter(_ -> !isPlanned(member));
       case JOINING, LEARNER ->
-          cannotStart(member)
-              ? Optional.of(new Finding(reason(member), message(member, "it has not started")))
-              : Optional.empty();
+          cannotStart(member) ? Optional.of(finding(member)) : Optional.empty();
     };
   }
 
   /// Uses the observed state, because StoreMembers are not updated without a quorum or while the
   /// cluster is paused.
   private Optional<Finding> troubleOfVoter(ObservedMember member) {
-    if (isCutOff(member)) {
-      return Optional.of(new Finding(Reason.NO_LEADER, message(member, "it has no leader")));
+    if (isCutOff(member) || (member.seesLeader() && cluster.situation().isCrashLooping(member))) {
+      return Optional.of(finding(member));
     }
     if (member.answers()) {
-      return cluster.details(member).trouble() == null
-          ? Optional.empty()
-          : Optional.of(
+      return Optional.ofNullable(cluster.details(member).trouble())
+          .map(words ->
               new Finding(
-                  Reason.CONTAINER_NOT_READY, message(member, "it receives no client traffic")));
+                  Reason.CONTAINER_NOT_READY,
+                  "%s receives no client traffic: %s; fix that container in spec.podTemplate"
+                      .formatted(member.name(), words)));
     }
     boolean unrecorded = !cluster.listKnown() || settings.desired().paused();
     return unrecorded && !member.isReady() && !isPlanned(member)
-        ? Optional.of(new Finding(reason(member), message(member, "it is not responding")))
+        ? Optional.of(finding(member))
         : Optional.empty();
   }
 
@@ -128,11 +124,15 @@ final class MemberProblems {
     return member.pod() instanceof PodState.Present pod && pod.terminating();
   }
 
-  /// A slow start is not a problem yet. A member that is not in the member list cannot run, unless
-  /// it bootstraps the cluster.
+  /// A slow start is not a problem yet. The Pod of a successor on trial is not meant to respond.
   private boolean cannotStart(ObservedMember member) {
-    boolean mayRun = member.seed() || member.record().memberId() != null;
-    return !member.answers() && ((hasFailed(member) && mayRun) || isLate(member));
+
+    boolean passedTrial =
+        member.isSuspended()
+            && member.pod() instanceof PodState.Present pod
+            && pod.phase() == PodState.Phase.RUNNING;
+    return !member.answers()
+        && (hasFailed(member) || (isLate(member) && !passedTrial && !isStopping(member)));
   }
 
   private static boolean hasFailed(ObservedMember member) {
@@ -145,38 +145,50 @@ final class MemberProblems {
         || observed.now().minus(START_LIMIT).isAfter(cluster.details(member).since());
   }
 
-  String message(ObservedMember member, String why) {
-    if (member.pod() instanceof PodState.Absent) {
-      return "%s: %s".formatted(member.name(), why);
-    }
-    String words = cluster.details(member).trouble();
-    String more = words == null ? "see kubectl logs %s".formatted(member.name()) : words;
-    return "Pod %s: %s; %s".formatted(member.name(), why, more);
+  /// A container that only the owner can fix, although the planner does not see it fail: a sidecar,
+  /// or one that Kubernetes' Events show as blocked.
+  Optional<Finding> blockedContainer() {
+    return observed.members().stream()
+        .filter(_ -> cluster.clusterRecord().origin().recovery() == null)
+        .flatMap(member ->
+            trouble(member)
+                .filter(found ->
+                    found.reason() == Reason.CONTAINER_NOT_READY
+                        || (isBlocked(member)
+                            && !cluster.situation().outlook(member).isHelpedByOperator()))
+                .stream())
+        .findFirst();
   }
 
-  private Reason reason(ObservedMember member) {
-    if (!member.answers() && DataSafety.hasLostData(member)) {
-      return Reason.VOLUME_LOST;
-    }
-    return switch (member.pod()) {
-      case PodState.Absent() -> Reason.POD_MISSING;
-      case PodState.Present pod ->
-          switch (pod.trouble()) {
-            case NONE -> reasonWithoutTrouble(member, pod);
-            case STUCK -> pod.terminating() ? Reason.TERMINATING : Reason.CANNOT_START;
-            case UNSCHEDULABLE -> Reason.UNSCHEDULABLE;
-            case IMAGE -> Reason.IMAGE_PULL_FAILED;
-            case CONFIGURATION -> Reason.CONTAINER_CONFIG_ERROR;
-            case OUT_OF_MEMORY -> Reason.OUT_OF_MEMORY;
-            case EVICTED -> Reason.EVICTED;
-          };
-    };
+  private boolean isBlocked(ObservedMember member) {
+    return !member.answers()
+        && cluster.details(member).trouble() != null
+        && cluster.situation().outlook(member).diagnosis().reason() == Reason.STARTING;
   }
 
-  private Reason reasonWithoutTrouble(ObservedMember member, PodState.Present pod) {
-    if (pod.phase() == PodState.Phase.PENDING && cluster.details(member).trouble() != null) {
-      return Reason.CANNOT_START;
-    }
-    return pod.restarts() > 0 ? Reason.RESTARTING : Reason.NOT_RESPONDING;
+  private Finding finding(ObservedMember member) {
+    return new Finding(
+        isBlocked(member)
+            ? Reason.CANNOT_START
+            : cluster.situation().outlook(member).diagnosis().reason(),
+        message(member));
+  }
+
+  /// What is wrong now, in Kubernetes' or the member's words too, and what happens next. The last
+  /// words from a node that is away are not about this outage.
+  String message(ObservedMember member) {
+    Outlook outlook = cluster.situation().outlook(member);
+    Reason reason = outlook.diagnosis().reason();
+    String words =
+        reason == Reason.NODE_CORDONED || reason == Reason.NODE_LOST
+            ? null
+            : cluster.details(member).trouble();
+    return "%s%s: %s%s; %s"
+        .formatted(
+            member.name(),
+            member.node().isEmpty() ? "" : " on " + member.node(),
+            isBlocked(member) ? "its Pod does not start" : outlook.diagnosis().why(),
+            words == null ? "" : " (" + words + ")",
+            outlook.next());
   }
 }

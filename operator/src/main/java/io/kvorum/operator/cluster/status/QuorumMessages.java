@@ -1,7 +1,7 @@
 package io.kvorum.operator.cluster.status;
 
-import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.RecoveryRecord;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -19,8 +19,10 @@ final class QuorumMessages {
         !cluster.wasFullyFormed()
             || cluster.settings().replicas() == 0
             || cluster.clusterRecord().origin().recovery() != null;
-    List<MissingVoter> missing =
-        planned ? List.of() : MissingVoter.of(cluster.settings().desired(), cluster.observed());
+    List<ObservedMember> missing =
+        cluster.observed().members().stream()
+            .filter(member -> !planned && member.record().phase().votes() && !member.answers())
+            .toList();
     if (missing.isEmpty()) {
       return finding;
     }
@@ -28,20 +30,11 @@ final class QuorumMessages {
     return "%s. %s. If too few can return, see what is left with kubectl kvorum recover %s -n %s"
         .formatted(
             finding,
-            missing.stream().map(voter -> line(cluster, voter)).collect(Collectors.joining(". ")),
+            missing.stream()
+                .map(new MemberProblems(cluster)::message)
+                .collect(Collectors.joining(". ")),
             naming.cluster(),
             naming.namespace());
-  }
-
-  private static String line(ClusterHealth cluster, MissingVoter voter) {
-    MemberDetails details = cluster.details(voter.member());
-    return "%s%s is missing: %s%s; %s"
-        .formatted(
-            voter.member().name(),
-            details.node() == null ? "" : " on " + details.node(),
-            voter.why(),
-            details.trouble() == null ? "" : " (" + details.trouble() + ")",
-            voter.remedy());
   }
 
   static String dataLoss(ClusterHealth cluster, RecoveryRecord recovery) {

@@ -4,9 +4,9 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.DesiredState;
-import io.kvorum.operator.model.MemberDiagnosis;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Outlook;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.recovery.RecoveryRequests;
@@ -46,7 +46,8 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
             .or(() -> nothingLeft(s))
             .or(() -> dataLost(s))
             .or(() -> ofMembers(s))
-            .or(() -> ofForeignMembers(s));
+            .or(() -> ofForeignMembers(s))
+            .or(() -> volumeTooSmall(s));
   }
 
   private static Stall of(Finding finding) {
@@ -71,9 +72,7 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
     List<ObservedMember> voters =
         s.observed().members().stream().filter(m -> m.record().phase().votes()).toList();
     List<ObservedMember> lost =
-        voters.stream()
-            .filter(m -> s.failureDetector().of(m) instanceof MemberDiagnosis.DataGone)
-            .toList();
+        voters.stream().filter(m -> s.outlook(m).diagnosis().dataIsLost()).toList();
     if (s.listKnown()
         || lost.isEmpty()
         || voters.size() - lost.size() >= Situation.quorum(voters.size())) {
@@ -97,29 +96,28 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
 
   private static Optional<Stall> ofMembers(Situation s) {
     return s.observed().members().stream()
-        .filter(m -> !m.answers() && m.record().phase() != MemberPhase.REMOVED)
-        .filter(m -> m.seed() || m.record().memberId() != null)
+        .filter(m -> !m.seesLeader() && m.record().phase() != MemberPhase.REMOVED)
+        .filter(m -> m.seed() || m.record().memberId() != null || s.isOnTrial(m))
         .filter(m -> Stream.ofNullable(s.listingOf(m)).noneMatch(s::isToBeReplaced))
-        .flatMap(m ->
-            whyNotReplaced(s, m)
-                .map(why -> new Stall(Reason.MEMBER_DOWN, why, Optional.of(m)))
-                .stream())
+        .map(s::outlook)
+        .filter(Outlook::needsOwner)
+        .map(outlook ->
+            new Stall(
+                outlook.isLeftToOwner() ? Reason.MEMBER_DOWN : outlook.diagnosis().reason(),
+                outlook.diagnosis().why() + "; " + outlook.next(),
+                Optional.of(outlook.member())))
         .findFirst();
   }
 
-  private static Optional<String> whyNotReplaced(Situation s, ObservedMember member) {
-    MemberDiagnosis diagnosis = s.failureDetector().of(member);
-    boolean manual =
-        !s.desired().failurePolicy().replaceAutomatically() && member.record().phase().votes();
-    return switch (diagnosis) {
-      case MemberDiagnosis.Recovering _, MemberDiagnosis.NeverReplaced _ -> Optional.empty();
-      case MemberDiagnosis.NeedsUser(String why) -> Optional.of(why);
-      case MemberDiagnosis.Failed _, MemberDiagnosis.DataGone _ ->
-          Optional.of(
-                  diagnosis.why()
-                      + "; it is not replaced because spec.failurePolicy.mode is Manual")
-              .filter(_ -> manual);
-    };
+  private static Optional<Stall> volumeTooSmall(Situation s) {
+    return s.dataFits()
+            || s.observed().members().stream().noneMatch(ObservedMember::hasOutdatedVolume)
+        ? Optional.empty()
+        : Optional.of(
+            new Stall(
+                Reason.VOLUME_TOO_SMALL,
+                "the data would fill more than a third of a volume of spec.storage.size, so the members keep their volumes; raise the size, or delete data",
+                Optional.empty()));
   }
 
   /// Checks the members that the operator did not add. Such a voter blocks every change while it is

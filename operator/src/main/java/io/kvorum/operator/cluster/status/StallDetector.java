@@ -6,18 +6,18 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.members.CorruptionRules;
 import io.kvorum.operator.model.DataOrigin;
-import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.Set;
 
 /// Finds the problem that the operator cannot fix by itself, for the `Stalled` condition.
 final class StallDetector {
@@ -25,36 +25,30 @@ final class StallDetector {
   /// Longer than any normal startup, election or volume expansion.
   private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(5);
 
-  /// Reasons that waiting does not fix.
-  private static final Set<Reason> STALLING =
-      Set.of(
-          Reason.UNSCHEDULABLE,
-          Reason.IMAGE_PULL_FAILED,
-          Reason.CONTAINER_CONFIG_ERROR,
-          Reason.OUT_OF_MEMORY,
-          Reason.CONTAINER_NOT_READY,
-          Reason.CANNOT_START);
-
   private final ClusterHealth cluster;
   private final ClusterSettings settings;
   private final ObservedState observed;
   private final MemberProblems members;
+  private final SpaceProblems space;
 
   StallDetector(ClusterHealth cluster, MemberProblems members) {
     this.cluster = cluster;
     this.settings = cluster.settings();
     this.observed = cluster.observed();
     this.members = members;
+    this.space = new SpaceProblems(cluster);
   }
 
   Optional<Finding> findStall() {
-    return refusal()
+    return space
+        .quotaTooSmall()
+        .or(this::refusal)
         .or(this::volumesOfAnother)
-        .or(this::writesRefused)
+        .or(this::lastingCorruption)
+        .or(space::stall)
         .or(this::lockedOut)
-        .or(() ->
-            members.troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst())
         .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
+        .or(members::blockedContainer)
         .or(this::longWithoutQuorum)
         .or(() -> expandingVolume().filter(_ -> hasLasted(ConditionType.READY, "True")));
   }
@@ -95,30 +89,38 @@ final class StallDetector {
         : Optional.empty();
   }
 
-  /// A Kvorum member that detects its own corruption exits, and its alarm does not block the
-  /// others.
   Optional<Finding> writesRefused() {
-    boolean corrupt =
-        cluster.hasAlarm(MemberDetails.Alarm.Type.CORRUPT)
-            && (settings.runsEtcd() || cluster.healthyVoters() == cluster.voters());
-    return corrupt
-        ? Optional.of(
-            new Finding(
-                Reason.CORRUPT,
-                "the CORRUPT alarm blocks all writes; find the member with etcdctl alarm"
-                    + " list, delete its Pod and PersistentVolumeClaim, then run etcdctl alarm"
-                    + " disarm"))
-        : noSpace();
+    return corruption().or(space::noSpace);
   }
 
-  private Optional<Finding> noSpace() {
-    return Optional.of(MemberDetails.Alarm.Type.NOSPACE)
-        .filter(cluster::hasAlarm)
-        .map(_ ->
-            new Finding(
-                Reason.NO_SPACE,
-                "the store has exceeded its quota and rejects writes; compact it or increase"
-                    + " spec.config.quotaBackendBytes, then run etcdctl alarm disarm"));
+  /// A Kvorum member that detects its own corruption exits, and its alarm does not block the
+  /// others.
+  private Optional<Finding> corruption() {
+    boolean blocks =
+        cluster.hasAlarm(StoreAlarm.Type.CORRUPT)
+            && (settings.runsEtcd() || cluster.healthyVoters() == cluster.voters());
+    return blocks
+        ? lastingCorruption()
+            .or(() -> Optional.of(corrupt(CorruptionRules.outlook(cluster.situation()))))
+        : Optional.empty();
+  }
+
+  private Optional<Finding> lastingCorruption() {
+    if (!cluster.hasAlarm(StoreAlarm.Type.CORRUPT)) {
+      return Optional.empty();
+    }
+    boolean overdue =
+        cluster.healthyVoters() == cluster.voters() && hasLasted(ConditionType.AVAILABLE, "True");
+    return CorruptionRules.obstacle(cluster.situation())
+        .or(() ->
+            Optional.of(
+                    "the operator cannot compare the voters; run etcdctl endpoint hashkv --cluster, replace those that differ, then run etcdctl alarm disarm")
+                .filter(_ -> overdue))
+        .map(StallDetector::corrupt);
+  }
+
+  private static Finding corrupt(String next) {
+    return new Finding(Reason.CORRUPT, "the alarm CORRUPT blocks all writes: " + next);
   }
 
   /// The operator has no password. It can authenticate only with its client certificate.
@@ -137,9 +139,7 @@ final class StallDetector {
   }
 
   private Finding trouble(Stall found) {
-    return new Finding(
-        found.reason(),
-        found.member().map(m -> members.message(m, found.why())).orElse(found.why()));
+    return new Finding(found.reason(), found.member().map(members::message).orElse(found.why()));
   }
 
   /// Reports a cluster that has had no quorum for too long, whatever the cause.
@@ -188,9 +188,9 @@ final class StallDetector {
         .map(member ->
             new Finding(
                 Reason.VOLUME_EXPANDING,
-                ("PersistentVolumeClaim %s has not been expanded yet; run kubectl describe pvc"
-                        + " %1$s to see why, and whether its Pod must be restarted")
-                    .formatted(member.name())));
+                "PersistentVolumeClaim %s has not been expanded yet; run %s to see why, and whether its Pod must be restarted"
+                    .formatted(
+                        member.name(), settings.naming().kubectl("describe pvc", member.name()))));
   }
 
   /// Whether the condition has had a status other than `good` for too long.

@@ -14,7 +14,9 @@ import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Outlook;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -79,9 +81,17 @@ public final class StatusBuilder {
 
   /// The other warnings come and go with ordinary changes.
   private static Stream<Finding> problems(StoreClusterStatus status) {
+    Stream<Finding> space =
+        ConditionList.finding(status.conditions(), ConditionType.SPACE_AVAILABLE)
+            .filter(found ->
+                found.reason() != Reason.AS_EXPECTED && found.reason() != Reason.NOT_RESPONDING)
+            .stream();
     return Stream.concat(
-        Stream.of(ConditionType.STALLED, ConditionType.DEGRADED, ConditionType.DATA_LOSS_POSSIBLE)
-            .flatMap(type -> ConditionList.ifTrue(status.conditions(), type).stream()),
+        Stream.concat(
+            Stream.of(
+                    ConditionType.STALLED, ConditionType.DEGRADED, ConditionType.DATA_LOSS_POSSIBLE)
+                .flatMap(type -> ConditionList.ifTrue(status.conditions(), type).stream()),
+            space),
         Optional.ofNullable(status.warnings()).stream()
             .flatMap(List::stream)
             .filter(warning -> warning.reason() == Reason.RESTORED_WITH_WARNING));
@@ -101,7 +111,12 @@ public final class StatusBuilder {
         cluster.healthyVoters(),
         cluster.listKnown() ? cluster.voters() : record.lastSeen().voters(),
         cluster.hasQuorum()
-            ? Integer.valueOf(cluster.healthyVoters() - Situation.quorum(cluster.voters()))
+            ? Integer.valueOf(
+                new Spread(
+                        observed.members().stream().filter(cluster::isHealthyVoter).toList(),
+                        observed.nodes())
+                    .failuresTolerated(
+                        cluster.healthyVoters() - Situation.quorum(cluster.voters())))
             : null,
         Labels.CLUSTER + "=" + cluster.settings().naming().cluster(),
         record.clusterId() == null ? previous.clusterID() : record.clusterId(),
@@ -174,16 +189,24 @@ public final class StatusBuilder {
   private MemberStatus member(ObservedMember member) {
     MemberDetails details = cluster.details(member);
     StoreMemberRecord.Outage down = member.record().outage();
+    Optional<Outlook> outlook =
+        Optional.ofNullable(down)
+            .map(_ -> cluster.situation().outlook(member))
+            .filter(_ -> !member.seesLeader() || cluster.situation().isCrashLooping(member));
     return new MemberStatus(
         member.name(),
         member.record().memberId(),
         leads(member) ? MemberStatus.Role.LEADER : role(member.record().phase()),
         member.seesLeader(),
-        member.record().reason().isEmpty() ? null : member.record().reason(),
+        outlook
+            .map(each -> each.diagnosis().why())
+            .orElse(
+                member.record().phase() == MemberPhase.REMOVED ? member.record().reason() : null),
         details.version(),
         details.node(),
         details.databaseBytes() == 0 ? null : size(member.name(), details.databaseBytes()),
-        down == null ? null : seconds(down.since()));
+        down == null ? null : seconds(down.since()),
+        outlook.flatMap(Outlook::replacementTime).map(StatusBuilder::seconds).orElse(null));
   }
 
   private static MemberStatus.Role role(MemberPhase phase) {

@@ -5,13 +5,9 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.MemberHealth;
-import io.kvorum.operator.model.ReadResult;
-import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// What the owner should know although the operator goes on. Each reason occurs at most once.
@@ -25,8 +21,6 @@ final class Warnings {
             cluster.alarm(),
             cluster.whyUnreachable().map(why -> new Finding(Reason.UNREACHABLE, why)),
             otherCluster(cluster),
-            oneZone(cluster),
-            largerVolume(cluster),
             SuspensionRules.refusal(settings.desired(), cluster.observed())
                 .map(
                     why -> new Finding(Reason.SUSPENSION_REFUSED, "spec.suspendedMembers: " + why)),
@@ -58,34 +52,5 @@ final class Warnings {
                             .formatted(member.name(), id)))
                 : Stream.empty())
         .findFirst();
-  }
-
-  private static Optional<Finding> oneZone(ClusterHealth cluster) {
-    var zones = new TreeMap<String, Integer>();
-    cluster.observed().members().stream()
-        .filter(cluster::isHealthyVoter)
-        .forEach(member -> zones.merge(member.zone(), 1, Integer::sum));
-    return zones.entrySet().stream()
-        .max(Map.Entry.comparingByValue())
-        .filter(_ -> cluster.hasQuorum() && !zones.containsKey(""))
-        .filter(fullest -> cluster.healthyVoters() - fullest.getValue() <= cluster.voters() / 2)
-        .map(fullest ->
-            new Finding(
-                Reason.QUORUM_IN_ONE_ZONE,
-                "zone %s has %d of %d voters; the cluster loses quorum if that zone fails"
-                    .formatted(fullest.getKey(), fullest.getValue(), cluster.voters())));
-  }
-
-  private static Optional<Finding> largerVolume(ClusterHealth cluster) {
-    return cluster.observed().members().stream()
-        .filter(member ->
-            member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
-                && volume.bytes() > cluster.settings().desired().volumeBytes())
-        .findFirst()
-        .map(member ->
-            new Finding(
-                Reason.VOLUME_CANNOT_SHRINK,
-                "spec.storage.size: PersistentVolumeClaim %s is already larger, and volumes cannot shrink"
-                    .formatted(member.name())));
   }
 }

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.ConditionType;
-import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
-import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.kubernetes.ConditionList;
@@ -26,6 +24,7 @@ import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -46,21 +45,30 @@ final class StatusBuilderTest {
   @Test
   void degraded_names_learnerWhoseContainerEndsAgainAndAgain() {
     assertThat(degraded(2, Trouble.NONE))
-        .isEqualTo("True Restarting Pod demo-2: it has not started; see kubectl logs demo-2");
+        .isEqualTo(
+            "True Restarting demo-2 on n: its container has exited; see kubectl logs --previous demo-2 -n default");
   }
 
   @Test
   void degraded_names_learnerWithoutImage() {
-    assertThat(degraded(0, Trouble.IMAGE)).startsWith("True ImagePullFailed Pod demo-2: ");
+    assertThat(degraded(0, Trouble.IMAGE)).startsWith("True ImagePullFailed demo-2 on n: ");
   }
 
   @Test
-  void zoneThatHoldsAQuorum_isNamed() {
-    assertThat(status(0, Trouble.NONE).warnings())
-        .contains(
-            new Finding(
-                Reason.QUORUM_IN_ONE_ZONE,
-                "zone north has 1 of 1 voters; the cluster loses quorum if that zone fails"));
+  void voters_onOneNode_tolerateNoFailure() {
+    var members = new ArrayList<ObservedMember>();
+    var list = new ArrayList<MemberListEntry>();
+    for (int serial = 1; serial <= 3; serial++) {
+      var up = new MemberHealth.Up("" + serial, "1", false);
+      members.add(member(serial, MemberPhase.VOTER, pod(0, Trouble.NONE), up));
+      list.add(new MemberListEntry("" + serial, "demo-" + serial, url(serial), false, up));
+    }
+
+    StoreClusterStatus status = status(members, new ReadResult.Known<>(list), Map.of(), null);
+
+    assertThat(status.failuresTolerated()).isZero();
+    assertThat(condition(ConditionType.SPREAD, status))
+        .startsWith("False SharedNode node n has 3 of 3 voters, and the store stops if it fails;");
   }
 
   @Test
@@ -95,7 +103,7 @@ final class StatusBuilderTest {
   void degraded_staysFalse_ifAClusterIsWokenWhileItsOldPodTerminates() {
     var silent = new MemberHealth.Silent("refused");
     var members = List.of(member(1, MemberPhase.VOTER, pod(0, Trouble.NONE, true), silent));
-    var old = new MemberDetails(null, null, 0, 0, List.of(), null, Instant.EPOCH.minusSeconds(600));
+    var old = new MemberDetails(null, null, 0, 0, null, Instant.EPOCH.minusSeconds(600));
 
     assertThat(
             condition(
@@ -143,6 +151,10 @@ final class StatusBuilderTest {
     return "%s %s %s".formatted(found.getStatus(), found.getReason(), found.getMessage());
   }
 
+  static ObservedMember voter(MemberHealth health) {
+    return member(1, MemberPhase.VOTER, pod(0, Trouble.NONE), health);
+  }
+
   private static ObservedMember member(
       int serial, MemberPhase phase, PodState pod, MemberHealth health) {
     return new ObservedMember(
@@ -150,9 +162,9 @@ final class StatusBuilderTest {
         serial,
         serial == 1,
         Instant.EPOCH,
-        new StoreMemberRecord(phase, url(serial), "" + serial, "v", null, ""),
+        new StoreMemberRecord(phase, url(serial), "" + serial, "v", "", null, ""),
         pod,
-        new ReadResult.Known<>(new VolumeState.Present("v", false, false, 100, 100)),
+        new ReadResult.Known<>(new VolumeState.Present("v", false, false, 100, 100, false)),
         health);
   }
 
@@ -173,7 +185,7 @@ final class StatusBuilderTest {
         restarts,
         OptionalInt.empty(),
         Set.of(url(1), url(2)),
-        "north");
+        new PodState.Placement("n", "north", false, false));
   }
 
   private static String url(int serial) {

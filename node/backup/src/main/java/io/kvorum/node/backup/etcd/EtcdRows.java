@@ -137,7 +137,7 @@ final class EtcdRows {
         .setAlarm(
             switch (alarm.type()) {
               case NONE -> AlarmType.NONE;
-              case NO_SPACE -> AlarmType.NOSPACE;
+              case NO_SPACE, NO_SPACE_MEASURED -> AlarmType.NOSPACE;
               case CORRUPT, CORRUPT_MEMBER -> AlarmType.CORRUPT;
             })
         .build()

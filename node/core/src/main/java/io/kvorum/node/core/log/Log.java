@@ -339,8 +339,9 @@ public final class Log implements LogView, AutoCloseable {
       file.sync();
       files.rename(file, Segment.name(number));
       files.syncDirectory();
+      var segment = new Segment(number, file, start.index() + 1);
       synchronized (monitor) {
-        segments.add(new Segment(number, file, start.index() + 1));
+        segments.add(segment);
       }
     });
     end = new DiskOffset(number, SegmentHeader.BYTES);
@@ -363,6 +364,24 @@ public final class Log implements LogView, AutoCloseable {
     }
     if (retiredSome) {
       requestMaintenance.run();
+    }
+  }
+
+  /// The index up to which the log must be compacted to fit into this size; 0 if it fits. The
+  /// newest two segments always stay.
+  public long excessIndex(long maxBytes) {
+    synchronized (monitor) {
+      long bytes = 0;
+      long index = 0;
+      int count = 0;
+      for (Segment segment : segments.reversed()) {
+        bytes += segment.bytes;
+        if (++count > 2 && bytes > maxBytes) {
+          return index;
+        }
+        index = segment.firstIndex - 1;
+      }
+      return 0;
     }
   }
 

@@ -16,6 +16,17 @@ public record LogOptions(
   /// Raft caches the newest entries itself. The log's cache only serves reads right after a sync.
   public static final LogOptions DEFAULT = new LogOptions(64 << 20, 1 << 20, 2, 1 << 20);
 
+  /// A segment takes at most one part in this many of its disk.
+  private static final int SEGMENTS_PER_DISK = 64;
+
+  /// Returns the default sizes, or smaller ones for a small disk.
+  public static LogOptions forDisk(long totalBytes) {
+    int least = DEFAULT.firstSegmentBytes;
+    int segmentBytes =
+        Math.clamp(totalBytes / SEGMENTS_PER_DISK / least * least, least, DEFAULT.segmentBytes);
+    return new LogOptions(segmentBytes, least, DEFAULT.spareSegments, DEFAULT.recentBytes);
+  }
+
   public LogOptions {
     if (segmentBytes < MIN_SEGMENT_BYTES || segmentBytes > MAX_SEGMENT_BYTES) {
       throw new IllegalArgumentException(

@@ -12,6 +12,7 @@ final class Segment {
 
   final long number;
   final SegmentFile file;
+  final long bytes;
 
   /// The index of this segment's first entry, lowered when a later append replaces earlier entries.
   /// All valid entries from this index on are in this segment or a later one.
@@ -23,6 +24,7 @@ final class Segment {
   Segment(long number, SegmentFile file, long firstIndex) {
     this.number = number;
     this.file = file;
+    bytes = file.size();
     this.firstIndex = firstIndex;
   }
 

@@ -15,6 +15,11 @@ public interface SegmentFiles {
   /// The names of all files, in their natural order.
   List<String> names();
 
+  /// Whether the disk has this much free space, as far as is known.
+  default boolean hasRoomFor(long bytes) {
+    return true;
+  }
+
   /// Creates an empty file.
   SegmentFile create(String name);
 

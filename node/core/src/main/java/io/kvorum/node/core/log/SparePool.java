@@ -16,6 +16,9 @@ final class SparePool {
   /// steps.
   private static final int STEP_BYTES = 4 << 20;
 
+  /// A spare only saves time, so it does not take the last space of a disk.
+  private static final int MIN_FREE_SEGMENTS = 4;
+
   private static final ByteBuffer ZEROES = ByteBuffer.allocateDirect(256 << 10).asReadOnlyBuffer();
 
   private final SegmentFiles files;
@@ -100,7 +103,7 @@ final class SparePool {
   ///
   /// @return whether there is more to do
   boolean prepareStep() {
-    if (!wantsMore(1)) {
+    if (!wantsMore(1) || !files.hasRoomFor((long) MIN_FREE_SEGMENTS * options.segmentBytes())) {
       return false;
     }
     if (unfinished.isEmpty()) {

@@ -299,8 +299,11 @@ public final class Replica {
 
   /// The state is durable up to this index. The log may be compacted there, except for the entries
   /// kept for slow followers.
-  public void flushed(long index) {
-    long cut = Math.min(index, applied - config.catchUpEntries());
+  ///
+  /// @param excessIndex the disk has no room for the entries up to here, so they are not kept
+  public void flushed(long index, long excessIndex) {
+    long unwanted = Math.max(applied - config.catchUpEntries(), Math.min(applied, excessIndex));
+    long cut = Math.min(index, unwanted);
     if (cut > lastCut && !(raft.isLeader() && isSnapshotInProgress())) {
       lastCut = cut;
       stages.log(new LogWork.Cut(cut));

@@ -20,6 +20,7 @@ import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
 final class KvRandomTest {
 
   private static final int COMMANDS = 300;
+  private static final long EMPTY_BYTES = 4_096;
 
   @Test
   void apply_andEveryRead_agreeWithTheSlowOne() {
@@ -64,6 +66,12 @@ final class KvRandomTest {
               RangeQuery query = commands.query(slow.revision());
               assertThat(view.range(query, counts)).as("%s", query).isEqualTo(slow.range(query));
               assertThat(view.keys()).isEqualTo(slow.at(slow.revision()).size());
+              assertThat(view.liveBytes())
+                  .isEqualTo(
+                      EMPTY_BYTES
+                          + slow.at(slow.revision()).values().stream()
+                              .mapToLong(live -> Rows.cost(live.key(), live.value().length()))
+                              .sum());
               events(view, slow, random);
             }
           }
@@ -177,6 +185,7 @@ final class KvRandomTest {
               ReadView other = kv.view()) {
             assertThat(other.hash(0)).isEqualTo(one.hash(0));
             assertThat(other.leases()).isEqualTo(one.leases());
+            assertThat(other.liveBytes()).isEqualTo(one.liveBytes());
             RangeQuery all = RangeQuery.of(KvScript.bytes("\0"), KvScript.bytes("\0"));
             assertThat(other.range(all, new PageCounts()))
                 .isEqualTo(one.range(all, new PageCounts()));

@@ -98,7 +98,7 @@ final class KvTest {
   @Test
   void storeOfAHigherFeatureLevel_isNotOpened() {
     KvStore.Batch batch = store.newBatch();
-    new AppliedState(1, 1, 1, -1, KvStateMachine.MAX_FEATURE_LEVEL + 1, 0).write(batch);
+    new AppliedState(1, 1, 1, -1, KvStateMachine.MAX_FEATURE_LEVEL + 1, 0, 0).write(batch);
     store.write(batch);
     assertThatThrownBy(() -> KvStateMachine.open(store)).isInstanceOf(FeatureLevelException.class);
   }

@@ -6,6 +6,7 @@ import io.kvorum.node.proxy.endpoints.ClientEndpoints;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints.Preferred;
 import io.kvorum.node.runtime.config.Endpoint;
 import io.kvorum.node.runtime.config.ProxyConfig;
+import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.port.EventLoops;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -105,8 +106,7 @@ public final class TcpGateway implements AutoCloseable {
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
       loops.close();
-      throw configuration(
-          "cannot listen on " + config.listen() + ": " + bound.cause().getMessage());
+      throw StartFailure.cannotListen(config.listen().toString(), bound.cause());
     }
     this.listener = bound.channel();
     long nanos = config.retryDelay().toNanos();

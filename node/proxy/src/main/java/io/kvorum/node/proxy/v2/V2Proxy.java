@@ -1,7 +1,5 @@
 package io.kvorum.node.proxy.v2;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
-
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.sun.net.httpserver.HttpExchange;
@@ -12,6 +10,7 @@ import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.runtime.config.V2ProxyConfig;
 import io.kvorum.node.runtime.port.Listener;
@@ -125,7 +124,7 @@ public final class V2Proxy implements AutoCloseable {
       server.start();
       servers.add(server);
     } catch (IOException e) {
-      throw configuration("cannot listen on " + url + ": " + e.getMessage());
+      throw StartFailure.cannotListen(url.toString(), e);
     }
   }
 

@@ -36,15 +36,17 @@ final class ClusteringFlags {
           CLUSTERING,
           TEXT,
           "0",
-          "History that auto compaction keeps: hours or a duration in periodic mode,"
+          "History that auto compaction keeps: hours or a duration in periodic and pressure mode,"
               + " revisions in revision mode. 0 disables auto compaction.");
   static final Flag<String> AUTO_COMPACTION_MODE =
       works(
           "auto-compaction-mode",
           CLUSTERING,
-          choice("periodic", "revision", ""),
+          choice("periodic", "revision", "pressure", ""),
           "periodic",
-          "Unit of --auto-compaction-retention: periodic (time) or revision (number of revisions).");
+          "periodic and revision compact all history beyond --auto-compaction-retention. pressure"
+              + " compacts it only near the quota or the end of the disk, and slows down writes"
+              + " that would fill the store sooner.");
   static final Flag<String> INITIAL_CLUSTER =
       works(
           "initial-cluster",
@@ -202,6 +204,13 @@ final class ClusteringFlags {
           OPTIONAL_ID,
           "",
           "Refuse to start unless the cluster has this ID (hexadecimal).");
+  static final Flag<Boolean> FORGET_DAMAGE =
+      works(
+          "forget-damage",
+          KVORUM,
+          SWITCH,
+          "false",
+          "Start although an earlier run found damaged data, to read what is left. The member exits again when it meets the damage.");
   static final Flag<Long> MAX_FEATURE_LEVEL =
       works(
           "max-feature-level",
@@ -249,6 +258,7 @@ final class ClusteringFlags {
               "write-only",
               "there is no v2 data to deprecate"),
           EXPECT_CLUSTER_ID,
+          FORGET_DAMAGE,
           MAX_FEATURE_LEVEL);
 
   private ClusteringFlags() {}

@@ -17,9 +17,9 @@ public enum ExitCode {
   DAMAGED_LOG(
       66,
       "the write-ahead log is damaged; the message names the file and the offset",
-      Remedy.REPLACE),
+      Remedy.AFTER_DAMAGE),
   DAMAGED_STATE(
-      67, "the data directory or the state database is damaged or missing", Remedy.REPLACE),
+      67, "the data directory or the state database is damaged or missing", Remedy.AFTER_DAMAGE),
   NEWER_DATA(
       68,
       "the data or the cluster needs a newer version of Kvorum: start that version again",
@@ -32,11 +32,20 @@ public enum ExitCode {
       70,
       "an internal check failed: this is a bug in Kvorum",
       "report it with this log; if it happens again at the next start, " + Remedy.REPLACE),
+  CANNOT_LISTEN(
+      71,
+      "an address cannot be listened on; the data is not affected",
+      "the address must belong to this machine and the port must be free: stop the process that uses it, or choose another port"),
+  DISK_FULL(
+      73, "the disk is full", "free disk space or enlarge the volume, then restart the member"),
   DISK_FAILED(
       74,
-      "a disk write or fsync failed; the member does not retry it",
-      "free disk space or replace the disk, then restart the member; if an"
-          + " acknowledged write was lost, it says so when it starts");
+      "a disk read, write or fsync failed; the member does not retry it",
+      "check or replace the disk, then restart the member; if an acknowledged write was lost, it says so when it starts"),
+  NO_PERMISSION(
+      77,
+      "the data directory may not be read or written",
+      "let the member's user read and write the data directory and all files in it, on a file system that is not read-only");
 
   /// Nested, because constants cannot use fields of their own class.
   private static final class Remedy {
@@ -44,6 +53,8 @@ public enum ExitCode {
         "if a majority of the members is healthy, remove this member from the"
             + " cluster, delete its data directory and add a new member; otherwise"
             + " restore a backup";
+    static final String AFTER_DAMAGE =
+        REPLACE + "; to read what is left of the last copy, start with --forget-damage";
   }
 
   private final int code;

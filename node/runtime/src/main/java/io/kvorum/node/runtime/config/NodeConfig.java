@@ -79,7 +79,8 @@ public record NodeConfig(
       boolean joining,
       String token,
       long expectedClusterId,
-      boolean alone) {
+      boolean alone,
+      boolean forgetsDamage) {
     public Cluster {
       advertisePeerUrls = List.copyOf(advertisePeerUrls);
       advertiseClientUrls = List.copyOf(advertiseClientUrls);

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Turns the command line and environment into a request: run a member, or print and exit.
@@ -182,7 +183,8 @@ public final class NodeConfigReader {
         joining,
         settings.value(ClusteringFlags.INITIAL_CLUSTER_TOKEN),
         settings.value(ClusteringFlags.EXPECT_CLUSTER_ID),
-        settings.value(StoreFlags.FORCE_NEW_CLUSTER));
+        settings.value(StoreFlags.FORCE_NEW_CLUSTER),
+        settings.value(ClusteringFlags.FORGET_DAMAGE));
   }
 
   /// As in etcd, a configuration file may leave them out, and so may a process that can be a proxy.
@@ -409,15 +411,16 @@ public final class NodeConfigReader {
   private Retention retention() {
     String text = settings.value(ClusteringFlags.AUTO_COMPACTION_RETENTION);
     String subject = settings.subject(ClusteringFlags.AUTO_COMPACTION_RETENTION);
-    boolean byRevision = settings.value(ClusteringFlags.AUTO_COMPACTION_MODE).equals("revision");
+    String mode = settings.value(ClusteringFlags.AUTO_COMPACTION_MODE);
+    boolean byRevision = mode.equals("revision");
+    Function<Duration, Retention> byTime =
+        mode.equals("pressure") ? Retention.Pressure::new : Retention.Period::new;
     if (text.matches("([+-]?0+)?")) {
       return new Retention.Everything();
     }
     if (text.matches(byRevision ? "\\+?\\d{1,18}" : "\\+?\\d{1,6}")) {
       long count = Long.parseLong(text);
-      return byRevision
-          ? new Retention.Revisions(count)
-          : new Retention.Period(Duration.ofHours(count));
+      return byRevision ? new Retention.Revisions(count) : byTime.apply(Duration.ofHours(count));
     }
     Duration period;
     try {
@@ -433,7 +436,7 @@ public final class NodeConfigReader {
                       : "a duration such as 500ms, 5s or 1h30m, or a whole number of hours"));
     }
     if (period.isPositive() && !byRevision) {
-      return new Retention.Period(period);
+      return byTime.apply(period);
     }
     // In revision mode etcd keeps as many revisions as the duration has nanoseconds.
     if (!period.isZero()) {

@@ -13,4 +13,7 @@ public sealed interface Retention {
 
   /// Keeps the revisions that were current within the last `period`.
   record Period(Duration period) implements Retention {}
+
+  /// Keeps all history until space is short, and always that of the last `window`.
+  record Pressure(Duration window) implements Retention {}
 }

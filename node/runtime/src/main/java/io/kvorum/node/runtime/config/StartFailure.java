@@ -1,12 +1,16 @@
 package io.kvorum.node.runtime.config;
 
-import java.io.IOException;
-import java.net.BindException;
+import java.nio.file.AccessDeniedException;
+import java.util.Locale;
+import java.util.regex.Pattern;
 
 /// A fatal error, with a one-line message for the log and an exit code.
 public final class StartFailure extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
+  private static final Pattern FULL = Pattern.compile("(?i)no space left|quota exceeded");
+  private static final Pattern DENIED =
+      Pattern.compile("(?i)permission denied|read-only file system|operation not permitted");
 
   private final ExitCode exitCode;
 
@@ -26,16 +30,33 @@ public final class StartFailure extends RuntimeException {
   }
 
   /// A port that can't be opened.
-  public static StartFailure cannotListen(String where, IOException failure) {
+  public static StartFailure cannotListen(String where, Throwable failure) {
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-    String why = String.valueOf(cause.getMessage());
-    // Netty's native transport has its own exception type, so also match the text.
-    String remedy =
-        cause instanceof BindException || why.contains("in use") || why.contains("assign requested")
-            ? "; the address must belong to this machine and the port must be free: stop"
-                + " the process that uses it, or choose another port"
-            : "";
-    return configuration("cannot listen on " + where + ": " + why + remedy);
+    return new StartFailure(
+        ExitCode.CANNOT_LISTEN, "cannot listen on " + where + ": " + cause.getMessage());
+  }
+
+  /// A file operation that failed. Neither Java nor RocksDB has types for all causes, so this
+  /// matches the C library's messages.
+  public static StartFailure ofDisk(String what, Throwable failure) {
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    // The message of this exception is only the file's name.
+    String why =
+        root instanceof AccessDeniedException
+            ? "permission denied: " + root.getMessage()
+            : String.valueOf(root.getMessage());
+    String message =
+        what.toLowerCase(Locale.ROOT).contains(why.toLowerCase(Locale.ROOT))
+            ? what
+            : what + ": " + why;
+    ExitCode code =
+        FULL.matcher(message).find()
+            ? ExitCode.DISK_FULL
+            : DENIED.matcher(message).find() ? ExitCode.NO_PERMISSION : ExitCode.DISK_FAILED;
+    return new StartFailure(code, message, failure);
   }
 
   public ExitCode exitCode() {

@@ -1,6 +1,8 @@
 package io.kvorum.node.runtime.process;
 
 import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.logging.Logs;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.ValueLayout;
@@ -9,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /// Exits the process without depending on any other thread.
 ///
@@ -33,6 +36,9 @@ public final class ProcessExit {
   /// A process that a signal ends exits with this plus the signal's number.
   private static final int SIGNAL_BASE = 128;
 
+  /// Kubernetes shows the last 2,048 bytes of a failed container's log. The whole line must fit.
+  private static final int MAX_REASON_LENGTH = 1_200;
+
   private ProcessExit() {}
 
   /// Ends the process at once, with the exit code of a signal.
@@ -46,6 +52,23 @@ public final class ProcessExit {
       now(SIGNAL_BASE + signal, "received a second signal; stopping immediately");
     }
     atLatest(ExitCode.FATAL);
+  }
+
+  /// Ends the log with one short line that says why the process ends and what to do. It also sets
+  /// an exit deadline, so that nothing can block the exit, not even a stalled log reader.
+  public static ExitCode logReason(StartFailure failure) {
+    ExitCode code = failure.exitCode();
+    atLatest(code);
+    String why = String.valueOf(failure.getMessage()).replaceAll("\\s+", " ");
+    Logs.endWith(() -> {
+      if (failure.getCause() != null) {
+        LOG.error("stopping because of an error", failure.getCause());
+      }
+      LoggingEventBuilder line = LOG.atError().addKeyValue("exit-code", code.code());
+      (code.remedy().isEmpty() ? line : line.addKeyValue("what-to-do", code.remedy()))
+          .log(why.substring(0, Math.min(why.length(), MAX_REASON_LENGTH)));
+    });
+    return code;
   }
 
   /// Ends the process at once.
@@ -81,7 +104,7 @@ public final class ProcessExit {
   }
 
   /// Exits with this code if the process is still running after the shutdown time limit.
-  public static void atLatest(ExitCode code) {
+  private static void atLatest(ExitCode code) {
     in(
         CLOSING_NANOS,
         () -> now(code.code(), "graceful shutdown took too long; stopping immediately"));

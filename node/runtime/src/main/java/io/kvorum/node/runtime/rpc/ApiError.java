@@ -63,6 +63,9 @@ public enum ApiError {
   TOO_MUCH_WORK(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the transaction reads the same keys too often, split it into smaller ones"),
+  DELETION_TOO_LARGE(
+      Status.Code.RESOURCE_EXHAUSTED,
+      "kvorum: the disk has no room for the history of this deletion, delete fewer keys at a time and compact"),
   TOO_MANY_LEASES(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: too many leases for this member's memory, revoke some or raise its memory limit"),

@@ -1,25 +1,27 @@
 package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.kv.codec.CommandCodec;
-import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
-import io.kvorum.node.core.kv.model.Quota;
-import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.stage.PendingCall;
-import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Checks a command against the request size limit and the storage quota, then proposes it.
+/// Checks a command against the request size limit and the free space, then proposes it.
 public final class Admission {
   private final Backend backend;
   private final RequestIds ids;
   private final int maxRequestBytes;
-  private final AtomicBoolean raisingAlarm = new AtomicBoolean();
+  private final Space space;
 
-  public Admission(Backend backend, RequestIds ids, int maxRequestBytes) {
+  /// Decides whether and when the store has room for a command.
+  public interface Space {
+    /// Runs `proceed`, now or later on another thread, or else fails the call.
+    void whenRoomFor(Command command, UnaryCall<?> call, Runnable proceed);
+  }
+
+  public Admission(Backend backend, RequestIds ids, int maxRequestBytes, Space space) {
+    this.space = space;
     this.backend = backend;
     this.ids = ids;
     this.maxRequestBytes = maxRequestBytes;
@@ -55,12 +57,10 @@ public final class Admission {
 
   /// Proposes a command that needs no identity.
   public void admit(Command command, UnaryCall<?> call) {
-    long cost = Quota.cost(command);
-    if (cost > 0 && isOverQuota(cost)) {
-      raiseAlarm();
-      call.fail(ApiError.NO_SPACE);
-      return;
-    }
+    space.whenRoomFor(command, call, () -> submit(command, call));
+  }
+
+  private void submit(Command command, UnaryCall<?> call) {
     long id = ids.next();
     byte[] encoded = CommandCodec.encode(id, command);
     if (encoded.length > maxRequestBytes) {
@@ -68,27 +68,5 @@ public final class Admission {
     } else {
       backend.submit(Request.Proposal.of(id, encoded, call));
     }
-  }
-
-  private boolean isOverQuota(long cost) {
-    return backend.bytesInUse() > backend.quotaBytes() - cost;
-  }
-
-  /// Raises the NOSPACE alarm for this member, with at most one proposal in flight.
-  private void raiseAlarm() {
-    boolean raised = backend.alarms().contains(new Alarm(backend.memberId(), Alarm.Type.NO_SPACE));
-    if (raised || !raisingAlarm.compareAndSet(false, true)) {
-      return;
-    }
-    var alarm =
-        new Command.AlarmRequest(Alarm.Action.ACTIVATE, backend.memberId(), Alarm.Type.NO_SPACE);
-    backend.propose(
-        alarm,
-        new PendingCall() {
-          @Override
-          protected void answered(Answer answer) {
-            raisingAlarm.set(false);
-          }
-        });
   }
 }

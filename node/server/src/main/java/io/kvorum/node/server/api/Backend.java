@@ -76,6 +76,12 @@ public interface Backend {
 
   long bytesOnDisk();
 
+  /// Whether the disk has no room for new data.
+  boolean isDiskFull();
+
+  /// Whether history is compacted when space gets short.
+  boolean compactsUnderPressure();
+
   List<Alarm> alarms();
 
   LocalStatus.Summary currentStatus();

@@ -233,6 +233,17 @@ public final class KvService implements BindableService {
     propose(
         new Command.Compact(request.getRevision()),
         new UnaryCall<>(backend, client) {
+          // A client cannot know how far pressure has compacted, and what it asks for is done.
+          @Override
+          protected void answered(Answer answer) {
+            if (backend.compactsUnderPressure()
+                && answer instanceof Answer.Applied(Outcome.RevisionCompacted _)) {
+              succeeded(answer);
+            } else {
+              super.answered(answer);
+            }
+          }
+
           @Override
           protected void succeeded(Answer answer) {
             if (request.getPhysical()) {

@@ -4,7 +4,6 @@ import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.config.MemberConfig;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -26,6 +25,8 @@ import java.util.stream.Stream;
 /// <data-dir>/member/RESTORING  the future IDENTITY, while a restore is unfinished
 /// <data-dir>/member/RESTORED   the result of the restore that made this directory
 /// <data-dir>/member/REMOVED    exists once the member was removed from its cluster
+/// <data-dir>/member/DAMAGED    exists once the member has found damage
+/// <data-dir>/member/RESERVE    space for a member whose disk is full
 /// <data-dir>/member/log/       segments (or --wal-dir)
 /// <data-dir>/member/state/     RocksDB
 /// <data-dir>/member/received/  files of an incoming snapshot
@@ -266,8 +267,11 @@ public final class DataDirectory implements AutoCloseable {
 
   private static void createPrivate(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
-      if (!Files.isWritable(directory)) {
-        throw StartFailure.configuration("cannot write to directory " + directory);
+      // Files in a directory that cannot be searched would seem to be missing.
+      if (!Files.isWritable(directory) || !Files.isExecutable(directory)) {
+        throw new StartFailure(
+            ExitCode.NO_PERMISSION,
+            "permission denied: cannot read and write the directory " + directory);
       }
       return;
     }
@@ -291,10 +295,6 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   static StartFailure failure(String what, IOException e) {
-    boolean denied = e instanceof AccessDeniedException;
-    return new StartFailure(
-        denied ? ExitCode.FATAL : ExitCode.DISK_FAILED,
-        what + ": " + (denied ? "permission denied: " + e.getMessage() : e.toString()),
-        e);
+    return StartFailure.ofDisk(what, e);
   }
 }

@@ -135,13 +135,14 @@ public final class StateComparison {
     }
   }
 
-  /// On the leader, clears the corruption alarms of removed members.
+  /// On the leader, clears the alarms of removed members that only they could have ended.
   private void withdrawOfRemoved(List<Alarm> alarms) {
     if (backend.leader().memberId() != self.value()) {
       return;
     }
     for (Alarm alarm : alarms) {
-      if (alarm.type() == Alarm.Type.CORRUPT_MEMBER
+      if ((alarm.type() == Alarm.Type.CORRUPT_MEMBER
+              || alarm.type() == Alarm.Type.NO_SPACE_MEASURED)
           && backend.cluster().isRemoved(new MemberId(alarm.memberId()))) {
         propose(Alarm.Action.DEACTIVATE, alarm, () -> {});
       }

@@ -1,9 +1,11 @@
 package io.kvorum.node.server.maintenance;
 
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -56,7 +58,8 @@ public final class Defragmentation {
     return calls;
   }
 
-  /// Runs one defragmentation. The store itself reports a failure, which stops the member.
+  /// Runs one defragmentation. The store itself reports a failure, which stops the member unless
+  /// the disk is full.
   private Answer defragmented() {
     counters.defragmenting.increment();
     try {
@@ -68,7 +71,9 @@ public final class Defragmentation {
       return new Answer.ReadReady();
     } catch (RuntimeException failure) {
       LOG.warn("defragmentation did not finish", failure);
-      return new Answer.Stopped();
+      return failure instanceof StoreFailure store && store.kind() == StoreFailure.Kind.NO_SPACE
+          ? new Answer.Applied(new Outcome.NoSpace())
+          : new Answer.Stopped();
     } finally {
       counters.defragmenting.decrement();
     }

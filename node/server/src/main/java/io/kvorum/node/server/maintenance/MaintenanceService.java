@@ -187,7 +187,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                       .setAlarm(
                           switch (alarm.type()) {
                             case NONE -> AlarmType.NONE;
-                            case NO_SPACE -> AlarmType.NOSPACE;
+                            case NO_SPACE, NO_SPACE_MEASURED -> AlarmType.NOSPACE;
                             case CORRUPT, CORRUPT_MEMBER -> AlarmType.CORRUPT;
                           }));
             }

@@ -24,10 +24,10 @@ final class AutoCompactor {
     this.compaction = compaction;
   }
 
-  /// Starts the compactor, unless all history is retained.
+  /// Starts the compactor, unless history is retained for ever or until space is short.
   static void start(Retention retention, MemberBackend backend, EventLoop loop) {
     switch (retention) {
-      case Retention.Everything _ -> {}
+      case Retention.Everything _, Retention.Pressure _ -> {}
       case Retention.Revisions(long count) ->
           start(now -> new AutoCompaction.Revisions(count, now), backend, loop);
       case Retention.Period(var period) ->

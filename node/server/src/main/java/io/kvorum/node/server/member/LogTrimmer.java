@@ -24,6 +24,7 @@ final class LogTrimmer {
 
   private final StateHolder stateHolder;
   private final RaftStage raftStage;
+  private final LongSupplier excessIndex;
   private final LongSupplier appliedIndex;
   private final Consumer<Throwable> onFailure;
   private final ScheduledExecutorService timer =
@@ -34,16 +35,19 @@ final class LogTrimmer {
   private long lastApplied;
   private long intervalsSinceFlush;
 
+  /// @param excessIndex the index up to which the disk has no room for the log
   LogTrimmer(
       StateHolder stateHolder,
       RaftStage raftStage,
       LongSupplier appliedIndex,
+      LongSupplier excessIndex,
       HeapGrowth heap,
       Consumer<Throwable> onFailure) {
     this.stateHolder = stateHolder;
     this.raftStage = raftStage;
     this.appliedIndex = appliedIndex;
     this.heap = heap;
+    this.excessIndex = excessIndex;
     this.onFailure = onFailure;
   }
 
@@ -59,12 +63,14 @@ final class LogTrimmer {
       long persisted = stateHolder.persistedIndex();
       long applied = appliedIndex.getAsLong();
       intervalsSinceFlush = persisted > lastPersisted ? 0 : intervalsSinceFlush + 1;
-      if (persisted > lastPersisted || applied > lastApplied) {
+      long excess = excessIndex.getAsLong();
+      if (persisted > lastPersisted || applied > lastApplied || excess > 0) {
         lastPersisted = persisted;
         lastApplied = applied;
-        raftStage.post(replica -> replica.flushed(persisted));
+        raftStage.post(replica -> replica.flushed(persisted, excess));
       }
       if (applied - persisted > MAX_UNFLUSHED_ENTRIES
+          || Math.min(excess, applied) > persisted
           || (intervalsSinceFlush >= EARLY_FLUSH_INTERVALS && stateHolder.isWorthFlushing())) {
         intervalsSinceFlush = 0;
         stateHolder.requestFlush();

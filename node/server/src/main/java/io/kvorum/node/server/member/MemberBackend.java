@@ -15,12 +15,14 @@ import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.ResponseMemory;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.server.space.MemberDisk;
 import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.PendingCall;
@@ -28,6 +30,7 @@ import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.WatchSource;
+import io.kvorum.node.storage.disk.DiskSpace;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -62,6 +65,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
       RaftStage raftStage,
       LatestView views,
       StateHolder stateHolder,
+      MemberDisk disk,
       RequestIds ids,
       Executor slowReaders,
       Executor diskReaders,
@@ -145,17 +149,12 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public long bytesInUse() {
-    return parts.views().bytesInUse();
+    return parts.views().figures().bytesInUse();
   }
 
   @Override
   public Accounts accounts() {
     return parts.views().accounts();
-  }
-
-  /// The cluster's feature level as of the last batch.
-  int featureLevel() {
-    return parts.views().featureLevel();
   }
 
   @Override
@@ -219,6 +218,16 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
+  public boolean isDiskFull() {
+    return parts.disk().latest().spareBytes() < 0;
+  }
+
+  @Override
+  public boolean compactsUnderPressure() {
+    return config.limits().retention() instanceof Retention.Pressure;
+  }
+
+  @Override
   public List<Alarm> alarms() {
     try (ReadView view = retainView()) {
       return view.alarms();
@@ -237,6 +246,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public Summary currentStatus() {
+    DiskSpace disk = parts.disk().latest();
     try (ReadView view = retainView()) {
       return new Summary(
           clusterId(),
@@ -260,14 +270,19 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
           view.accounts().revision(),
           view.featureLevel(),
           view.archive().unarchivedRevisions(),
-          view.archive().heldBytes());
+          view.archive().heldBytes(),
+          view.liveBytes(),
+          disk.freeBytes(),
+          disk.totalBytes());
     }
   }
 
   private static AlarmRaised raised(Alarm alarm) {
     return new AlarmRaised(
         alarm.memberId(),
-        alarm.type() == Alarm.Type.NO_SPACE ? AlarmRaised.Kind.NOSPACE : AlarmRaised.Kind.CORRUPT,
+        alarm.type().matches(Alarm.Type.NO_SPACE)
+            ? AlarmRaised.Kind.NOSPACE
+            : AlarmRaised.Kind.CORRUPT,
         alarm.type() == Alarm.Type.CORRUPT_MEMBER);
   }
 

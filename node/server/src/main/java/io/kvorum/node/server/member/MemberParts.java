@@ -46,12 +46,14 @@ import io.kvorum.node.server.lease.LeaseService;
 import io.kvorum.node.server.lock.ConcurrencyServices;
 import io.kvorum.node.server.maintenance.Defragmentation;
 import io.kvorum.node.server.maintenance.MaintenanceService;
-import io.kvorum.node.server.maintenance.VersionTrailer;
+import io.kvorum.node.server.maintenance.StatusTrailers;
 import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerPort;
 import io.kvorum.node.server.snapshot.SnapshotFetch;
 import io.kvorum.node.server.snapshot.SnapshotSender;
 import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.server.space.MemberDisk;
+import io.kvorum.node.server.space.SpaceGuard;
 import io.kvorum.node.server.stage.ApplyStage;
 import io.kvorum.node.server.stage.CompactionStage;
 import io.kvorum.node.server.stage.LatestView;
@@ -62,6 +64,8 @@ import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.v2.V2Api;
 import io.kvorum.node.server.watch.WatchHub;
 import io.kvorum.node.server.watch.WatchService;
+import io.kvorum.node.storage.disk.DiskReserve;
+import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -82,9 +86,9 @@ import java.util.stream.Stream;
 /// them.
 ///
 /// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply
-/// stage, compaction, the watch hub and its reader, the slow and the disk readers, and the log
-/// trimmer. Client connections run on the event loops of the client ports. On a small machine, the
-/// Raft loop is one of those.
+/// stage, compaction, the watch hub and its reader, the slow and the disk readers, the log trimmer
+/// and the space guard. Client connections run on the event loops of the client ports. On a small
+/// machine, the Raft loop is one of those.
 final class MemberParts {
 
   /// How many large ranges and hashes run at once. Each occupies a core.
@@ -123,6 +127,7 @@ final class MemberParts {
   final StateHolder stateHolder;
   final MemberRecovery.Recovered recovered;
   private final LatestView views;
+  private final MemberDisk disk;
   final MemberBackend backend;
   private final ThreadPoolExecutor slowReaders;
   private final ThreadPoolExecutor diskReaders;
@@ -141,6 +146,7 @@ final class MemberParts {
   final LogStage log;
   final CompactionStage compaction;
   final LogTrimmer logTrimmer;
+  final SpaceGuard space;
   private final Admission admission;
   final Authentication authentication;
   private final ClusterService clusterService;
@@ -161,9 +167,16 @@ final class MemberParts {
     NodeConfig.Timing timing = config.timing();
     raftStage = new RaftStage(port.loops().next(), timing.tickMillis(), failed);
     long heapBytes = Runtime.getRuntime().maxMemory();
-    StoreSettings settings = StoreSettings.forMember(config.memoryRequestBytes(), heapBytes);
+    var reserve =
+        new DiskReserve(
+            config.folders().state().resolveSibling("RESERVE"), config.folders().state());
+    reserve.makeRoomForStart();
+    StoreSettings settings =
+        StoreSettings.forMember(config.memoryRequestBytes(), heapBytes)
+            .onDisk(DiskSpace.of(config.folders().state()).totalBytes(), reserve::makeRoomFor);
     stateHolder = new StateHolder(config.folders().state(), settings, failed::accept);
-    recovered = recover(config, stateHolder);
+    recovered = recover(config, stateHolder, reserve);
+    disk = new MemberDisk(config.folders(), stateHolder, reserve);
     views = new LatestView(stateHolder.current().kv().view());
     slowReaders = readers("slow-reader-", SLOW_READERS, MAX_WAITING_SLOW_READS);
     diskReaders = readers("disk-reader-", DISK_READERS, MAX_PENDING_REQUESTS);
@@ -177,6 +190,7 @@ final class MemberParts {
                 raftStage,
                 views,
                 stateHolder,
+                disk,
                 ids,
                 slowReaders,
                 diskReaders,
@@ -221,6 +235,7 @@ final class MemberParts {
         new SnapshotFetch(
             stateHolder,
             config.folders().received(),
+            reserve,
             network,
             raftStage,
             backend.counters(),
@@ -279,14 +294,21 @@ final class MemberParts {
             stateHolder,
             raftStage,
             this::appliedIndex,
+            () -> recovered.log().log().excessIndex(disk.maxLogBytes()),
             HeapGrowth.ofProcess(backend.responseMemory()::taken),
             failed);
-    admission = new Admission(backend, ids, config.limits().maxRequestBytes());
+    space =
+        new SpaceGuard(
+            backend,
+            config.limits().retention(),
+            new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
+    admission = new Admission(backend, ids, config.limits().maxRequestBytes(), space);
   }
 
-  private static MemberRecovery.Recovered recover(MemberConfig config, StateHolder stateHolder) {
+  private static MemberRecovery.Recovered recover(
+      MemberConfig config, StateHolder stateHolder, DiskReserve reserve) {
     try {
-      return MemberRecovery.recover(config, stateHolder);
+      return MemberRecovery.recover(config, stateHolder, reserve);
     } catch (RuntimeException | Error failure) {
       stateHolder.close();
       throw failure;
@@ -296,8 +318,13 @@ final class MemberParts {
   private Compaction newCompaction() {
     return new Compaction(
         stateHolder.current().store(),
-        config.folders().state().toFile()::getUsableSpace,
+        () -> Math.max(0, disk.latest().spareBytes()),
         hold -> ArchiveDriver.reportBroken(hold, backend.counters()));
+  }
+
+  private void freeSpace() {
+    snapshotSender.endIdleSessions();
+    compaction.checkHolds();
   }
 
   private List<StateObserver> observers() {
@@ -407,7 +434,7 @@ final class MemberParts {
                         config.versions().api(),
                         new Defragmentation(
                             () -> stateHolder.current().store().defragment(), backend.counters())),
-                    new VersionTrailer(Version.product(), backend::featureLevel)),
+                    new StatusTrailers(Version.product(), backend)),
             new ArchiveService(backend, admission),
             authentication.service(admission),
             new HealthStatusManager().getHealthService());

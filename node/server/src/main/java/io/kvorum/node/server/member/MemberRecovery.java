@@ -15,7 +15,10 @@ import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.snapshot.InitialState;
 import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.storage.disk.DiskReserve;
+import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.log.DiskLog;
+import io.kvorum.node.storage.log.SegmentFolder;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,12 +36,12 @@ final class MemberRecovery {
   /// The recovered log and state.
   record Recovered(DiskLog log, Restored restored, Cluster cluster, int featureLevel) {}
 
-  static Recovered recover(MemberConfig config, StateHolder stateHolder) {
+  static Recovered recover(MemberConfig config, StateHolder stateHolder, DiskReserve reserve) {
     KvStateMachine kv = stateHolder.current().kv();
     if (config.founding() instanceof Founding.Found found && kv.appliedIndex() == 0) {
       InitialState.found(kv, stateHolder.current().store(), found.members());
     }
-    DiskLog log = openLog(config, kv);
+    DiskLog log = openLog(config, kv, reserve);
     try (ReadView view = kv.view()) {
       HardState hardState = alignLog(config, log.log(), stateHolder);
       Cluster cluster = StateHolder.cluster(view);
@@ -59,20 +62,19 @@ final class MemberRecovery {
     }
   }
 
-  private static DiskLog openLog(MemberConfig config, KvStateMachine kv) {
+  private static DiskLog openLog(MemberConfig config, KvStateMachine kv, DiskReserve reserve) {
+    var files = new SegmentFolder(config.folders().log(), () -> reserve.makeRoomFor(0));
+    var options = LogOptions.forDisk(DiskSpace.of(config.folders().log()).totalBytes());
     var identity = new LogIdentity(config.identity().clusterId(), config.identity().memberId());
     if (DiskLog.isIn(config.folders().log())) {
-      return DiskLog.open(config.folders().log(), LogOptions.DEFAULT, identity);
+      return DiskLog.open(files, options, identity);
     }
     if (config.founding() instanceof Founding.Resume
         || kv.appliedIndex() > InitialState.FOUNDED.index()) {
       throw new DamagedLogException(config.folders().log().toString(), 0, "there is no log");
     }
     return DiskLog.create(
-        config.folders().log(),
-        LogOptions.DEFAULT,
-        identity,
-        new LogPosition(kv.appliedTerm(), kv.appliedIndex()));
+        files, options, identity, new LogPosition(kv.appliedTerm(), kv.appliedIndex()));
   }
 
   private static HardState alignLog(MemberConfig config, Log log, StateHolder stateHolder) {

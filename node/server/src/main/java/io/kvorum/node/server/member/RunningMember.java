@@ -149,6 +149,7 @@ public final class RunningMember implements Member {
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);
     new ArchiveDriver(parts.backend, parts.network.leaderClient()).start(loop);
     parts.comparison.start();
+    parts.space.start();
     if (config.founding() instanceof Founding.Resume && !parts.comparison.runsBeforeServing()) {
       var _ = loop.schedule(this::openFront, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -270,6 +271,7 @@ public final class RunningMember implements Member {
     }
     stopping.set(true);
     parts.backend.drain();
+    parts.space.close();
     if (graceful) {
       parts.departure.handOver();
     }

@@ -10,7 +10,6 @@ import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.stage.MemberEvents.StopReason;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.UncheckedIOException;
-import java.util.Optional;
 
 /// Maps a stage's failure to the reason for which the member stops.
 public final class StopReasons {
@@ -40,23 +39,39 @@ public final class StopReasons {
     return new StopReason.Defect(failure);
   }
 
-  /// Returns a start failure if the cause is a missing native library or class.
-  public static Optional<StartFailure> ofInstallation(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof UnsatisfiedLinkError || cause instanceof ClassNotFoundException) {
-        return Optional.of(
-            new StartFailure(
-                ExitCode.BROKEN_INSTALLATION,
-                "a library is missing or cannot be loaded: " + cause.getMessage(),
-                failure));
-      }
-    }
-    return Optional.empty();
+  /// The exit code and the last words of a member that stops by itself.
+  public static StartFailure explain(StopReason reason) {
+    return switch (reason) {
+      case StopReason.Removed() ->
+          new StartFailure(ExitCode.REMOVED, "this member was removed from its cluster");
+      case StopReason.DiskFailed(Throwable cause) ->
+          StartFailure.ofDisk(String.valueOf(cause.getMessage()), cause);
+      case StopReason.Damaged(Throwable cause) ->
+          cause instanceof DamagedLogException || cause instanceof LostEntriesException
+              ? new StartFailure(ExitCode.DAMAGED_LOG, String.valueOf(cause.getMessage()), cause)
+              : new StartFailure(
+                  ExitCode.DAMAGED_STATE,
+                  "the state database is damaged: " + cause.getMessage(),
+                  cause);
+      case StopReason.Newer(Throwable cause) ->
+          new StartFailure(ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage());
+      case StopReason.Defect(Throwable cause) -> ofDefect(cause);
+    };
   }
 
-  /// Whether the damage is in the log rather than the state.
-  public static boolean isOfTheLog(Throwable damage) {
-    return damage instanceof DamagedLogException || damage instanceof LostEntriesException;
+  /// Explains an unexpected failure. It is a bug, unless a native library or a class is missing.
+  public static StartFailure ofDefect(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof StartFailure known) {
+        return known;
+      }
+      if (cause instanceof UnsatisfiedLinkError || cause instanceof ClassNotFoundException) {
+        return new StartFailure(
+            ExitCode.BROKEN_INSTALLATION,
+            "a library is missing or cannot be loaded: " + cause.getMessage());
+      }
+    }
+    return new StartFailure(ExitCode.INTERNAL, "a bug in Kvorum: " + failure, failure);
   }
 
   private static StopReason of(RefusedLogException refused, Throwable failure) {
@@ -77,25 +92,12 @@ public final class StopReasons {
 
   /// Converts a failure during start to one with an exit code.
   public static StartFailure atStart(RuntimeException failure) {
-    if (failure instanceof StartFailure known) {
-      return known;
-    }
-    ExitCode code =
-        switch (failure) {
-          case DamagedLogException _ -> ExitCode.DAMAGED_LOG;
-          case RefusedLogException refused
-              when refused.reason() == RefusedLogException.Reason.NOT_OURS ->
-              ExitCode.IDENTITY_LOST;
-          default ->
-              switch (of(failure)) {
-                case StopReason.DiskFailed _ -> ExitCode.DISK_FAILED;
-                case StopReason.Damaged _ -> ExitCode.DAMAGED_STATE;
-                case StopReason.Newer _ -> ExitCode.NEWER_DATA;
-                case StopReason.Removed _ -> ExitCode.REMOVED;
-                case StopReason.Defect _ -> ExitCode.INTERNAL;
-              };
-        };
-    return ofInstallation(failure)
-        .orElseGet(() -> new StartFailure(code, String.valueOf(failure.getMessage()), failure));
+    return switch (failure) {
+      case StartFailure known -> known;
+      case RefusedLogException refused
+          when refused.reason() == RefusedLogException.Reason.NOT_OURS ->
+          new StartFailure(ExitCode.IDENTITY_LOST, String.valueOf(failure.getMessage()), failure);
+      default -> explain(of(failure));
+    };
   }
 }

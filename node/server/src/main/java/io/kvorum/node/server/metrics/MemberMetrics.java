@@ -247,6 +247,13 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "Revisions that the oldest hold of an archive waits for.",
         Summary::unarchivedRevisions);
     statusGauge("kvorum_held_bytes", "Compacted history kept for archives.", Summary::heldBytes);
+    statusGauge("kvorum_live_bytes", "Size of the store without its history.", Summary::liveBytes);
+    statusGauge(
+        "kvorum_disk_free_bytes", "Disk space that is free for new data.", Summary::diskFreeBytes);
+    statusGauge(
+        "kvorum_disk_total_bytes",
+        "Size of the data directory's file system.",
+        Summary::diskTotalBytes);
   }
 
   private void registerTotals() {
@@ -255,6 +262,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "etcd_server_proposals_committed_total", "Proposals committed.", Summary::committedIndex);
     statusGauge("etcd_server_proposals_applied_total", "Proposals applied.", Summary::appliedIndex);
     total("etcd_server_proposals_failed_total", "Proposals that failed.", c -> c.proposalsFailed);
+    total("kvorum_writes_delayed_total", "Writes that waited for space.", c -> c.writesDelayed);
     total("etcd_server_leader_changes_seen_total", "Changes of leader seen.", c -> c.leaderChanges);
     total(
         "etcd_server_heartbeat_send_failures_total",

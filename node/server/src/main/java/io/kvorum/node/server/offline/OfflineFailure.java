@@ -6,7 +6,6 @@ import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.member.StopReasons;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 
 /// Why an offline command has failed, in the form that `--result-file` reports.
 final class OfflineFailure extends RuntimeException {
@@ -70,27 +69,15 @@ final class OfflineFailure extends RuntimeException {
     return switch (failure.exitCode()) {
       // An earlier attempt may still hold the directory's lock.
       case FATAL -> new OfflineFailure(Reason.INVALID_ARGUMENT, text, text.contains(" is in use "));
-      case UNKNOWN_FLAG, NEWER_DATA, REMOVED -> invalid(text);
+      case UNKNOWN_FLAG, NEWER_DATA, REMOVED, NO_PERMISSION -> invalid(text);
       case DAMAGED_LOG, DAMAGED_STATE, IDENTITY_LOST -> new OfflineFailure(Reason.DAMAGED, text);
-      case DISK_FAILED ->
-          isDiskFull(failure)
-              ? new OfflineFailure(
-                  Reason.DISK_FULL, text + "; the disk is full: free space, or use a larger one")
-              : new OfflineFailure(Reason.INTERNAL, text, true);
+      case DISK_FULL ->
+          new OfflineFailure(
+              Reason.DISK_FULL, text + "; the disk is full: free space, or use a larger one");
+      case DISK_FAILED, CANNOT_LISTEN -> new OfflineFailure(Reason.INTERNAL, text, true);
       case INTERNAL -> new OfflineFailure(Reason.INTERNAL, String.valueOf(failure.getCause()));
       case GRACEFUL, BROKEN_INSTALLATION -> new OfflineFailure(Reason.INTERNAL, text);
     };
-  }
-
-  /// Java has no exception type for a full disk, so this matches the C library's message.
-  private static boolean isDiskFull(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      String text = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
-      if (text.contains("no space left") || text.contains("quota exceeded")) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /// This failure, for a directory that changed while it was read.

@@ -19,6 +19,7 @@ import io.kvorum.node.server.offline.OfflineFailure.Reason;
 import io.kvorum.node.server.snapshot.InitialState;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.storage.log.DiskLog;
+import io.kvorum.node.storage.log.SegmentFolder;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.io.IOException;
@@ -91,7 +92,11 @@ final class Restore {
         RestoreTarget.begin(options.dataDirectory(), options.logDirectory(), member.identity())) {
       JsonObject result = createState(file, target.folders().state());
       var identity = new LogIdentity(member.identity().clusterId(), member.identity().memberId());
-      DiskLog.create(target.folders().log(), LogOptions.DEFAULT, identity, InitialState.FOUNDED)
+      DiskLog.create(
+              new SegmentFolder(target.folders().log()),
+              LogOptions.DEFAULT,
+              identity,
+              InitialState.FOUNDED)
           .close();
       target.finish(result + "\n");
       return result;

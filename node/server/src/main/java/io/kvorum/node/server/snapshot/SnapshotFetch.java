@@ -18,6 +18,8 @@ import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerNetwork.SnapshotLine;
 import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.storage.disk.DiskReserve;
+import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -53,6 +55,7 @@ public final class SnapshotFetch {
 
   private final StateHolder home;
   private final Path folder;
+  private final DiskReserve reserve;
   private final PeerNetwork network;
   private final RaftStage raftStage;
   private final MemberCounters counters;
@@ -68,12 +71,14 @@ public final class SnapshotFetch {
   public SnapshotFetch(
       StateHolder home,
       Path folder,
+      DiskReserve reserve,
       PeerNetwork network,
       RaftStage raftStage,
       MemberCounters counters,
       Consumer<Throwable> onFailure) {
     this.home = home;
     this.folder = folder;
+    this.reserve = reserve;
     this.network = network;
     this.raftStage = raftStage;
     this.counters = counters;
@@ -162,7 +167,16 @@ public final class SnapshotFetch {
               .formatted(manifest.getFormat(), SnapshotSender.FORMAT),
           null);
     }
+    long bytes = manifest.getFilesList().stream().mapToLong(SnapshotFile::getSize).sum();
+    long room = DiskSpace.of(folder).freeBytes() + reserve.bytes();
+    if (bytes > room) {
+      closeSession(leader, manifest.getSnapshotId());
+      throw new IOException(
+          "the snapshot has %d bytes, but the disk of %s has room for %d; enlarge the volume, or replace the member"
+              .formatted(bytes, folder, room));
+    }
     Path target = folder.resolve(PREFIX + Long.toHexString(manifest.getSnapshotId()));
+    reserve.makeRoomFor(bytes);
     Files.createDirectories(target);
     for (SnapshotFile file : manifest.getFilesList()) {
       fetchFile(leader, manifest.getSnapshotId(), file, target);
@@ -187,6 +201,7 @@ public final class SnapshotFetch {
       while (channel.size() < file.getSize()) {
         long before = channel.size();
         try {
+
           receive(leader, snapshotId, file, channel);
         } catch (StatusRuntimeException broken) {
           LOG.info("fetching {} failed: {}", file.getName(), broken.getStatus());
@@ -266,6 +281,11 @@ public final class SnapshotFetch {
     }
     taken = path;
     return path;
+  }
+
+  public boolean isFetching() {
+    Thread running = worker;
+    return running != null && running.isAlive();
   }
 
   /// Aborts a running fetch.

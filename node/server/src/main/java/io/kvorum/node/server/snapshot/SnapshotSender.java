@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
@@ -108,11 +109,7 @@ public final class SnapshotSender implements SnapshotCalls {
   }
 
   private SnapshotManifest opened(MemberId reader, long atLeast) throws IOException {
-    sessions.forEach((id, session) -> {
-      if (session.isIdle() || session.reader.equals(reader)) {
-        end(id);
-      }
-    });
+    endSessions(session -> session.isIdle() || session.reader.equals(reader));
     if (sessions.size() >= MAX_SESSIONS) {
       throw Status.RESOURCE_EXHAUSTED
           .withDescription("%d members are already fetching snapshots".formatted(MAX_SESSIONS))
@@ -219,6 +216,19 @@ public final class SnapshotSender implements SnapshotCalls {
           end(request.getSnapshotId());
           client.onNext(CloseSnapshotReply.getDefaultInstance());
         });
+  }
+
+  /// Deletes the checkpoints of abandoned fetches, which keep replaced files on the disk.
+  public void endIdleSessions() {
+    endSessions(Session::isIdle);
+  }
+
+  private void endSessions(Predicate<Session> which) {
+    sessions.forEach((id, session) -> {
+      if (which.test(session)) {
+        end(id);
+      }
+    });
   }
 
   private void end(long id) {

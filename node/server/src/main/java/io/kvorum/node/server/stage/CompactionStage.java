@@ -81,6 +81,11 @@ public final class CompactionStage implements StateObserver {
     thread.wake();
   }
 
+  /// Checks again whether the disk has room for what holds keep.
+  public void checkHolds() {
+    thread.wake();
+  }
+
   /// Runs `done` when the compaction to this revision has physically finished.
   public void whenFinished(long revision, Runnable done) {
     synchronized (waiting) {
@@ -96,13 +101,14 @@ public final class CompactionStage implements StateObserver {
       flushedBytes = deletedBytes();
       onSwitched.run();
     }
+    long finishedBefore = compaction.finishedRevision();
     boolean removed = false;
     while (!closing && !stateReplaced && compaction.step(STEP_CHANGES)) {
       removed = true;
       LockSupport.parkNanos(PAUSE_NANOS);
     }
     List<Runnable> finished = takeFinished();
-    if (removed || !finished.isEmpty()) {
+    if (removed || compaction.finishedRevision() != finishedBefore || !finished.isEmpty()) {
       boolean worthAFlush = shouldFlush();
       // The current view still pins the removed rows, so refresh it before the flush.
       apply.refresh(() -> {

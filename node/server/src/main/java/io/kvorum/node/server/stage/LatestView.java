@@ -7,13 +7,11 @@ import io.kvorum.node.core.kv.read.ReadView;
 public final class LatestView {
   private volatile ReadView current;
   private volatile long revision;
-  private volatile long bytesInUse;
 
   /// Takes ownership of the first view.
   public LatestView(ReadView first) {
     this.current = first;
     this.revision = first.revision();
-    this.bytesInUse = first.bytesInUse();
   }
 
   /// Publishes a view, takes ownership of it, and closes the previous one. Only one thread
@@ -22,7 +20,7 @@ public final class LatestView {
     ReadView before = current;
     current = next;
     revision = next.revision();
-    bytesInUse = next.bytesInUse();
+
     before.close();
   }
 
@@ -56,13 +54,9 @@ public final class LatestView {
     return current.accounts();
   }
 
-  /// The cluster's feature level.
-  public int featureLevel() {
-    return current.featureLevel();
-  }
-
-  public long bytesInUse() {
-    return bytesInUse;
+  /// The newest view, not retained. Only the figures that it has in memory may be read.
+  public ReadView figures() {
+    return current;
   }
 
   /// Closes the view. Call it after the last reader has finished.

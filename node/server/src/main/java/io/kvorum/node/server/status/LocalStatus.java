@@ -24,6 +24,7 @@ public interface LocalStatus {
   /// @param leaderId 0 if no leader is known
   /// @param clusterVersion absent until the members have agreed on one
   /// @param pendingProposals requests that wait for their entry to be applied
+  /// @param liveBytes what would remain of `storeBytesInUse` if all history were compacted
   record Summary(
       long clusterId,
       long memberId,
@@ -45,7 +46,10 @@ public interface LocalStatus {
       long authRevision,
       int featureLevel,
       long unarchivedRevisions,
-      long heldBytes) {
+      long heldBytes,
+      long liveBytes,
+      long diskFreeBytes,
+      long diskTotalBytes) {
     public boolean leader() {
       return leaderId == memberId;
     }

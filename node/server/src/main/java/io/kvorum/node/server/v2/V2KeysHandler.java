@@ -112,7 +112,8 @@ final class V2KeysHandler extends BufferedBody {
   private boolean hasSpaceFor(V2Command command) {
     return command instanceof V2Command.Delete
         || command instanceof V2Command.CompareAndDelete
-        || parts.backend().bytesOnDisk() / 2 <= parts.backend().quotaBytes();
+        || (!parts.backend().isDiskFull()
+            && parts.backend().bytesOnDisk() / 2 <= parts.backend().quotaBytes());
   }
 
   private void change(KeysRequest.Change change) {

@@ -42,10 +42,11 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void unwritableParent_isAConfigurationError() {
+  void unwritableParent_isRefused() {
     assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/none"), Path.of("/proc/none/log")))
         .isInstanceOfSatisfying(
             StartFailure.class,
-            failure -> assertThat(failure.exitCode()).isIn(ExitCode.FATAL, ExitCode.DISK_FAILED));
+            failure ->
+                assertThat(failure.exitCode()).isIn(ExitCode.NO_PERMISSION, ExitCode.DISK_FAILED));
   }
 }

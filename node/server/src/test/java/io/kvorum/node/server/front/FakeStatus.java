@@ -40,7 +40,10 @@ final class FakeStatus implements LocalStatus {
         6,
         1,
         0,
-        0);
+        0,
+        1024,
+        3L << 30,
+        4L << 30);
   }
 
   @Override

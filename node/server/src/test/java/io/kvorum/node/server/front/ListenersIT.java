@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.port.Listener;
 import io.kvorum.testkit.Certificates;
@@ -131,9 +132,10 @@ final class ListenersIT {
               "--listen-peer-urls")) {
         assertThatThrownBy(() -> new FrontFixture("http", flag + "=" + url))
             .as(flag)
-            .isInstanceOf(StartFailure.class)
-            .hasMessageContaining("cannot listen on " + url)
-            .hasMessageContaining("stop the process that uses it, or choose another port");
+            .isInstanceOfSatisfying(
+                StartFailure.class,
+                failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.CANNOT_LISTEN))
+            .hasMessageContaining("cannot listen on " + url);
       }
     }
   }

@@ -46,17 +46,15 @@ public final class DiskLog implements AutoCloseable {
 
   /// Creates a log that begins after `start`.
   public static DiskLog create(
-      Path folder, LogOptions options, LogIdentity identity, LogPosition start) {
+      SegmentFolder folder, LogOptions options, LogIdentity identity, LogPosition start) {
     long salt = new SecureRandom().nextLong();
     return new DiskLog(
-        UNTIL_ASKED,
-        wanted -> Log.create(new SegmentFolder(folder), options, identity, salt, start, wanted));
+        UNTIL_ASKED, wanted -> Log.create(folder, options, identity, salt, start, wanted));
   }
 
   /// Opens the log; see `Log.open`.
-  public static DiskLog open(Path folder, LogOptions options, LogIdentity identity) {
-    return new DiskLog(
-        START_SECONDS, wanted -> Log.open(new SegmentFolder(folder), options, identity, wanted));
+  public static DiskLog open(SegmentFolder folder, LogOptions options, LogIdentity identity) {
+    return new DiskLog(START_SECONDS, wanted -> Log.open(folder, options, identity, wanted));
   }
 
   private DiskLog(long idleSeconds, Function<Runnable, Log> opening) {

@@ -8,6 +8,7 @@ import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.DiskFullException;
 import io.kvorum.node.core.log.SegmentFile;
 import io.kvorum.node.core.log.SegmentFiles;
+import io.kvorum.node.storage.disk.DiskSpace;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -36,20 +37,27 @@ public final class SegmentFolder implements SegmentFiles {
 
   private final Path folder;
   private final boolean writable;
+  private final Runnable beforeWriting;
 
   /// The directory must exist.
   public SegmentFolder(Path folder) {
-    this(folder, true);
+    this(folder, () -> {});
   }
 
-  private SegmentFolder(Path folder, boolean writable) {
+  /// @param beforeWriting called before a file is created, to make room on a full disk
+  public SegmentFolder(Path folder, Runnable beforeWriting) {
+    this(folder, true, beforeWriting);
+  }
+
+  private SegmentFolder(Path folder, boolean writable, Runnable beforeWriting) {
+    this.beforeWriting = beforeWriting;
     this.folder = folder;
     this.writable = writable;
   }
 
   /// A directory whose files are opened for reading only, as on a read-only mount.
   public static SegmentFolder forReading(Path folder) {
-    return new SegmentFolder(folder, false);
+    return new SegmentFolder(folder, false, () -> {});
   }
 
   @Override
@@ -67,7 +75,13 @@ public final class SegmentFolder implements SegmentFiles {
   }
 
   @Override
+  public boolean hasRoomFor(long bytes) {
+    return DiskSpace.of(folder).freeBytes() >= bytes;
+  }
+
+  @Override
   public SegmentFile create(String name) {
+    beforeWriting.run();
     return open("create", name, READ, WRITE, CREATE_NEW);
   }
 

@@ -14,11 +14,14 @@ import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.Env;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksObject;
+import org.rocksdb.SstFileManager;
 import org.rocksdb.TablePropertiesCollectorFactory;
 
 /// RocksDB's options, and the native objects that they own.
@@ -34,7 +37,18 @@ final class RocksOptions implements AutoCloseable {
 
   private static final int BACKGROUND_JOBS = 2;
 
-  private static final long TARGET_FILE_BYTES = 32 << 20;
+  /// The sizes of files and levels are meant for a disk of this size or more. On a smaller one they
+  /// shrink with it, because a merge needs room for a copy of all the files that it reads.
+  private static final long LARGE_DISK_BYTES = 4L << 30;
+
+  private static final int FILES_PER_DISK = 128;
+  private static final int FILES_OF_FIRST_LEVEL = 4;
+
+  /// On a small disk, writes slow down and stop when this many flushed files are not merged yet.
+  private static final int MANY_UNMERGED_FILES = 8;
+
+  private static final int MAX_UNMERGED_FILES = 12;
+
   private static final int KEPT_LOG_FILES = 2;
   private static final long LOG_FILE_BYTES = 4 << 20;
 
@@ -50,15 +64,22 @@ final class RocksOptions implements AutoCloseable {
   /// twice. After this delay, most such files are already compacted away.
   private static final int HISTORY_REWRITE_DELAY_SECONDS = 900;
 
+  /// RocksDB's limit on the size of all files fails a flush too, and only merges count a buffer
+  /// against it. So both are raised by far more than any disk holds.
+  private static final long MERGE_BUFFER_BYTES = 1L << 60;
+
   private final List<RocksObject> owned = new ArrayList<>();
   private final Cache cache;
+  private final SstFileManager files;
   final DBOptions db;
   final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
   RocksOptions(StoreSettings settings, AbstractEventListener listener) {
     cache = own(new LRUCache(settings.blockCacheBytes()));
+    files = own(fileManager());
     db =
         own(new DBOptions())
+            .setSstFileManager(files)
             .setCreateIfMissing(true)
             .setCreateMissingColumnFamilies(true)
             .setAtomicFlush(true)
@@ -83,6 +104,19 @@ final class RocksOptions implements AutoCloseable {
       }
       families.add(new ColumnFamilyDescriptor(name(space), family));
     }
+  }
+
+  private static SstFileManager fileManager() {
+    try {
+      return new SstFileManager(Env.getDefault());
+    } catch (RocksDBException e) {
+      throw StoreFailure.of("track the state's files", e);
+    }
+  }
+
+  void limitMerges(long bytes) {
+    files.setMaxAllowedSpaceUsage(MERGE_BUFFER_BYTES + files.getTotalSize() + bytes);
+    files.setCompactionBufferSize(MERGE_BUFFER_BYTES);
   }
 
   /// Keeps RocksDB from rewriting existing files in the background.
@@ -116,11 +150,21 @@ final class RocksOptions implements AutoCloseable {
             .setCacheIndexAndFilterBlocks(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)));
-    return own(new ColumnFamilyOptions(withDeletionTrigger(namedOptions(rewriteDelaySeconds))))
-        .setTableFormatConfig(table)
-        .setCompressionType(compression)
-        .setWriteBufferSize(settings.unflushedBytes())
-        .setTargetFileSizeBase(TARGET_FILE_BYTES);
+    long fileBytes = Math.min(settings.diskBytes(), LARGE_DISK_BYTES) / FILES_PER_DISK;
+    ColumnFamilyOptions family =
+        own(new ColumnFamilyOptions(withDeletionTrigger(namedOptions(rewriteDelaySeconds))))
+            .setTableFormatConfig(table)
+            .setCompressionType(compression)
+            .setWriteBufferSize(settings.unflushedBytes())
+            .setTargetFileSizeBase(fileBytes);
+    if (settings.diskBytes() < LARGE_DISK_BYTES) {
+      family
+          .setMaxBytesForLevelBase(FILES_OF_FIRST_LEVEL * fileBytes)
+          .setMaxCompactionBytes(2 * FILES_OF_FIRST_LEVEL * fileBytes)
+          .setLevel0SlowdownWritesTrigger(MANY_UNMERGED_FILES)
+          .setLevel0StopWritesTrigger(MAX_UNMERGED_FILES);
+    }
+    return family;
   }
 
   /// Only `Options` has a setter for the trigger, so the column family's options are derived from

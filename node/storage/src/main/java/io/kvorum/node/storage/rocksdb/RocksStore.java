@@ -1,16 +1,22 @@
 package io.kvorum.node.storage.rocksdb;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.WouldWaitException;
+import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractEventListener;
 import org.rocksdb.Checkpoint;
@@ -20,10 +26,13 @@ import org.rocksdb.CompactionJobInfo;
 import org.rocksdb.FlushJobInfo;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
+import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
@@ -46,6 +55,14 @@ public final class RocksStore implements KvStore {
 
   /// Readers finish within their requests; one that does not is a bug worth stopping for.
   private static final long CLOSE_TIMEOUT_MILLIS = 30_000;
+
+  /// How long a write waits for room on a full disk. RocksDB looks for room every five seconds.
+  private static final long FULL_DISK_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final long FULL_DISK_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /// Stands for the end of a range that has none.
+  private static final byte[] LAST_KEY = {-1, -1, -1, -1, -1, -1, -1, -1};
 
   /// Less unflushed data is not worth an early flush.
   private static final long MIN_EARLY_FLUSH_BYTES = 4 << 20;
@@ -104,7 +121,7 @@ public final class RocksStore implements KvStore {
   public static RocksStore open(
       Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
     RocksLibrary.load();
-    var events = new Events();
+    var events = new Events(settings.beforeWriting());
     return open(folder, new RocksOptions(settings, events), events, onFailure);
   }
 
@@ -113,7 +130,7 @@ public final class RocksStore implements KvStore {
   public static RocksStore openCopy(Path source, Path folder, StoreSettings settings) {
     RocksLibrary.load();
     LinkedCopy.create(source, folder);
-    var events = new Events();
+    var events = new Events(settings.beforeWriting());
     return open(folder, new RocksOptions(settings, events).withoutCompactions(), events, _ -> {});
   }
 
@@ -168,8 +185,8 @@ public final class RocksStore implements KvStore {
   public void write(Batch batch) {
     users.enter();
     try {
-      stopIfFailed();
-      write(batch, writeOptions);
+
+      awaitingRoom(() -> write(batch, writeOptions));
     } catch (RocksDBException e) {
       throw failed("write a batch", e);
     } finally {
@@ -189,12 +206,11 @@ public final class RocksStore implements KvStore {
   public void writeAtOnce(Batch batch) {
     users.enter();
     try {
-      if (hasBackgroundErrors()) {
-        throw new WouldWaitException();
-      }
+
       write(batch, withoutStall);
     } catch (RocksDBException e) {
-      throw isIncomplete(e) ? new WouldWaitException() : failed("write a batch", e);
+      // Nothing is written, so a thread that may wait can try again. It reports a failure.
+      throw new WouldWaitException();
     } finally {
       users.leave();
     }
@@ -209,24 +225,33 @@ public final class RocksStore implements KvStore {
     return e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete;
   }
 
-  private boolean hasBackgroundErrors() throws RocksDBException {
-    return db.getLongProperty("rocksdb.background-errors") != 0;
+  private interface Write {
+    void run() throws RocksDBException;
   }
 
-  /// RocksDB continues for a while after a background flush or compaction has failed, but this
-  /// member must stop. RocksDB's error listener is unusable, because it knows none of the reasons
-  /// that occur with the write-ahead log off. So this polls the error count, and flushes to get the
-  /// cause.
-  private void stopIfFailed() throws RocksDBException {
-    if (!hasBackgroundErrors()) {
-      return;
+  /// Repeats a write for a while if the disk is full.
+  private void awaitingRoom(Write write) throws RocksDBException {
+    long began = System.nanoTime();
+    while (true) {
+      try {
+        write.run();
+        return;
+      } catch (RocksDBException e) {
+        if (!mayPass(e) || System.nanoTime() - began > FULL_DISK_WAIT_NANOS) {
+          throw e;
+        }
+        events.beforeWriting.accept(events.unflushedBytes());
+        LockSupport.parkNanos(FULL_DISK_PAUSE_NANOS);
+      }
     }
-    flush();
-    throw reported(
-        new StoreFailure(
-            StoreFailure.Kind.FAILED_DISK,
-            "a flush or compaction in the background has failed",
-            null));
+  }
+
+  /// Whether the disk is full, or writes are stopped until a merge has caught up.
+  private static boolean mayPass(RocksDBException e) {
+    Status status = e.getStatus();
+    return status != null
+        && (status.getSubCode() == Status.SubCode.NoSpace
+            || status.getCode() == Status.Code.TryAgain);
   }
 
   @Override
@@ -250,9 +275,12 @@ public final class RocksStore implements KvStore {
   private void flush(boolean wait) {
     users.enter();
     try (var how = new FlushOptions().setWaitForFlush(wait).setAllowWriteStall(false)) {
-      db.flush(how, families);
+      awaitingRoom(() -> db.flush(how, families));
     } catch (RocksDBException e) {
-      throw failed("flush", e);
+      // A flush that nobody waits for is only an attempt to gain space.
+      if (wait || !mayPass(e)) {
+        throw failed("flush", e);
+      }
     } finally {
       users.leave();
     }
@@ -286,6 +314,32 @@ public final class RocksStore implements KvStore {
     return events.fileBytes + events.unflushedBytes();
   }
 
+  /// Starts no merge that needs more disk space than this. It would take the space of a flush.
+  public void limitMerges(long bytes) {
+    users.enter();
+    try {
+      options.limitMerges(bytes);
+    } finally {
+      users.leave();
+    }
+  }
+
+  /// Estimates the disk space of the current versions of a range of keys, flushed or not.
+  public long bytesOnDisk(KeyRange keys) {
+    Bytes end = keys.end();
+    users.enter();
+    try (var from = new Slice(keys.start().array());
+        var to = new Slice(end == null ? LAST_KEY : end.array())) {
+      return db.getApproximateSizes(
+              family(Space.LIVE),
+              List.of(new Range(from, to)),
+              SizeApproximationFlag.INCLUDE_FILES,
+              SizeApproximationFlag.INCLUDE_MEMTABLES)[0];
+    } finally {
+      users.leave();
+    }
+  }
+
   /// Rewrites all files without the deleted data, to free disk space at once. Reads and writes
   /// continue meanwhile.
   public void defragment() {
@@ -299,7 +353,7 @@ public final class RocksStore implements KvStore {
         db.compactRange(family, null, null, how);
       }
     } catch (RocksDBException e) {
-      throw failed("compact all files", e);
+      throw failedUnlessFull("compact all files", e);
     } finally {
       users.leave();
     }
@@ -311,7 +365,7 @@ public final class RocksStore implements KvStore {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
       checkpoint.createCheckpoint(folder.toString());
     } catch (RocksDBException e) {
-      throw failed("make a checkpoint in " + folder, e);
+      throw failedUnlessFull("make a checkpoint in " + folder, e);
     } finally {
       users.leave();
     }
@@ -396,6 +450,11 @@ public final class RocksStore implements KvStore {
     return reported(StoreFailure.of(operation, cause));
   }
 
+  /// For work that the member can do without: a lack of room for it does not stop the member.
+  private StoreFailure failedUnlessFull(String operation, RocksDBException cause) {
+    return mayPass(cause) ? StoreFailure.of(operation, cause) : failed(operation, cause);
+  }
+
   private StoreFailure reported(StoreFailure failure) {
     if (failed.compareAndSet(false, true)) {
       onFailure.accept(failure);
@@ -412,11 +471,15 @@ public final class RocksStore implements KvStore {
     private final AtomicBoolean filesChanged = new AtomicBoolean(true);
     private volatile long fileBytes;
 
-    Events() {
+    private final LongConsumer beforeWriting;
+
+    Events(LongConsumer beforeWriting) {
       super(
+          EnabledEventCallback.ON_COMPACTION_BEGIN,
           EnabledEventCallback.ON_FLUSH_BEGIN,
           EnabledEventCallback.ON_FLUSH_COMPLETED,
           EnabledEventCallback.ON_COMPACTION_COMPLETED);
+      this.beforeWriting = beforeWriting;
     }
 
     void written(long bytes) {
@@ -430,6 +493,13 @@ public final class RocksStore implements KvStore {
     @Override
     public void onFlushBegin(RocksDB db, FlushJobInfo info) {
       writtenAtFlush = written.get();
+      beforeWriting.accept(unflushedBytes());
+    }
+
+    @Override
+    public void onCompactionBegin(RocksDB db, CompactionJobInfo info) {
+      beforeWriting.accept(
+          info.inputFiles().stream().mapToLong(file -> new File(file).length()).sum());
     }
 
     @Override

@@ -1,12 +1,25 @@
 package io.kvorum.node.storage.rocksdb;
 
+import java.util.function.LongConsumer;
+
 /// The store's off-heap memory limits, for cached file blocks and for unflushed data. While a flush
 /// runs there may be twice the unflushed data.
 ///
 /// @param blockCacheBytes the cache of file blocks, their indexes and filters included
 /// @param unflushedBytes the amount of unflushed data that starts a flush
 /// @param maxOpenFiles how many files the store keeps open
-public record StoreSettings(long blockCacheBytes, long unflushedBytes, int maxOpenFiles) {
+/// @param diskBytes the size of the disk; a small one gets small files and merges
+/// @param beforeWriting told the size of files before they are written, to make room on a full disk
+
+public record StoreSettings(
+    long blockCacheBytes,
+    long unflushedBytes,
+    int maxOpenFiles,
+    long diskBytes,
+    LongConsumer beforeWriting) {
+
+  /// A flush takes at most one part in this many of the disk.
+  private static final int FLUSHES_PER_DISK = 64;
 
   private static final long MEBIBYTE = 1 << 20;
   private static final int DEFAULT_OPEN_FILES = 1_024;
@@ -56,12 +69,18 @@ public record StoreSettings(long blockCacheBytes, long unflushedBytes, int maxOp
   }
 
   public StoreSettings(long blockCacheBytes, long unflushedBytes) {
-    this(blockCacheBytes, unflushedBytes, DEFAULT_OPEN_FILES);
+    this(blockCacheBytes, unflushedBytes, DEFAULT_OPEN_FILES, Long.MAX_VALUE, _ -> {});
   }
 
   /// Returns a copy with another limit on open files.
   public StoreSettings withMaxOpenFiles(int files) {
-    return new StoreSettings(blockCacheBytes, unflushedBytes, files);
+    return new StoreSettings(blockCacheBytes, unflushedBytes, files, diskBytes, beforeWriting);
+  }
+
+  /// Returns a copy that fits a disk of this size.
+  public StoreSettings onDisk(long totalBytes, LongConsumer makeRoom) {
+    long unflushed = Math.clamp(totalBytes / FLUSHES_PER_DISK, MEBIBYTE, unflushedBytes);
+    return new StoreSettings(blockCacheBytes, unflushed, maxOpenFiles, totalBytes, makeRoom);
   }
 
   public StoreSettings {

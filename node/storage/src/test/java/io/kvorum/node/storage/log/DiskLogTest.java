@@ -39,7 +39,8 @@ class DiskLogTest {
   @Test
   void whatWasSyncedIsThereAfterReopening() {
     List<Entry> written = new ArrayList<>();
-    try (DiskLog keeper = DiskLog.create(folder, SMALL, IDENTITY, LogPosition.ZERO)) {
+    try (DiskLog keeper =
+        DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO)) {
       for (int batch = 0; batch < 200; batch++) {
         List<Entry> entries = entries(written.size() + 1, 1 + batch % 7, 300);
         written.addAll(entries);
@@ -49,7 +50,7 @@ class DiskLogTest {
     }
 
     assertThat(DiskLog.isIn(folder)).isTrue();
-    try (DiskLog keeper = DiskLog.open(folder, SMALL, IDENTITY)) {
+    try (DiskLog keeper = DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY)) {
       assertThat(keeper.log().recovered().hardState())
           .isEqualTo(new HardState(1, new MemberId(2), written.size()));
       assertThat(keeper.log().entries(1, written.size() + 1, Long.MAX_VALUE)).isEqualTo(written);
@@ -59,7 +60,7 @@ class DiskLogTest {
   /// The log holds all keys, and its folder may be open to others.
   @Test
   void filesAreReadableByTheirOwnerAlone() throws IOException {
-    DiskLog.create(folder, SMALL, IDENTITY, LogPosition.ZERO).close();
+    DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO).close();
     try (Stream<Path> files = Files.list(folder)) {
       assertThat(files.toList())
           .isNotEmpty()
@@ -72,11 +73,12 @@ class DiskLogTest {
   @Test
   void anEntryLargerThanASegmentGetsALargerOne() {
     Entry large = entries(1, 1, 300_000).getFirst();
-    try (DiskLog keeper = DiskLog.create(folder, SMALL, IDENTITY, LogPosition.ZERO)) {
+    try (DiskLog keeper =
+        DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO)) {
       keeper.log().append(List.of(large), null);
       keeper.log().sync();
     }
-    try (DiskLog keeper = DiskLog.open(folder, SMALL, IDENTITY)) {
+    try (DiskLog keeper = DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY)) {
       assertThat(keeper.log().entries(1, 2, 1)).containsExactly(large);
     }
   }
@@ -84,11 +86,12 @@ class DiskLogTest {
   @Test
   void aVeryLargeAppendBecomesSeveralRecords() {
     List<Entry> many = entries(1, 40, 200_000);
-    try (DiskLog keeper = DiskLog.create(folder, LogOptions.DEFAULT, IDENTITY, LogPosition.ZERO)) {
+    try (DiskLog keeper =
+        DiskLog.create(new SegmentFolder(folder), LogOptions.DEFAULT, IDENTITY, LogPosition.ZERO)) {
       keeper.log().append(many, new HardState(1, MemberId.NONE, 40));
       keeper.log().sync();
     }
-    try (DiskLog keeper = DiskLog.open(folder, SMALL, IDENTITY)) {
+    try (DiskLog keeper = DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY)) {
       assertThat(keeper.log().entries(1, 41, Long.MAX_VALUE)).isEqualTo(many);
       assertThat(keeper.log().recovered().hardState().commit()).isEqualTo(40);
     }
@@ -98,7 +101,8 @@ class DiskLogTest {
   /// the right ones or none.
   @Test
   void readingWhileSegmentsAreRecycledNeverSeesOtherEntries() throws Exception {
-    try (DiskLog keeper = DiskLog.create(folder, SMALL, IDENTITY, LogPosition.ZERO)) {
+    try (DiskLog keeper =
+        DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO)) {
       Log log = keeper.log();
       var done = new AtomicBoolean();
       var failure = new AtomicReference<@Nullable Throwable>();
@@ -139,7 +143,8 @@ class DiskLogTest {
 
   @Test
   void damageNamesFileAndOffset() throws IOException {
-    try (DiskLog keeper = DiskLog.create(folder, SMALL, IDENTITY, LogPosition.ZERO)) {
+    try (DiskLog keeper =
+        DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO)) {
       keeper.log().append(entries(1, 3, 100), null);
       keeper.log().sync();
     }
@@ -148,23 +153,24 @@ class DiskLogTest {
       file.seek(600);
       file.write(0x77);
     }
-    assertThatThrownBy(() -> DiskLog.open(folder, SMALL, IDENTITY))
+    assertThatThrownBy(() -> DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY))
         .isInstanceOf(DamagedLogException.class)
         .hasMessageContaining(segment + " at offset 512");
   }
 
   @Test
   void whatCannotBeUsedIsNamedWithTheOperation() throws IOException {
-    assertThatThrownBy(
-            () -> DiskLog.create(folder.resolve("none"), SMALL, IDENTITY, LogPosition.ZERO))
+    assertThatThrownBy(() ->
+            DiskLog.create(
+                new SegmentFolder(folder.resolve("none")), SMALL, IDENTITY, LogPosition.ZERO))
         .isInstanceOf(DiskFailedException.class)
         .hasMessage("cannot list " + folder.resolve("none") + ": no such file");
 
-    DiskLog.create(folder, SMALL, IDENTITY, LogPosition.ZERO).close();
+    DiskLog.create(new SegmentFolder(folder), SMALL, IDENTITY, LogPosition.ZERO).close();
     Path segment = folder.resolve("0000000000000001.log");
     Files.delete(segment);
     Files.createDirectory(segment);
-    assertThatThrownBy(() -> DiskLog.open(folder, SMALL, IDENTITY))
+    assertThatThrownBy(() -> DiskLog.open(new SegmentFolder(folder), SMALL, IDENTITY))
         .isInstanceOf(DiskFailedException.class)
         .hasMessage("cannot open " + segment + ": Is a directory");
   }

@@ -51,7 +51,11 @@ final class LogSpeed {
     var log = new ArrayList<Long>();
     var raw = new ArrayList<Long>();
     try (DiskLog keeper =
-            DiskLog.create(logFolder, LogOptions.DEFAULT, new LogIdentity(1, 2), LogPosition.ZERO);
+            DiskLog.create(
+                new SegmentFolder(logFolder),
+                LogOptions.DEFAULT,
+                new LogIdentity(1, 2),
+                LogPosition.ZERO);
         FileChannel file = zeroedFile(folder.resolve("raw"))) {
       Step rawStep = rawStep(file, batch);
       Step logStep = logStep(keeper, batch);

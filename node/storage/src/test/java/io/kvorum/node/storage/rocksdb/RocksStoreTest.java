@@ -168,7 +168,7 @@ final class RocksStoreTest {
   /// More files than may be open, and more rows than the cache holds.
   @Test
   void cachedReads_areRightOrRefuse_whateverIsInMemory() {
-    StoreSettings tight = new StoreSettings(1 << 20, 1 << 20, 20);
+    StoreSettings tight = new StoreSettings(1 << 20, 1 << 20).withMaxOpenFiles(20);
     RocksStore store = RocksStore.open(folder.resolve("db"), tight, _ -> {});
     String filling = "x".repeat(1_000);
     for (int i = 0; i < 6_000; i += 2) {

@@ -234,7 +234,8 @@ final class CommandApplier {
     if (changesKeys && isRaised(Alarm.Type.CORRUPT)) {
       return new Outcome.Corrupt();
     }
-    return Quota.cost(command) > 0 && isRaised(Alarm.Type.NO_SPACE) ? new Outcome.NoSpace() : null;
+    boolean isFull = isRaised(Alarm.Type.NO_SPACE) || isRaised(Alarm.Type.NO_SPACE_MEASURED);
+    return isFull && Quota.cost(command) > 0 ? new Outcome.NoSpace() : null;
   }
 
   private boolean isRaised(Alarm.Type type) {
@@ -345,6 +346,13 @@ final class CommandApplier {
 
   private List<Alarm> activate(Alarm alarm) {
     if (alarm.type() == Alarm.Type.NONE) {
+      return List.of();
+    }
+    // Clients see one NOSPACE for a member. That of a person outlasts the measured one.
+    if (alarm.type() == Alarm.Type.NO_SPACE) {
+      deactivate(new Alarm(alarm.memberId(), Alarm.Type.NO_SPACE_MEASURED));
+    } else if (alarm.type() == Alarm.Type.NO_SPACE_MEASURED
+        && alarms.contains(new Alarm(alarm.memberId(), Alarm.Type.NO_SPACE))) {
       return List.of();
     }
     if (alarms.add(alarm)) {

@@ -39,7 +39,7 @@ public final class HistoryImport {
   private KeyCounts counts;
 
   private long changesBytes;
-  private long bytesAdded;
+  private AppliedState sizes = AppliedState.INITIAL;
   private long revision = 1;
 
   public HistoryImport(KvStore store) {
@@ -101,11 +101,7 @@ public final class HistoryImport {
     }
     Invariant.check(
         currentRevision >= revision, "no change is in the future", currentRevision, revision);
-    AppliedState state =
-        AppliedState.INITIAL
-            .atRevision(currentRevision)
-            .compacted(compacted.compactRevision())
-            .withBytesAdded(bytesAdded);
+    AppliedState state = sizes.atRevision(currentRevision).compacted(compacted.compactRevision());
     long removed = Math.min(compacted.removedUpTo(), compacted.compactRevision());
     KvStore.Batch batch = store.newBatch();
     state.write(batch);
@@ -127,7 +123,7 @@ public final class HistoryImport {
   }
 
   private void write(List<Lease> leases) {
-    var workspace = new Workspace(store, counts, bytesAdded, BOUNDS);
+    var workspace = new Workspace(store, counts, sizes, BOUNDS);
     var isNew = new BitSet(changes.size());
     var toRead = new ArrayList<byte[]>();
     for (int i = 0; i < changes.size(); i++) {
@@ -152,7 +148,7 @@ public final class HistoryImport {
     leases.forEach(workspace::putLease);
     workspace.commitRows();
     counts = workspace.counts();
-    bytesAdded = workspace.bytesAdded();
+    sizes = workspace.withBytes(sizes);
     changes.clear();
     changesBytes = 0;
   }

@@ -76,7 +76,7 @@ public final class KvStateMachine {
   }
 
   private Workspace workspace() {
-    return new Workspace(store, counts, state.bytesAdded(), bounds);
+    return new Workspace(store, counts, state, bounds);
   }
 
   private void commit(Workspace workspace, CommandApplier applier) {
@@ -85,7 +85,7 @@ public final class KvStateMachine {
   }
 
   private void adopt(Workspace workspace, CommandApplier applier) {
-    state = applier.state().withBytesAdded(workspace.bytesAdded());
+    state = workspace.withBytes(applier.state());
     alarms = applier.alarms();
     counts = workspace.counts();
     accounts = applier.accounts();

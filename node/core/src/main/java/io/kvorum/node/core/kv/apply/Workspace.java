@@ -81,6 +81,7 @@ final class Workspace implements Keyspace {
   private @Nullable CachedReader cached;
   private KvStore.Batch batch;
   private long bytesAdded;
+  private long bytesObsolete;
   private boolean attachmentsChanged;
 
   /// Null once there were too many to hold.
@@ -99,11 +100,12 @@ final class Workspace implements Keyspace {
   /// The key counts of the store, without the buffered changes.
   private KeyCounts committed;
 
-  Workspace(KvStore store, KeyCounts counts, long bytesAdded, ApplyBounds bounds) {
+  Workspace(KvStore store, KeyCounts counts, AppliedState state, ApplyBounds bounds) {
     this.store = store;
     this.bounds = bounds;
     this.counts = new KeyCounts.Edit(counts);
-    this.bytesAdded = bytesAdded;
+    bytesAdded = state.bytesAdded();
+    bytesObsolete = state.bytesObsolete();
     committed = counts;
     batch = store.newBatch();
     v2 = V2Store.over(store);
@@ -134,8 +136,9 @@ final class Workspace implements Keyspace {
     return counts.counts();
   }
 
-  long bytesAdded() {
-    return bytesAdded;
+  /// Returns the state with the sizes that include the changes so far.
+  AppliedState withBytes(AppliedState state) {
+    return state.withBytes(bytesAdded, bytesObsolete);
   }
 
   /// Whether it is time to commit.
@@ -188,7 +191,7 @@ final class Workspace implements Keyspace {
     writeChangedCells();
     v2.drainTo(batch);
     committed = counts.write(batch, this);
-    state.withBytesAdded(bytesAdded).write(batch);
+    withBytes(state).write(batch);
   }
 
   /// Writes the buffered changes without the key counts and the state, for an import that writes
@@ -348,10 +351,12 @@ final class Workspace implements Keyspace {
   void keepDeletion(Bytes key, long main, int sub) {
     batch.put(Space.VERSIONS, Rows.versionKey(key, main, sub), Rows.NOTHING);
     recordChange(key, main, sub, HistoryRow.Kind.DELETE, 0);
+    bytesObsolete += Rows.cost(key, 0);
   }
 
   private void keepVersion(Bytes key, StoredVersion old) {
     batch.put(Space.VERSIONS, Rows.versionKey(key, old.mod(), old.sub()), Rows.version(old));
+    bytesObsolete += Rows.cost(key, old.value().length());
   }
 
   private void recordChange(Bytes key, long main, int sub, HistoryRow.Kind kind, int valueBytes) {

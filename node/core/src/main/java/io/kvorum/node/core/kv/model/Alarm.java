@@ -12,11 +12,17 @@ public record Alarm(long memberId, Type type) implements Comparable<Alarm> {
     CORRUPT,
     /// This member's state differs from the majority's, so it stops and the others continue.
     /// Clients see the alarm as CORRUPT.
-    CORRUPT_MEMBER;
+    CORRUPT_MEMBER,
+
+    /// The member itself has found that space is short, and ends the alarm when it no longer is.
+    /// Clients see the alarm as NO_SPACE.
+    NO_SPACE_MEASURED;
 
     /// Whether this type matches the one in a client's request.
     public boolean matches(Type asked) {
-      return this == asked || (this == CORRUPT_MEMBER && asked == CORRUPT);
+      return this == asked
+          || (this == CORRUPT_MEMBER && asked == CORRUPT)
+          || (this == NO_SPACE_MEASURED && asked == NO_SPACE);
     }
   }
 

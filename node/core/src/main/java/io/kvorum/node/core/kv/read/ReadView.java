@@ -96,6 +96,16 @@ public final class ReadView implements AutoCloseable {
     return BASE_BYTES + state.bytesAdded() - facts.bytesRemoved();
   }
 
+  /// What would remain of [#bytesInUse] if all history were compacted.
+  public long liveBytes() {
+    return BASE_BYTES + state.bytesAdded() - state.bytesObsolete();
+  }
+
+  /// The size of all history so far, whether it is compacted or not. It never shrinks.
+  public long obsoleteBytes() {
+    return state.bytesObsolete();
+  }
+
   /// The number of keys that exist.
   public long keys() {
     return present.counts().total();

@@ -10,20 +10,22 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 /// Invariant: `compactRevision <= revision`. Neither of them decreases, nor does the feature level.
 ///
 /// @param bytesAdded the cost of all versions ever written, see `Rows.cost`
+/// @param bytesObsolete the cost of those that were replaced or deleted since, and of tombstones
 public record AppliedState(
     long appliedIndex,
     long appliedTerm,
     long revision,
     long compactRevision,
     int featureLevel,
-    long bytesAdded) {
+    long bytesAdded,
+    long bytesObsolete) {
 
   /// A new store: the first write gets revision 2, and the feature level is 1.
-  public static final AppliedState INITIAL = new AppliedState(0, 0, 1, -1, 1, 0);
+  public static final AppliedState INITIAL = new AppliedState(0, 0, 1, -1, 1, 0, 0);
 
   private static final byte[] KEY = Rows.meta('s', Rows.NOTHING);
   private static final int FORMAT = 1;
-  private static final int ROW_BYTES = 45;
+  private static final int ROW_BYTES = 53;
 
   public AppliedState {
     Invariant.check(
@@ -44,31 +46,45 @@ public record AppliedState(
   public void write(KvStore.Batch batch) {
     var writer = new ByteWriter(ROW_BYTES);
     writer.u8(FORMAT).i64(appliedIndex).i64(appliedTerm).i64(revision).i64(compactRevision);
-    batch.put(Space.META, KEY, writer.i32(featureLevel).i64(bytesAdded).toArray());
+    batch.put(
+        Space.META, KEY, writer.i32(featureLevel).i64(bytesAdded).i64(bytesObsolete).toArray());
   }
 
   public AppliedState applied(long index, long term) {
-    return new AppliedState(index, term, revision, compactRevision, featureLevel, bytesAdded);
+    return new AppliedState(
+        index, term, revision, compactRevision, featureLevel, bytesAdded, bytesObsolete);
   }
 
   public AppliedState atRevision(long newRevision) {
     return new AppliedState(
-        appliedIndex, appliedTerm, newRevision, compactRevision, featureLevel, bytesAdded);
+        appliedIndex,
+        appliedTerm,
+        newRevision,
+        compactRevision,
+        featureLevel,
+        bytesAdded,
+        bytesObsolete);
   }
 
   public AppliedState compacted(long newCompactRevision) {
     return new AppliedState(
-        appliedIndex, appliedTerm, revision, newCompactRevision, featureLevel, bytesAdded);
+        appliedIndex,
+        appliedTerm,
+        revision,
+        newCompactRevision,
+        featureLevel,
+        bytesAdded,
+        bytesObsolete);
   }
 
   public AppliedState atFeatureLevel(int level) {
     return new AppliedState(
-        appliedIndex, appliedTerm, revision, compactRevision, level, bytesAdded);
+        appliedIndex, appliedTerm, revision, compactRevision, level, bytesAdded, bytesObsolete);
   }
 
-  public AppliedState withBytesAdded(long bytes) {
+  public AppliedState withBytes(long added, long obsolete) {
     return new AppliedState(
-        appliedIndex, appliedTerm, revision, compactRevision, featureLevel, bytes);
+        appliedIndex, appliedTerm, revision, compactRevision, featureLevel, added, obsolete);
   }
 
   private static AppliedState decode(byte[] row) {
@@ -77,7 +93,13 @@ public record AppliedState(
     Invariant.check(format == FORMAT, "the state row has a known format", format, FORMAT);
     var state =
         new AppliedState(
-            reader.i64(), reader.i64(), reader.i64(), reader.i64(), reader.i32(), reader.i64());
+            reader.i64(),
+            reader.i64(),
+            reader.i64(),
+            reader.i64(),
+            reader.i32(),
+            reader.i64(),
+            reader.i64());
     reader.end();
     return state;
   }

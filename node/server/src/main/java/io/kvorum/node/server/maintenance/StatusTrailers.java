@@ -1,0 +1,41 @@
+package io.kvorum.node.server.maintenance;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.kvorum.node.server.status.LocalStatus;
+
+/// Answers the request header `kvorum-version` with trailers for what etcd's Status response has no
+/// field for. The version in that response is that of the etcd API, not of the product.
+public record StatusTrailers(String version, LocalStatus member) implements ServerInterceptor {
+  private static final Metadata.Key<String> VERSION = key("kvorum-version");
+
+  @Override
+  public <Q, S> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+    if (!headers.containsKey(VERSION)) {
+      return next.startCall(call, headers);
+    }
+    LocalStatus.Summary summary = member.currentStatus();
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void close(Status status, Metadata trailers) {
+            trailers.put(VERSION, version);
+            trailers.put(key("kvorum-feature-level"), Integer.toString(summary.featureLevel()));
+            trailers.put(key("kvorum-live-bytes"), Long.toString(summary.liveBytes()));
+            trailers.put(key("kvorum-disk-free-bytes"), Long.toString(summary.diskFreeBytes()));
+            trailers.put(key("kvorum-disk-total-bytes"), Long.toString(summary.diskTotalBytes()));
+            super.close(status, trailers);
+          }
+        },
+        headers);
+  }
+
+  private static Metadata.Key<String> key(String name) {
+    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+  }
+}

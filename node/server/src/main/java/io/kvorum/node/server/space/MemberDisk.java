@@ -1,0 +1,101 @@
+package io.kvorum.node.server.space;
+
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.storage.disk.DiskReserve;
+import io.kvorum.node.storage.disk.DiskSpace;
+import io.kvorum.node.storage.rocksdb.RocksStore;
+import java.nio.file.Path;
+
+/// The disk space that a member has for new data.
+///
+/// A deletion copies the values into the history before their files can go. So the space for a copy
+/// of all current values does not count as free, or a full store could not be emptied.
+public final class MemberDisk {
+  /// A large store does not give up half of its disk. It may have to be emptied in parts.
+  private static final long MAX_COPY_BYTES = 1 << 30;
+
+  /// The log keeps entries for slow followers in up to one part in this many of its disk.
+  private static final int LOGS_PER_DISK = 16;
+
+  private final Path state;
+  private final Path log;
+  private final StateHolder stateHolder;
+  private final DiskReserve reserve;
+  private volatile Measurement latest;
+
+  /// @param actual the state's disk as it is
+  /// @param usable the fuller disk of state and log, without the space for the copy
+  /// @param liveBytes the disk space of the current values
+  record Measurement(DiskSpace actual, DiskSpace usable, long liveBytes, long reserveBytes) {}
+
+  public MemberDisk(MemberConfig.Folders folders, StateHolder stateHolder, DiskReserve reserve) {
+    state = folders.state();
+    log = folders.log();
+    this.stateHolder = stateHolder;
+    this.reserve = reserve;
+    DiskSpace actual = DiskSpace.of(state);
+    latest = new Measurement(actual, actual, 0, 0);
+  }
+
+  /// The space for new data, as last measured.
+  public DiskSpace latest() {
+    return latest.usable();
+  }
+
+  /// How much of its disk the log may take.
+  public long maxLogBytes() {
+    DiskSpace disk = DiskSpace.of(log);
+    return Math.min(disk.totalBytes() / LOGS_PER_DISK, disk.freeBytes() / 2);
+  }
+
+  /// @param liveBytes the size of the current values, before compression
+  Measurement measure(long liveBytes) {
+    DiskSpace actual = DiskSpace.of(state);
+    long reserveBytes = reserve.bytes();
+    RocksStore store = stateHolder.current().store();
+    store.limitMerges(
+        actual.freeBytes()
+            + reserveBytes
+            - Math.min(actual.flushBytes(), (actual.freeBytes() + reserveBytes) / 4));
+    long live = Math.min(liveBytes, store.bytesOnDisk(KeyRange.ALL));
+    // The copy may use the reserve.
+    long copy = Math.max(0, Math.min(live, MAX_COPY_BYTES) - reserveBytes);
+    var ofState = new DiskSpace(Math.max(0, actual.freeBytes() - copy), actual.totalBytes());
+    DiskSpace ofLog = DiskSpace.of(log);
+    boolean isLogFuller =
+        ofLog.spareBytes() < ofLog.marginBytes() && ofLog.spareBytes() < ofState.spareBytes();
+    var now = new Measurement(actual, isLogFuller ? ofLog : ofState, live, reserveBytes);
+    latest = now;
+    return now;
+  }
+
+  void maybeGrowReserve(long stateBytes) {
+    reserve.maybeGrow(stateBytes);
+  }
+
+  /// Whether the disk can take the copy of what a command deletes.
+  boolean hasRoomForDeletions(Command command) {
+    Measurement now = latest;
+    long room = now.actual().freeBytes() + now.reserveBytes();
+    // Merges need room too, or the deleted values would stay on the disk.
+    long limit = Math.max(room / 4, room - now.actual().marginBytes() + now.actual().flushBytes());
+    return now.liveBytes() <= limit || deletedBytes(command) <= limit;
+  }
+
+  private long deletedBytes(Object request) {
+    return switch (request) {
+      case Command.OnBehalf(_, Command inner) -> deletedBytes(inner);
+      case Command.DeleteRange(Bytes key, Bytes rangeEnd, _) ->
+          stateHolder.current().store().bytesOnDisk(KeyRange.of(key, rangeEnd));
+      case Command.Txn txn ->
+          Math.max(
+              txn.success().stream().mapToLong(this::deletedBytes).sum(),
+              txn.failure().stream().mapToLong(this::deletedBytes).sum());
+      default -> 0;
+    };
+  }
+}

@@ -1,0 +1,294 @@
+package io.kvorum.node.server.space;
+
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.Quota;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.runtime.config.Retention;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.stage.LatestView;
+import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.storage.disk.DiskSpace;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Measures the store and its disk on a thread of its own, and does what [HistoryPressure],
+/// [SpaceAlarm] and [WriteGate] decide. Every member does so, because their disks may differ.
+public final class SpaceGuard implements Admission.Space {
+  private static final Logger LOG = LoggerFactory.getLogger(SpaceGuard.class);
+  private static final long INTERVAL_MILLIS = 100;
+  private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
+
+  /// A write reaches the disk several times: in the log, as a value, as history and in merges.
+  private static final int WRITE_AMPLIFICATION = 4;
+
+  /// A fetched snapshot is on the disk beside the old state for about this long.
+  private static final long INSTALLATION_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /// Waiting writes may use one part in this many of the heap.
+  private static final int WAITING_SHARE_OF_HEAP = 8;
+
+  private final Backend backend;
+  private final Parts parts;
+  private final Alarm own;
+  private final SpaceAlarm alarm;
+  private final @Nullable HistoryPressure pressure;
+  private final WriteGate<Write> gate =
+      new WriteGate<>(
+          Runtime.getRuntime().maxMemory() / WAITING_SHARE_OF_HEAP, write -> write.call().isOpen());
+  private final AtomicBoolean changingAlarm = new AtomicBoolean();
+  private final AtomicBoolean compacting = new AtomicBoolean();
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("space").daemon().factory());
+
+  /// Confined to the timer's thread.
+  private long lastWrittenBytes;
+
+  private long lastLookNanos = System.nanoTime();
+  private long lastFetchNanos = System.nanoTime() - INSTALLATION_NANOS;
+
+  /// The parts that the guard works with.
+  ///
+  /// @param isFetching whether the member fetches a snapshot
+  /// @param freeSpace gives up what the member keeps for others, as far as the disk needs it
+  public record Parts(
+      LatestView views,
+      MemberDisk disk,
+      BooleanSupplier isFetching,
+      Runnable freeSpace,
+      Consumer<Throwable> onFailure) {}
+
+  private record Write(UnaryCall<?> call, Runnable proceed) {}
+
+  public SpaceGuard(Backend backend, Retention retention, Parts parts) {
+    this.backend = backend;
+    this.parts = parts;
+    own = new Alarm(backend.memberId(), Alarm.Type.NO_SPACE_MEASURED);
+    alarm = new SpaceAlarm(backend.quotaBytes(), System.nanoTime());
+    pressure =
+        retention instanceof Retention.Pressure(Duration window)
+            ? new HistoryPressure(window, backend.quotaBytes())
+            : null;
+  }
+
+  public void start() {
+    timer.execute(() -> reportingFailure(this::recallHistory));
+    var _ =
+        timer.scheduleWithFixedDelay(
+            () -> reportingFailure(this::look), 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public void whenRoomFor(Command command, UnaryCall<?> call, Runnable proceed) {
+    long cost = Quota.cost(command);
+    ReadView figures = parts.views().figures();
+    if (!parts.disk().hasRoomForDeletions(command)) {
+      call.fail(ApiError.DELETION_TOO_LARGE);
+    } else if (cost == 0) {
+      proceed.run();
+    } else if (isAlarmed(figures)) {
+      // The state machine would refuse it too, but only after it has taken space in the log.
+      call.fail(ApiError.NO_SPACE);
+    } else if (usedBytes(figures) > backend.quotaBytes() - cost) {
+      alarm.refused(cost, System.nanoTime());
+      changeAlarm(Alarm.Action.ACTIVATE, "the store has reached its quota");
+      call.fail(ApiError.NO_SPACE);
+    } else {
+      switch (gate.offer(new Write(call, proceed), cost)) {
+        case PASSES -> proceed.run();
+        case WAITS -> backend.counters().writesDelayed.increment();
+        case TOO_MANY -> call.fail(ApiError.TOO_MANY_REQUESTS);
+      }
+    }
+  }
+
+  /// Whether a NOSPACE is raised for a real lack of space. That of a person hides this member's
+  /// own.
+  private boolean isAlarmed(ReadView view) {
+    for (Alarm raised : view.alarms()) {
+      if (raised.type() == own.type()
+          || (raised.type() == Alarm.Type.NO_SPACE && backend.isDiskFull())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// Under pressure, history is no reason to refuse a write: it goes as soon as it is old enough.
+  private long usedBytes(ReadView view) {
+    return pressure == null ? view.bytesInUse() : view.liveBytes();
+  }
+
+  private void reportingFailure(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException failure) {
+      parts.onFailure().accept(failure);
+    }
+  }
+
+  /// Learns the age of the stored history from the revision clock. Otherwise all of it would count
+  /// as young after a restart. The clock knows no sizes, so all revisions count as equal.
+  private void recallHistory() {
+    HistoryPressure history = pressure;
+    if (history == null) {
+      return;
+    }
+    long nowNanos = System.nanoTime();
+    long nowMillis = System.currentTimeMillis();
+    try (ReadView view = backend.retainView()) {
+      long first = Math.max(0, view.compactRevision());
+      double bytesEach =
+          (double) (view.bytesInUse() - view.liveBytes()) / Math.max(1, view.revision() - first);
+      view.archive()
+          .forEachNote(
+              first,
+              view.revision(),
+              note -> {
+                long ageNanos =
+                    TimeUnit.MILLISECONDS.toNanos(Math.max(0, nowMillis - note.unixMillis()));
+                long laterBytes = (long) ((view.revision() - note.revision()) * bytesEach);
+                history.add(
+                    new HistoryPressure.Sample(
+                        nowNanos - ageNanos, note.revision(), view.obsoleteBytes() - laterBytes));
+              });
+    }
+  }
+
+  private void look() {
+    try (ReadView view = backend.retainView()) {
+      long nowNanos = System.nanoTime();
+      MemberDisk.Measurement disk = parts.disk().measure(view.liveBytes());
+      if (parts.isFetching().getAsBoolean()) {
+        lastFetchNanos = nowNanos;
+      }
+      if (nowNanos - lastFetchNanos >= INSTALLATION_NANOS) {
+        parts.disk().maybeGrowReserve(backend.bytesOnDisk());
+        followAlarm(nowNanos, view, disk);
+      }
+      if (disk.usable().spareBytes() < disk.usable().marginBytes() / 2) {
+        parts.freeSpace().run();
+      }
+      pace(nowNanos, view, disk.usable(), relieve(nowNanos, view, disk.usable()));
+    }
+  }
+
+  /// A learner does not stop the cluster's writes for its own disk, because nobody depends on it.
+  private void followAlarm(long nowNanos, ReadView view, MemberDisk.Measurement disk) {
+    boolean isRaised = view.alarms().contains(own);
+    boolean isWanted =
+        alarm.step(
+            nowNanos, isRaised, usedBytes(view), disk.usable(), disk.actual().isNearlyFull());
+    if (isRaised && !isWanted) {
+      changeAlarm(Alarm.Action.DEACTIVATE, "there is room again");
+    } else if (isWanted && !isRaised && !backend.isLearner()) {
+      changeAlarm(
+          Alarm.Action.ACTIVATE,
+          "the disk has only %d of %d bytes free for new data"
+              .formatted(disk.usable().freeBytes(), disk.usable().totalBytes()));
+    }
+  }
+
+  private void changeAlarm(Alarm.Action action, String cause) {
+    boolean isRaisedByHand =
+        backend.alarms().contains(new Alarm(own.memberId(), Alarm.Type.NO_SPACE));
+    if (!isRaisedByHand) {
+      proposeOneAtATime(
+          changingAlarm,
+          new Command.AlarmRequest(action, own.memberId(), own.type()),
+          () ->
+              LOG.warn(
+                  "the alarm NOSPACE {}: {}",
+                  action == Alarm.Action.ACTIVATE ? "is raised" : "has ended",
+                  cause));
+    }
+  }
+
+  private HistoryPressure.Relief relieve(long nowNanos, ReadView view, DiskSpace disk) {
+    if (pressure == null) {
+      return HistoryPressure.Relief.NONE;
+    }
+    var usage =
+        new HistoryPressure.Usage(
+            view.revision(),
+            view.compactRevision(),
+            view.liveBytes(),
+            view.bytesInUse() - view.liveBytes(),
+            view.obsoleteBytes(),
+            backend.bytesOnDisk(),
+            disk);
+    HistoryPressure.Relief relief = pressure.step(nowNanos, usage, isAlarmed(view));
+    // The sizes show the gain of a compaction only when it has finished.
+    if (relief.compactTo().isPresent() && view.removedUpTo() >= view.compactRevision()) {
+      long revision = relief.compactTo().getAsLong();
+      proposeOneAtATime(
+          compacting,
+          new Command.Compact(revision),
+          () -> LOG.info("auto compaction compacted to revision {}", revision));
+    }
+    return relief;
+  }
+
+  /// A proposal that fails is made again by a later look.
+  private void proposeOneAtATime(AtomicBoolean underWay, Command command, Runnable onSuccess) {
+    if (underWay.compareAndSet(false, true)) {
+      backend.propose(
+          command,
+          new PendingCall() {
+            @Override
+            protected void answered(Answer answer) {
+              if (answer instanceof Answer.Applied(Outcome.Success _)) {
+                onSuccess.run();
+              }
+              underWay.set(false);
+            }
+          });
+    }
+  }
+
+  private void pace(long nowNanos, ReadView view, DiskSpace disk, HistoryPressure.Relief relief) {
+    long written = view.liveBytes() + view.obsoleteBytes();
+    long sinceLast = lastWrittenBytes == 0 ? 0 : written - lastWrittenBytes;
+    lastWrittenBytes = written;
+    double seconds = (nowNanos - lastLookNanos) / 1e9;
+    lastLookNanos = nowNanos;
+    if (isAlarmed(view)) {
+      gate.refill(WriteGate.Allowance.UNLIMITED, 0)
+          .forEach(write -> write.call().fail(ApiError.NO_SPACE));
+      return;
+    }
+    int members = Math.max(1, backend.cluster().membership().voters().size());
+    var allowance =
+        new WriteGate.Allowance(
+            disk.spareBytes() / WRITE_AMPLIFICATION / members,
+            relief.burstBytes() / members,
+            relief.bytesPerSecond() * seconds,
+            members);
+    gate.refill(allowance, sinceLast).forEach(write -> write.proceed().run());
+  }
+
+  /// Stops measuring and lets the waiting writes pass, so that they get an answer.
+  public void close() {
+    timer.shutdown();
+    try {
+      var _ = timer.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    gate.refill(WriteGate.Allowance.UNLIMITED, 0).forEach(write -> write.proceed().run());
+  }
+}

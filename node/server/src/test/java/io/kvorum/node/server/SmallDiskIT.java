@@ -1,0 +1,162 @@
+package io.kvorum.node.server;
+
+import static io.kvorum.node.server.Calls.bytes;
+import static io.kvorum.node.server.Calls.delete;
+import static io.kvorum.node.server.Calls.errorOf;
+import static io.kvorum.node.server.Calls.put;
+import static io.kvorum.node.server.Calls.range;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.proto.etcd.CompactionRequest;
+import io.kvorum.node.proto.etcd.DeleteRangeRequest;
+import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Retention;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A member on a real file system of 300 MiB, with a larger quota and values of 1 MB.
+@Tag("store")
+final class SmallDiskIT {
+  private static final String NO_SPACE = "RESOURCE_EXHAUSTED " + ApiError.NO_SPACE.text();
+
+  private final SplittableRandom random = new SplittableRandom(1);
+  @TempDir private Path folder;
+
+  @BeforeEach
+  void mount() {
+    Program.Result mounted =
+        Program.command("mount", "-t", "tmpfs", "-o", "size=300m", "tmpfs", folder.toString())
+            .run(LocalCluster.BOUND);
+    if (mounted.exitCode() != 0) {
+      Program.skipTest("mounting a file system needs root");
+    }
+  }
+
+  @AfterEach
+  void unmount() {
+    Program.command("umount", "--lazy", folder.toString()).run(LocalCluster.BOUND);
+  }
+
+  @Test
+  void fullStore_canBeEmptiedAtOnce_andServesAgain() {
+    try (var cluster = LocalCluster.started(folder, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      int keys = 0;
+      while (write(node, keys).equals("OK")) {
+        keys++;
+      }
+      assertThat(write(node, keys)).isEqualTo(NO_SPACE);
+      assertThat(keys).isGreaterThan(100);
+
+      assertThat(deleteAll(node)).isEqualTo("OK");
+      compact(node);
+
+      awaitAlarms(node, 0);
+      assertThat(write(node, 0)).isEqualTo("OK");
+    }
+  }
+
+  @Test
+  void diskThatAStrangerFills_stillServesAStartReadsAndDeletions() throws IOException {
+    try (var cluster = LocalCluster.started(folder, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      for (int key = 0; key < 40; key++) {
+        assertThat(write(node, key)).isEqualTo("OK");
+      }
+      Await.until(
+          "the reserve is made",
+          LocalCluster.BOUND,
+          () -> folder.resolve("m1/RESERVE").toFile().length() > 30 << 20);
+      fillDisk();
+      awaitAlarms(node, 1);
+
+      assertThat(write(node, 0)).isEqualTo(NO_SPACE);
+
+      assertThat(deleteAll(node)).endsWith(ApiError.DELETION_TOO_LARGE.text());
+      for (int key = 0; key < 5; key++) {
+        assertThat(delete(node, "k" + key)).isOne();
+      }
+      compact(node);
+
+      // Now it also takes what the member has given up of its reserve.
+      node.kill();
+      fillDisk();
+      node.resume();
+      node.awaitOpen();
+      assertThat(range(node, "k39").getKvsCount()).isOne();
+
+      Files.delete(folder.resolve("stranger"));
+      awaitAlarms(node, 0);
+      put(node, "k", "v");
+    }
+  }
+
+  @Test
+  void pressure_servesOverwritesOfTwiceTheDisk() {
+    var retention = new Retention.Pressure(Duration.ofSeconds(2));
+    try (var cluster =
+        LocalCluster.of(folder, 1)
+            .withLimits(new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, retention, 0))) {
+      LocalCluster.Node node = cluster.node(1);
+      node.found();
+      node.awaitOpen();
+      for (int i = 0; i < 630; i++) {
+        assertThat(write(node, i % 10)).as("write %d", i).isEqualTo("OK");
+      }
+    }
+  }
+
+  private String write(LocalCluster.Node node, int key) {
+    var value = new byte[1_000_000];
+    random.nextBytes(value);
+    var request =
+        PutRequest.newBuilder().setKey(bytes("k" + key)).setValue(ByteString.copyFrom(value));
+    return errorOf(() -> node.kv().put(request.build()));
+  }
+
+  private static String deleteAll(LocalCluster.Node node) {
+    var request = DeleteRangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l"));
+    return errorOf(() -> node.kv().deleteRange(request.build()));
+  }
+
+  private static void compact(LocalCluster.Node node) {
+    long revision = node.status().currentStatus().revision();
+    var _ =
+        node.kv()
+            .compact(
+                CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+  }
+
+  /// The stranger takes what is free now, and not what the member gives up meanwhile.
+  private void fillDisk() {
+    Program.command(
+            "dd",
+            "if=/dev/zero",
+            "of=" + folder.resolve("stranger"),
+            "bs=4K",
+            "count=" + folder.toFile().getUsableSpace() / 4096,
+            "oflag=append",
+            "conv=notrunc")
+        .run(LocalCluster.BOUND);
+  }
+
+  private static void awaitAlarms(LocalCluster.Node node, int count) {
+    Await.until(
+        "there are " + count + " alarms",
+        LocalCluster.BOUND,
+        () -> node.status().currentStatus().alarms().size() == count);
+  }
+}

@@ -1,0 +1,137 @@
+package io.kvorum.node.server.space;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.storage.disk.DiskSpace;
+import io.kvorum.testkit.Seeds;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// The rules for space, on a clock that the test advances.
+final class SpaceRulesTest {
+  private static final long MEBIBYTE = 1 << 20;
+  private static final long TICK_NANOS = 100_000_000;
+  private static final int WINDOW_TICKS = 1_200;
+  private static final Duration WINDOW = Duration.ofNanos(WINDOW_TICKS * TICK_NANOS);
+  private static final long QUOTA = 512 * MEBIBYTE;
+  private static final long LIVE = 50 * MEBIBYTE;
+  private static final int MEMBERS = 3;
+
+  /// Each member has one client that writes as fast as it may, or now and then pauses. The limit is
+  /// either the quota or the disk.
+  @Test
+  void greedyClients_neitherFillTheStore_norLoseTheWindow_norWaitLong() {
+    Seeds.forEach(
+        8,
+        random -> {
+          long valueBytes = random.nextLong(20_000, 200_000);
+          boolean isDiskSmall = random.nextBoolean();
+          long diskBytes = isDiskSmall ? QUOTA : 100 * QUOTA;
+          var pressure = new HistoryPressure(WINDOW, QUOTA);
+          var gates = new ArrayList<WriteGate<Integer>>();
+          for (int i = 0; i < MEMBERS; i++) {
+            gates.add(new WriteGate<>(QUOTA, _ -> true));
+          }
+          var isWaiting = new boolean[MEMBERS];
+          var revisions = new ArrayList<>(List.of(0L));
+          long revision = 0;
+          long compacted = 0;
+          for (int tick = 1; tick < 6 * WINDOW_TICKS; tick++) {
+            long history = (revision - compacted) * valueBytes;
+            var disk = new DiskSpace(diskBytes - LIVE - history, diskBytes);
+            var usage =
+                new HistoryPressure.Usage(
+                    revision,
+                    compacted,
+                    LIVE,
+                    history,
+                    revision * valueBytes,
+                    LIVE + history,
+                    disk);
+            HistoryPressure.Relief relief = pressure.step(tick * TICK_NANOS, usage, false);
+            compacted = relief.compactTo().orElse(compacted);
+            assertThat(compacted)
+                .isLessThanOrEqualTo(revisions.get(Math.max(0, tick - 1 - WINDOW_TICKS)));
+            assertThat(LIVE + history).isLessThan(isDiskSmall ? diskBytes / 2 : QUOTA * 85 / 100);
+            if (relief.compactTo().isPresent()) {
+              assertThat(LIVE + history).isGreaterThan(isDiskSmall ? diskBytes / 3 : QUOTA * 3 / 4);
+            }
+
+            var allowance =
+                new WriteGate.Allowance(
+                    Long.MAX_VALUE,
+                    relief.burstBytes() / MEMBERS,
+                    relief.bytesPerSecond() / 10,
+                    MEMBERS);
+            long written = (revision - revisions.get(Math.max(0, tick - 2))) * valueBytes;
+            boolean pauses = tick / (WINDOW_TICKS / 2) == 5;
+            for (int i = 0; i < MEMBERS; i++) {
+              WriteGate<Integer> gate = gates.get(i);
+              for (int since : gate.refill(allowance, written)) {
+                assertThat(tick - since).as("ticks of waiting").isLessThan(20);
+                isWaiting[i] = false;
+                revision++;
+              }
+              while (!pauses && !isWaiting[i]) {
+                isWaiting[i] = gate.offer(tick, valueBytes) == WriteGate.Offer.WAITS;
+                revision += isWaiting[i] ? 0 : 1;
+              }
+            }
+            revisions.add(revision);
+          }
+          assertThat(revision * valueBytes).isGreaterThan(isDiskSmall ? QUOTA : 3 * QUOTA);
+        });
+  }
+
+  @Test
+  void gate_passesSmallWritesFirst_dropsAbandonedOnes_andIsBounded() {
+    var gate = new WriteGate<String>(2_000, write -> !write.equals("abandoned"));
+    gate.refill(new WriteGate.Allowance(0, 0, 0, 1), 0);
+    gate.offer("large", 1_000);
+    gate.offer("abandoned", 999);
+    gate.offer("small", 1);
+
+    assertThat(gate.offer("late", 1)).isEqualTo(WriteGate.Offer.TOO_MANY);
+    assertThat(gate.refill(WriteGate.Allowance.UNLIMITED, 0)).containsExactly("small", "large");
+  }
+
+  @Test
+  void diskAlarm_waitsForRoom_andEndsOnlyWellAboveTheMargin() {
+    var alarm = new SpaceAlarm(QUOTA, 0);
+    long[] freeEachSecond = {99, 99, 101, 99, 99, 99, 101, 149, 149, 151, 151, 101, 49};
+    var raised = new StringBuilder("-");
+    for (int i = 0; i < freeEachSecond.length; i++) {
+      var disk = new DiskSpace(freeEachSecond[i], 800);
+      boolean isRaised = raised.charAt(i) == '!';
+      raised.append(
+          alarm.step((i + 1) * 10L * TICK_NANOS, isRaised, 0, disk, disk.isNearlyFull())
+              ? '!'
+              : '-');
+    }
+    assertThat(raised).hasToString("------!!!!---!");
+  }
+
+  /// A snapshot brings all the bytes that the cluster has ever written.
+  @Test
+  void gate_forgetsADebtThatCannotBePaid() {
+    var gate = new WriteGate<String>(2_000, _ -> true);
+    var allowance = new WriteGate.Allowance(Long.MAX_VALUE, 0, 300, 3);
+    gate.refill(allowance, 1L << 40);
+    for (int i = 0; i < 1_000; i++) {
+      gate.refill(allowance, 0);
+    }
+    gate.offer("beyond its own share", 1_000);
+    assertThat(gate.offer("next", 1)).isEqualTo(WriteGate.Offer.PASSES);
+  }
+
+  @Test
+  void quotaAlarm_staysUntilTheRefusedWriteFitsWell() {
+    var alarm = new SpaceAlarm(1_000, 0);
+    alarm.refused(300, 0);
+
+    assertThat(alarm.step(100 * TICK_NANOS, true, 690, DiskSpace.PLENTY, false)).isTrue();
+    assertThat(alarm.step(200 * TICK_NANOS, true, 640, DiskSpace.PLENTY, false)).isFalse();
+  }
+}

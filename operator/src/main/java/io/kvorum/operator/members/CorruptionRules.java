@@ -1,0 +1,94 @@
+package io.kvorum.operator.members;
+
+import io.kvorum.operator.model.ListedMember;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreAlarm;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// Ends the alarm CORRUPT. The alarm says that two members differ, but the one that it names may be
+/// the sound one. So the operator compares all voters, and removes those that differ from a quorum.
+public final class CorruptionRules {
+  private static final String DIFFERS = "its data differs from the majority's";
+
+  private CorruptionRules() {}
+
+  public static Optional<Step> next(Situation s) {
+    if (alarms(s).findAny().isEmpty() || !allAreHashed(s) || soundHash(s).isEmpty()) {
+      return Optional.empty();
+    }
+    Optional<ListedMember> wrong = differing(s);
+    if (wrong.isEmpty()) {
+      return alarms(s)
+          .<Step>map(alarm ->
+              new Step.Disarm(alarm, "all voters have the same data, so the alarm CORRUPT ends"))
+          .findFirst();
+    }
+    return wrong
+        .filter(listed -> mayRemove(s, listed))
+        .map(listed -> MembershipRules.removeReplaced(s, listed, DIFFERS, DIFFERS));
+  }
+
+  /// What keeps the operator from ending the alarm, and what the owner can do.
+  public static Optional<String> obstacle(Situation s) {
+    if (!allAreHashed(s)) {
+      return Optional.empty();
+    }
+    return soundHash(s).isEmpty()
+        ? Optional.of(
+            "no quorum has the same data; restore a backup into a new cluster, or accept the data with etcdctl alarm disarm")
+        : differing(s)
+            .filter(listed -> !mayRemove(s, listed))
+            .map(listed ->
+                "the data of %s differs from the majority's; run %s"
+                    .formatted(
+                        listed.name(),
+                        listed.member() == null
+                            ? "etcdctl member remove " + listed.entry().id()
+                            : s.naming().kubectl("kvorum replace", listed.name())));
+  }
+
+  /// What the operator does about the alarm.
+  public static String outlook(Situation s) {
+    return differing(s)
+        .map(listed ->
+            "the data of %s differs from the majority's, and the operator is replacing it"
+                .formatted(listed.name()))
+        .orElse("the operator ends it when all voters respond and have the same data");
+  }
+
+  private static boolean mayRemove(Situation s, ListedMember listed) {
+    return listed.member() != null
+        && (s.desired().failurePolicy().replaceAutomatically() || s.isToBeReplaced(listed));
+  }
+
+  private static Optional<ListedMember> differing(Situation s) {
+    return soundHash(s)
+        .filter(_ -> allAreHashed(s))
+        .flatMap(
+            sound -> s.voters().stream().filter(listed -> !hash(listed).equals(sound)).findFirst());
+  }
+
+  private static Optional<String> soundHash(Situation s) {
+    List<String> hashes = s.voters().stream().map(CorruptionRules::hash).toList();
+    return hashes.stream()
+        .filter(hash -> Collections.frequency(hashes, hash) >= Situation.quorum(hashes.size()))
+        .findFirst();
+  }
+
+  private static boolean allAreHashed(Situation s) {
+    return !s.voters().isEmpty() && s.voters().stream().noneMatch(listed -> hash(listed).isEmpty());
+  }
+
+  private static String hash(ListedMember listed) {
+    return listed.healthy() && listed.health() instanceof MemberHealth.Up up ? up.dataHash() : "";
+  }
+
+  private static Stream<StoreAlarm> alarms(Situation s) {
+    return s.observed().alarms().stream().filter(alarm -> alarm.type() == StoreAlarm.Type.CORRUPT);
+  }
+}

@@ -1,0 +1,104 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.ChangeType;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/// The replacement of a healthy voter that would be better off elsewhere. Its successor joins
+/// before it leaves.
+///
+/// @param why completes "replaces MEMBER because"
+/// @param optional whether the spec is met without it. Such a move is given up if it meets an
+///   obstacle, and is tried again later.
+
+public record Move(ListedMember voter, String why, Spread.Avoided avoided, boolean optional) {
+  /// The time between a move that was given up and the next attempt.
+  private static final Duration RETRY_INTERVAL = Duration.ofHours(1);
+
+  /// The move that is due. Failures and rolling restarts go first.
+  static Optional<Move> of(Situation s) {
+    if (s.desired().replicas() == 0
+        || s.healthyVoters() < s.voters().size()
+        || !s.observed().refused().acceptsPod()
+        || awaitsRestart(s)) {
+      return Optional.empty();
+    }
+    List<ListedMember> own = s.ownVoters().stream().sorted(Comparator.comparing(s::leads)).toList();
+    return ofVolume(s, own)
+        .or(() ->
+            s.desired().failurePolicy().replaceAutomatically() && nextAttempt(s).isEmpty()
+                ? ofUnready(s, own).or(() -> ofCrowded(s, own))
+                : Optional.empty());
+  }
+
+  /// When moves are tried again, if the last one was given up a short while ago.
+  public static Optional<Instant> nextAttempt(Situation s) {
+    return Optional.ofNullable(s.clusterRecord().lastFailedMove())
+        .filter(failed ->
+            Duration.between(failed, s.observed().now()).abs().compareTo(RETRY_INTERVAL) < 0)
+        .map(failed -> failed.plus(RETRY_INTERVAL));
+  }
+
+  private static boolean awaitsRestart(Situation s) {
+    return s.operation().filter(o -> o.type() == ChangeType.UPDATE_MEMBER).isPresent()
+        || (s.ownVoters().stream()
+                .map(Move::member)
+                .anyMatch(member ->
+                    member.pod() instanceof PodState.Present pod && s.isOutdated(member, pod))
+            && MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now()));
+  }
+
+  private static Optional<Move> ofVolume(Situation s, List<ListedMember> own) {
+    return own.stream()
+        .filter(listed -> member(listed).hasOutdatedVolume() && s.dataFits())
+        .findFirst()
+        .map(listed ->
+            new Move(
+                listed, "its volume does not match spec.storage", Spread.Avoided.NOTHING, false));
+  }
+
+  /// It has a leader but serves no client, for example because its disk is too slow. If several are
+  /// unready, the cause is not their own. Its successor does not count: it is not ready yet when it
+  /// is promoted.
+  private static Optional<Move> ofUnready(Situation s, List<ListedMember> own) {
+    List<ListedMember> unready =
+        own.stream()
+            .filter(listed ->
+                !listed.ready() && !s.operationIs(ChangeType.REPLACE_MEMBER, listed.name()))
+            .toList();
+    return unready.stream()
+        .findFirst()
+        .filter(listed ->
+            unready.size() == 1 && own.size() > 1 && member(listed).has(PodState.Trouble.UNREADY))
+        .map(listed -> new Move(listed, "it does not become ready", Spread.Avoided.NOTHING, true));
+  }
+
+  /// Once the successor votes, the surplus voter is taken from the fullest place.
+  private static Optional<Move> ofCrowded(Situation s, List<ListedMember> own) {
+    if (own.size() != s.size() || !own.stream().allMatch(ListedMember::ready)) {
+      return Optional.empty();
+    }
+    Spread spread = s.spread();
+    return own.stream()
+        .sorted(Comparator.comparing(Move::member, spread.fullestFirst()))
+        .flatMap(listed ->
+            spread.betterPlace(member(listed)).stream()
+                .map(place ->
+                    new Move(
+                        listed,
+                        spread.onNode(member(listed).node()) > 1
+                            ? "it shares node " + member(listed).node()
+                            : "zone " + listed.zone() + " has too many voters",
+                        place,
+                        true)))
+        .findFirst();
+  }
+
+  private static ObservedMember member(ListedMember own) {
+    return Objects.requireNonNull(own.member());
+  }
+}

@@ -1,0 +1,32 @@
+package io.kvorum.operator.jobs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// What the owner of a resource reads, where `ctl` has advised a flag.
+final class JobFieldsTest {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          RESTORE  | s3://a holds several clusters; choose a cluster ID (--cluster-id): c1, c2 | s3://a holds several clusters; choose a cluster ID (spec.bootstrap.restore.clusterID): c1, c2
+          RESTORE  | the newest is 7 (--revision 7)                          | the newest is 7 (spec.bootstrap.restore.at.revision: 7)
+          RESTORE  | x does not exist; `ctl backup list` shows them          | x does not exist
+          RESTORE  | missing hash but --skip-hash-check=false: it was copied (then use --skip-hash-check) | missing hash: it was copied
+          BACKUP   | cannot write to /w: full; choose another --work-dir     | cannot write to /w: full; choose another spec.job.workVolume
+          BACKUP   | take this one over (--take-over) if that owner is gone  | take this one over if that owner is gone
+          BACKUP   | s3://a--b/c: denied; try --a-later-flag; ask its owner  | s3://a--b/c: denied; ask its owner
+          BACKUP   | Job j failed: x; see kubectl describe job j -n team     | Job j failed: x; see kubectl describe job j -n team
+          RECOVERY | Job j failed: x; see kubectl describe job j -n team     | Job j failed: x
+          RECOVERY | Job j ran out of memory; raise it in job.resources      | Job j ran out of memory; raise it in spec.recoverQuorum.job.resources
+          RECOVERY | 301; set the region to eu-1                             | 301; set spec.recoverQuorum.saveTo.s3.region to eu-1
+          RECOVERY | no data in /d: --data-dir is the directory with member/ | no data in /d
+          """)
+  void advice_namesFields(JobFields fields, String message, String expected) {
+    assertThat(fields.translate(message)).isEqualTo(expected);
+  }
+}

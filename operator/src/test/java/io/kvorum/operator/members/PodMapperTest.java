@@ -1,0 +1,81 @@
+package io.kvorum.operator.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.model.NodeView;
+import io.kvorum.operator.model.PodState;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// What the operator reads in Pods and Nodes. It is one o'clock.
+final class PodMapperTest {
+  private static final Instant NOW = Instant.parse("2030-01-01T01:00:00Z");
+
+  private static <T> T parse(String yaml, Class<T> type) {
+    return Serialization.unmarshal(yaml.replaceAll("@(\\d\\d)", "'2030-01-01T00:$1:00Z'"), type);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          ready: true, state: {running: {startedAt: @59}}, lastState: {terminated: {exitCode: 70, startedAt: @55, finishedAt: @56}}  | 7 NONE exit code 70
+          state: {running: {startedAt: @59}}, lastState: {terminated: {exitCode: 137, startedAt: @01, finishedAt: @58, message: hi}} | 1 NONE exit code 137
+          ready: true, state: {running: {startedAt: @40}}, lastState: {terminated: {exitCode: 137, reason: OOMKilled}}               | 0 NONE
+          state: {running: {startedAt: @40}}, lastState: {terminated: {exitCode: 137, reason: OOMKilled}}                            | 0 UNREADY
+          state: {waiting: {reason: CrashLoopBackOff, message: back-off}}, lastState: {terminated: {exitCode: 77, message: "a\\nb\\n"}} | 7 NONE exit code 77: b
+          state: {terminated: {exitCode: 1, message: '{"level":"fatal","msg":"cannot start","error":"no log"}'}}                    | 7 NONE exit code 1: cannot start: no log
+          """)
+  void restartsAndLastWords_countWhileRunsAreShort(String container, String expected) {
+    Pod pod =
+        parse(
+            "metadata: {uid: u}\nstatus: {containerStatuses: [{name: store, restartCount: 7, %s}]}"
+                .formatted(container),
+            Pod.class);
+
+    PodState.Present state = PodMapper.state(Demo.settings(""), pod, Map.of(), NOW);
+
+    assertThat(
+            "%d %s %s"
+                .formatted(
+                    state.restarts(),
+                    state.trouble(),
+                    PodMapper.messageOf(pod).or(() -> PodMapper.lastWords(pod, NOW)).orElse(""))
+                .strip())
+        .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {}                                         | {}                                          | true
+          {}                                         | {nodeSelector: {pool: b}}                   | false
+          {unschedulable: true}                      | {}                                          | false
+          {taints: [{key: k, effect: NoSchedule}]}   | {}                                          | false
+          {taints: [{key: k, effect: NoSchedule}]}   | {tolerations: [{key: k, operator: Exists}]} | true
+          {}                                         | {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: NotIn, values: [a]}]}]}}}} | false
+          """)
+  void node_isOpenIfThePodMayGoThere(String spec, String pod, boolean open) {
+    Node node =
+        parse(
+            "metadata: {name: n, labels: {pool: a}}\nspec: %s\nstatus: {conditions: [{type: Ready, status: 'True', lastTransitionTime: @00}]}"
+                .formatted(spec),
+            Node.class);
+
+    assertThat(NodeMapper.views(List.of(node), parse("---\n" + pod, PodSpec.class), NOW).values())
+        .singleElement()
+        .returns(open, NodeView::open);
+  }
+}
