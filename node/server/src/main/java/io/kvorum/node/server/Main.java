@@ -31,6 +31,7 @@ public final class Main {
       Logs.openIfClosed();
       code = ProcessExit.logReason(StopReasons.ofDefect(defect));
     }
+    System.out.flush();
     ProcessExit.now(code.code());
   }
 

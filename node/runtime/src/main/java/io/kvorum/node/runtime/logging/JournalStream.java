@@ -1,5 +1,7 @@
 package io.kvorum.node.runtime.logging;
 
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
@@ -15,18 +17,17 @@ final class JournalStream extends OutputStream {
   }
 
   @Override
-  public void write(int one) {
+  public void write(int one) throws IOException {
     write(new byte[] {(byte) one}, 0, 1);
   }
 
   @Override
-  public void write(byte[] bytes, int from, int length) {
+  public void write(byte[] bytes, int from, int length) throws IOException {
     byte[] message = Arrays.copyOfRange(bytes, from, from + length);
     try {
       UnixDatagram.send(socket, message);
     } catch (IOException e) {
-      System.err.write(message, 0, length);
-      System.err.flush();
+      new FileOutputStream(FileDescriptor.err).write(message);
     }
   }
 }

@@ -4,7 +4,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.encoder.Encoder;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import java.io.FileDescriptor;
@@ -15,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.LogManager;
 import org.slf4j.LoggerFactory;
@@ -37,6 +39,14 @@ public final class Logs {
 
   private static final String JOURNAL = "systemd/journal";
   private static final String JOURNAL_SOCKET = "/run/systemd/journal/socket";
+
+  private static final List<LogQueue> QUEUES = new CopyOnWriteArrayList<>();
+
+  /// Guards the two fields below. Nobody holds it while waiting for an output.
+  private static final ReentrantLock ORDER = new ReentrantLock();
+
+  private static boolean isEnding;
+  private static boolean hasEnded;
 
   private Logs() {}
 
@@ -71,46 +81,71 @@ public final class Logs {
   /// Runs `lastLine` and drops all that is logged afterwards. People and Kubernetes look for the
   /// reason of an exit in the last line, but other threads log until the process ends.
   public static void endWith(Runnable lastLine) {
-    Output.WRITING.lock();
+    ORDER.lock();
     try {
-      Output.hasEnded = false;
+      hasEnded = true;
+      isEnding = true;
       lastLine.run();
     } finally {
-      Output.hasEnded = true;
-      Output.WRITING.unlock();
+      isEnding = false;
+      ORDER.unlock();
     }
   }
 
-  private static OutputStreamAppender<ILoggingEvent> appender(
-      LoggerContext context, boolean console, String output) {
+  /// Waits until the outputs have taken all lines.
+  ///
+  /// @param nanos how long to wait for ordinary lines
+  /// @param reasonNanos how long to wait for those of [#endWith]
+  public static void flush(long nanos, long reasonNanos) {
+    long start = System.nanoTime();
+    try {
+      for (LogQueue queue : QUEUES) {
+        queue.awaitEmpty(start + nanos);
+        queue.keepOnlyReason();
+      }
+      for (LogQueue queue : QUEUES) {
+        queue.awaitEmpty(start + reasonNanos);
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /// How many lines the outputs could not take.
+  public static long droppedLines() {
+    return LogQueue.DROPPED.sum();
+  }
+
+  private static Output appender(LoggerContext context, boolean console, String output) {
     var lines = new LineEncoder(console);
-    var encoder = output.equals(JOURNAL) ? new JournalEncoder(lines) : lines;
-    encoder.setContext(context);
-    encoder.start();
-    var appender = new Output();
+    LogQueue queue = LogQueue.start(output, stream(output));
+    QUEUES.add(queue);
+    var appender = new Output(output.equals(JOURNAL) ? new JournalEncoder(lines) : lines, queue);
     appender.setContext(context);
-    appender.setName(output);
-    appender.setEncoder(encoder);
-    appender.setImmediateFlush(true);
-    appender.setOutputStream(stream(output));
     appender.start();
     return appender;
   }
 
-  /// Serializes writes, and drops them once the log has ended.
-  private static final class Output extends OutputStreamAppender<ILoggingEvent> {
-    private static final ReentrantLock WRITING = new ReentrantLock();
-    private static boolean hasEnded;
+  /// Encodes each line on the thread that logs it, and queues it unless the log has ended.
+  private static final class Output extends UnsynchronizedAppenderBase<ILoggingEvent> {
+    private final Encoder<ILoggingEvent> encoder;
+    private final LogQueue queue;
+
+    Output(Encoder<ILoggingEvent> encoder, LogQueue queue) {
+      this.encoder = encoder;
+      this.queue = queue;
+    }
 
     @Override
     protected void append(ILoggingEvent event) {
-      WRITING.lock();
+      byte[] line = encoder.encode(event);
+      ORDER.lock();
       try {
-        if (!hasEnded) {
-          super.append(event);
+        if (isEnding || !hasEnded) {
+          queue.add(line, isEnding);
         }
       } finally {
-        WRITING.unlock();
+        ORDER.unlock();
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.kvorum.node.runtime.metrics;
 
 import io.kvorum.node.runtime.limits.OpenFiles;
+import io.kvorum.node.runtime.logging.Logs;
 import io.kvorum.node.runtime.logging.RefusalLog;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
@@ -40,6 +41,11 @@ public final class ProcessMetrics {
             callback.call((double) refusals.count(), refusals.what());
           }
         })
+        .register(registry);
+    CounterWithCallback.builder()
+        .name("kvorum_log_lines_dropped_total")
+        .help("Lines that an output of the log could not take.")
+        .callback(callback -> callback.call((double) Logs.droppedLines()))
         .register(registry);
     gauge(registry, "process_resident_memory_bytes", "Resident memory.", () -> kilobytes("VmRSS:"));
     gauge(registry, "process_virtual_memory_bytes", "Virtual memory.", () -> kilobytes("VmSize:"));

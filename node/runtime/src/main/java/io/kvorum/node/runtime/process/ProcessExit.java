@@ -26,7 +26,7 @@ public final class ProcessExit {
   /// The time limit for a graceful shutdown. It is below Kubernetes' default grace period of 30 s.
   private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(25);
 
-  /// How long the last log line may block on a slow log reader.
+  /// How long an exit waits for a slow reader of the log, unless a failure's reason is unwritten.
   private static final long FINAL_LOG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// Set for a JVM that writes a start-up cache during its normal exit. `_exit` is still looked up,
@@ -71,10 +71,9 @@ public final class ProcessExit {
     return code;
   }
 
-  /// Ends the process at once.
+  /// Ends the process as soon as the log is written.
   public static void now(int code) {
-    System.out.flush();
-    System.err.flush();
+    Logs.flush(FINAL_LOG_TIMEOUT_NANOS, CLOSING_NANOS);
     exit(code);
   }
 
@@ -92,26 +91,24 @@ public final class ProcessExit {
     } catch (Throwable unavailable) {
       // The function is missing, or there is no memory to look it up. Fall back to halt.
       LOG.warn("the JVM ends this process", unavailable);
+      Logs.flush(FINAL_LOG_TIMEOUT_NANOS, 0);
     }
     Runtime.getRuntime().halt(code);
   }
 
-  /// Logs the reason and exits, even if logging blocks.
+  /// Logs the reason and exits, even if the log is stuck.
   static void now(int code, String why) {
-    in(FINAL_LOG_TIMEOUT_NANOS, () -> exit(code));
-    LOG.warn(why);
-    now(code);
+    try {
+      LOG.warn(why);
+      Logs.flush(FINAL_LOG_TIMEOUT_NANOS, 0);
+    } finally {
+      exit(code);
+    }
   }
 
   /// Exits with this code if the process is still running after the shutdown time limit.
   private static void atLatest(ExitCode code) {
-    in(
-        CLOSING_NANOS,
-        () -> now(code.code(), "graceful shutdown took too long; stopping immediately"));
-  }
-
-  private static void in(long nanos, Runnable end) {
-    long deadline = System.nanoTime() + nanos;
+    long deadline = System.nanoTime() + CLOSING_NANOS;
     Thread.ofPlatform()
         .daemon()
         .name("stop-watch")
@@ -119,7 +116,7 @@ public final class ProcessExit {
           while (System.nanoTime() - deadline < 0) {
             LockSupport.parkNanos(deadline - System.nanoTime());
           }
-          end.run();
+          now(code.code(), "graceful shutdown took too long; stopping immediately");
         });
   }
 }
