@@ -48,7 +48,7 @@ final class SecurityFlags {
           SECURITY,
           TEXT,
           "",
-          "Certificate revocation list for clients. It is reread for every connection.");
+          "Certificate revocation list for clients. Changes need no restart.");
   static final Flag<String> PEER_CERT_FILE =
       works(
           "peer-cert-file",
@@ -94,7 +94,7 @@ final class SecurityFlags {
           SECURITY,
           TEXT,
           "",
-          "Certificate revocation list for peers. It is reread for every connection.");
+          "Certificate revocation list for peers. Changes need no restart.");
   static final Flag<List<String>> PEER_CERT_ALLOWED_CN =
       works(
           "peer-cert-allowed-cn",

@@ -29,12 +29,12 @@ public final class ClientTls {
 
   /// Like [#ofProxy], as a JDK context for protocols other than gRPC.
   public static Supplier<SSLContext> contextOfProxy(DiscoveryConfig.Tls files) {
-    TlsReloader renewed = renewed(files);
+    Supplier<SslContext> renewed = renewed(files);
     return () -> ofJdk(renewed.get());
   }
 
-  private static TlsReloader renewed(DiscoveryConfig.Tls files) {
-    return new TlsReloader(
+  private static Supplier<SslContext> renewed(DiscoveryConfig.Tls files) {
+    return TlsReloader.ofContext(
         List.of(files.certificate(), files.key(), files.authorities()),
         () -> {
           requireNoCommonName(files);

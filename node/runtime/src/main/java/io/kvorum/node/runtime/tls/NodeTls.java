@@ -82,13 +82,15 @@ public final class NodeTls {
     ServerTls accepting = files.canListen() ? accepting(files, plane, plane::acceptingPeers) : null;
     return Optional.of(
         new PeerTls(
-            Optional.ofNullable(accepting), new TlsReloader(files(files), plane::dialling)));
+            Optional.ofNullable(accepting), TlsReloader.ofContext(files(files), plane::dialling)));
   }
 
   private static ServerTls accepting(
       TlsFiles files, TlsContextFactory plane, Supplier<SslContext> contexts) {
     return new ServerTls(
-        new TlsReloader(files(files), contexts), plane.rules(), files.requireClientCertificate());
+        TlsReloader.ofContext(files(files), contexts),
+        plane.rules(),
+        files.requireClientCertificate());
   }
 
   private static List<String> files(TlsFiles files) {

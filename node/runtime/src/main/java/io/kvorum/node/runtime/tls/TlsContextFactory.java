@@ -39,11 +39,17 @@ final class TlsContextFactory {
 
   private final String flagPrefix;
   private final TlsFiles files;
+  private final CertificateRules rules;
 
   /// @param flagPrefix the prefix of the flags' names: `--` or `--peer-`
   TlsContextFactory(String flagPrefix, TlsFiles files) {
     this.flagPrefix = flagPrefix;
     this.files = files;
+    this.rules =
+        new CertificateRules(
+            TlsReloader.ofRevocations(files.revocations()),
+            files.allowedCommonNames(),
+            files.allowedHostnames());
   }
 
   /// Returns a context for a port that serves both gRPC and HTTP.
@@ -58,8 +64,7 @@ final class TlsContextFactory {
 
   /// Returns the rules for the other side's certificate.
   CertificateRules rules() {
-    return new CertificateRules(
-        files.revocations(), files.allowedCommonNames(), files.allowedHostnames());
+    return rules;
   }
 
   /// A context for dialling.
@@ -74,9 +79,7 @@ final class TlsContextFactory {
     return build(
         builder,
         GRPC_ONLY,
-        nobodyToTrust
-            ? Trust.anyCertificate(rules()::check)
-            : Trust.in(authorities(), rules()::check));
+        nobodyToTrust ? Trust.anyCertificate(rules::check) : Trust.in(authorities(), rules::check));
   }
 
   private SslContext accepting(List<String> protocols) {
@@ -86,7 +89,7 @@ final class TlsContextFactory {
         SslContextBuilder.forServer(pair.key(), pair.chain())
             .clientAuth(files.requireClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.NONE),
         protocols,
-        Trust.in(files.requireClientCertificate() ? authorities() : List.of(), rules()::check));
+        Trust.in(files.requireClientCertificate() ? authorities() : List.of(), rules::check));
   }
 
   private KeyPairFiles listenPair() {

@@ -1,63 +1,112 @@
 package io.kvorum.node.runtime.tls;
 
-import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.net.tls.Revocations;
+import io.kvorum.node.net.tls.Trust;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A TLS context that reloads its files, so the next connection uses a renewed certificate without
-/// a restart. While the files are invalid, the previous context stays in use.
-final class TlsReloader implements Supplier<SslContext> {
+/// What was last read from some TLS files. A thread of its own follows their changes, so renewed
+/// files need no restart, and a file system that hangs holds up no connection.
+final class TlsReloader<T> implements Supplier<T> {
 
   private static final Logger log = LoggerFactory.getLogger("tls");
 
-  /// The minimum interval between file checks, so that a flood of connections causes no file I/O.
-  private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /// Certificates are renewed long before they expire.
+  private static final Duration CONTEXT_INTERVAL = Duration.ofSeconds(1);
+
+  /// People try a certificate right after they have revoked it.
+  private static final Duration REVOCATIONS_INTERVAL = Duration.ofMillis(100);
 
   private final List<Path> files;
-  private final Supplier<SslContext> source;
-  private SslContext context;
-  private List<Object> state;
-  private long lastCheckNanos;
+  private final Supplier<T> source;
 
-  /// @param files the configured paths; empty ones are skipped
-  TlsReloader(List<String> files, Supplier<SslContext> source) {
+  /// Whether a result may stay until the files change. A failure may pass without a change.
+  private final Predicate<T> isSound;
+
+  private volatile T current;
+  private List<Object> state;
+  private String lastFailure = "";
+
+  private TlsReloader(List<String> files, Supplier<T> source, Predicate<T> isSound) {
     this.files = files.stream().filter(file -> !file.isEmpty()).map(Path::of).toList();
     this.source = source;
+    this.isSound = isSound;
     this.state = look();
-    this.context = source.get();
-    this.lastCheckNanos = System.nanoTime();
+    this.current = source.get();
+  }
+
+  /// Follows the files of a context. While they are invalid, the previous context stays in use.
+  ///
+  /// @param files the configured paths; empty ones are skipped
+  static Supplier<SslContext> ofContext(List<String> files, Supplier<SslContext> source) {
+    var reloader = new TlsReloader<>(files, source, _ -> true);
+    follow(new WeakReference<>(reloader), CONTEXT_INTERVAL);
+    return reloader;
+  }
+
+  /// Returns the rule of a revocation list.
+  ///
+  /// @param file empty for none
+  static Trust.Rule ofRevocations(String file) {
+    if (file.isEmpty()) {
+      return _ -> {};
+    }
+    var reloader =
+        new TlsReloader<>(List.of(file), () -> Revocations.read(file), Revocations::isReadable);
+    follow(new WeakReference<>(reloader), REVOCATIONS_INTERVAL);
+    return chain -> reloader.get().check(chain);
   }
 
   @Override
-  public synchronized SslContext get() {
-    long now = System.nanoTime();
-    if (now - lastCheckNanos >= LOOK_NANOS) {
-      lastCheckNanos = now;
-      List<Object> seen = look();
-      if (!seen.equals(state)) {
-        renew(seen);
-      }
-    }
-    return context;
+  public T get() {
+    return current;
   }
 
-  private void renew(List<Object> seen) {
+  /// The thread ends when nobody uses the reloader any more.
+  private static void follow(WeakReference<TlsReloader<?>> reference, Duration interval) {
+    Thread.ofPlatform()
+        .daemon()
+        .name("tls-files")
+        .start(() -> {
+          while (!reference.refersTo(null)) {
+            LockSupport.parkNanos(interval.toNanos());
+            Optional.ofNullable(reference.get()).ifPresent(TlsReloader::maybeReload);
+          }
+        });
+  }
+
+  private void maybeReload() {
+    List<Object> seen = look();
+    if (seen.equals(state) && isSound.test(current)) {
+      return;
+    }
     try {
-      context = source.get();
+      current = source.get();
       state = seen;
-      log.atInfo().addKeyValue("files", files).log("reloaded the TLS files");
-    } catch (StartFailure e) {
-      log.atWarn()
-          .addKeyValue("reason", e.getMessage())
-          .log("the new TLS files cannot be used; keeping the previous ones");
+      lastFailure = "";
+      if (isSound.test(current)) {
+        log.atInfo().addKeyValue("files", files).log("reloaded the TLS files");
+      }
+    } catch (RuntimeException e) {
+      String failure = String.valueOf(e.getMessage());
+      if (!failure.equals(lastFailure)) {
+        log.atWarn()
+            .addKeyValue("reason", failure)
+            .log("the new TLS files cannot be used; keeping the previous ones");
+      }
+      lastFailure = failure;
     }
   }
 

@@ -2,10 +2,10 @@ package io.kvorum.node.runtime.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.NodeConfigReader;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Certificates are renewed under a running process.
@@ -29,18 +30,7 @@ final class TlsReloaderIT {
     certificates.issue("server", "DNS:localhost");
     certificates.issue("next", "DNS:localhost");
     certificates.issue("lost", "DNS:localhost");
-    NodeConfig config =
-        ((NodeConfigReader.Request.Run)
-                NodeConfigReader.read(
-                    List.of(
-                        "--listen-metrics-urls=https://127.0.0.1:2381",
-                        "--cert-file=" + certificates.file("server.crt"),
-                        "--key-file=" + certificates.file("server.key"),
-                        "--client-crl-file=" + certificates.file("revoked.crl")),
-                    Map.of(),
-                    () -> ""))
-            .config();
-    var contexts = Objects.requireNonNull(NodeTls.load(config).clients());
+    ServerTls contexts = load(certificates);
     var first = contexts.context();
     assertThat(contexts.context()).isSameAs(first);
 
@@ -58,6 +48,41 @@ final class TlsReloaderIT {
     var second = contexts.context();
     certificates.revoke("lost");
     Await.until("a context behind it", bound, () -> !contexts.context().equals(second));
+  }
+
+  /// Opening a pipe without a writer hangs, as a file on a lost network mount does.
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void filesThatHang_holdNoConnectionUp() throws Exception {
+    var certificates = new Certificates(folder);
+    certificates.issue("server", "DNS:localhost");
+    ServerTls tls = load(certificates);
+    var first = tls.context();
+
+    assertThat(
+            Program.command("mkfifo", certificates.file("pipe"))
+                .run(Duration.ofMinutes(2))
+                .exitCode())
+        .isZero();
+    replace("pipe", "server.crt");
+    // This returns when the member has opened the pipe. Its read then hangs.
+    try (var _ = Files.newOutputStream(folder.resolve("server.crt"))) {
+      assertThat(tls.context()).isSameAs(first);
+    }
+  }
+
+  private static ServerTls load(Certificates certificates) {
+    var run =
+        (NodeConfigReader.Request.Run)
+            NodeConfigReader.read(
+                List.of(
+                    "--listen-metrics-urls=https://127.0.0.1:2381",
+                    "--cert-file=" + certificates.file("server.crt"),
+                    "--key-file=" + certificates.file("server.key"),
+                    "--client-crl-file=" + certificates.file("revoked.crl")),
+                Map.of(),
+                () -> "");
+    return Objects.requireNonNull(NodeTls.load(run.config()).clients());
   }
 
   private void replace(String from, String to) throws Exception {

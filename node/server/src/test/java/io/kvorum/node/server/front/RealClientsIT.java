@@ -175,8 +175,11 @@ final class RealClientsIT {
         assertThat(bodyHandler(front, certificates, version, "-sess_in", session))
             .contains("Reused, TLS", "\"health\":\"true\"");
         certificates.revoke("alice");
-        assertThat(bodyHandler(front, certificates, version, "-sess_in", session))
-            .doesNotContain("health");
+        Await.until(
+            "the session is refused",
+            BOUND,
+            () ->
+                !bodyHandler(front, certificates, version, "-sess_in", session).contains("health"));
       }
     }
   }

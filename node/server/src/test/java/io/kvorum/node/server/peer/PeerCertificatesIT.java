@@ -18,6 +18,7 @@ import io.kvorum.node.runtime.config.NodeConfigReader;
 import io.kvorum.node.runtime.tls.NodeTls;
 import io.kvorum.node.runtime.tls.PeerTls;
 import io.kvorum.node.runtime.tls.ServerTls;
+import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -26,6 +27,7 @@ import java.io.File;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +57,10 @@ final class PeerCertificatesIT {
         assertThat(describe(server, client)).isEqualTo("told");
         assertThat(describe(server, client)).isEqualTo("told");
         certificates.revoke("other");
+        Await.until(
+            "the new list is read",
+            Duration.ofMinutes(2),
+            () -> describe(server, client).endsWith(" is revoked"));
         assertThat(describe(server, client))
             .startsWith("UNAUTHENTICATED: certificate ")
             .endsWith(" is revoked");
