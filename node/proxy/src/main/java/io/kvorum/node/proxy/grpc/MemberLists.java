@@ -21,13 +21,17 @@ import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.runtime.config.ProxyConfig;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /// Answers `MemberList` with the registered proxies, or with this proxy alone, so that clients keep
 /// using proxies.
 final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
+
+  /// This machine's host name, which etcd's proxies also use as their name.
+  private static final String NAME = hostname();
 
   private final Channel members;
   private final Namespace namespace;
@@ -61,11 +65,11 @@ final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
     };
   }
 
-  /// Returns this machine's host name, which etcd's proxies also use as their name.
-  static String hostname() {
+  /// Asks the kernel. The JDK would look the name up in DNS, on an event loop.
+  private static String hostname() {
     try {
-      return InetAddress.getLocalHost().getHostName();
-    } catch (UnknownHostException e) {
+      return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+    } catch (IOException _) {
       return "localhost";
     }
   }
@@ -73,7 +77,7 @@ final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
   private MemberListResponse alone(ResponseHeader header) {
     return MemberListResponse.newBuilder()
         .setHeader(header)
-        .addMembers(Member.newBuilder().setName(hostname()).addClientURLs(advertised))
+        .addMembers(Member.newBuilder().setName(NAME).addClientURLs(advertised))
         .build();
   }
 
@@ -146,7 +150,7 @@ final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
   /// Returns a proxy's registration, in the format that etcd's clients read.
   static String value(String advertised) {
     var about = new JsonObject();
-    about.addProperty("name", hostname());
+    about.addProperty("name", NAME);
     var update = new JsonObject();
     update.addProperty("Op", 0);
     update.addProperty("Addr", advertised);
