@@ -62,7 +62,10 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
     int validated = 0;
     for (int i = 0; i < path.size(); i++) {
       X509Certificate certificate = path.get(i);
-      boolean anchor = i == path.size() - 1 || (i > 0 && hasNameConstraints(certificate));
+      // PKIX cannot read a nameless certificate, so it gets the checks of an anchor instead.
+      boolean nameless = NamelessCertificates.includes(certificate);
+      boolean anchor =
+          nameless || i == path.size() - 1 || (i > 0 && hasNameConstraints(certificate));
       String flaw = problemAt(i);
       if (flaw == null && anchor) {
         flaw = problemAsAnchor(i);
@@ -75,7 +78,7 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
         if (refusal != null) {
           return refusal;
         }
-        validated = i;
+        validated = nameless ? i + 1 : i;
       }
     }
     return null;

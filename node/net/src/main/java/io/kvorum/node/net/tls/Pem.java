@@ -33,6 +33,10 @@ public final class Pem {
 
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 
+  static {
+    NamelessCertificates.install();
+  }
+
   private Pem() {}
 
   /// All certificates in the order of the text, at least one.

@@ -32,6 +32,10 @@ public final class Trust extends X509ExtendedTrustManager {
   private static final int HOST_NAME = 2;
   private static final int ADDRESS = 7;
 
+  static {
+    NamelessCertificates.install();
+  }
+
   private final @Nullable Set<X509Certificate> authorities;
   private final Rule rule;
 
