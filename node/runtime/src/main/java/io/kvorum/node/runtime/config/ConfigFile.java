@@ -3,7 +3,7 @@ package io.kvorum.node.runtime.config;
 import static java.util.Map.entry;
 
 import java.io.IOException;
-import java.io.StringReader;
+import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -13,21 +13,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
-import org.yaml.snakeyaml.nodes.Tag;
-import org.yaml.snakeyaml.representer.Representer;
-import org.yaml.snakeyaml.resolver.Resolver;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /// A configuration file in etcd's YAML format. Keys are flag names. TLS, discovery and socket
 /// options are nested objects. Durations may be integer nanoseconds.
@@ -94,6 +92,9 @@ final class ConfigFile {
   private final Consumer<ConfigNotice> notices;
   private final Map<String, FlagValue> given = new LinkedHashMap<>();
 
+  /// The values in the section of the peers. An anchor may bring them into that of the clients.
+  private final Set<Node> peerValues = new HashSet<>();
+
   private ConfigFile(String path, Consumer<ConfigNotice> notices) {
     this.path = path;
     this.notices = notices;
@@ -102,11 +103,13 @@ final class ConfigFile {
   /// Returns the file's values by flag name.
   static Map<String, FlagValue> read(String path, Consumer<ConfigNotice> notices) {
     var file = new ConfigFile(path, notices);
-    Object root = file.parse(file.text());
-    if (root instanceof Map<?, ?> keys) {
-      keys.forEach((key, value) -> file.take(String.valueOf(key), value));
-    } else if (root != null && !isUnset(root)) {
-      throw file.failure("expected keys and values");
+    try {
+      file.take(YamlDocument.parse(file.text()));
+    } catch (MarkedYAMLException e) {
+      int line = e.getProblemMark() == null ? 0 : e.getProblemMark().getLine() + 1;
+      throw file.failure("line " + line + ": " + e.getProblem());
+    } catch (YAMLException | IllegalArgumentException e) {
+      throw file.failure(String.valueOf(e.getMessage()).replace('\n', ' '));
     }
     return file.given;
   }
@@ -117,7 +120,10 @@ final class ConfigFile {
       if (Files.isRegularFile(file) && Files.size(file) > MAX_BYTES) {
         throw failure("it is larger than " + MAX_BYTES + " bytes");
       }
-      return Files.readString(file);
+      // The byte order mark tells UTF-16, which some tools of Windows write.
+      try (Reader reader = new UnicodeReader(Files.newInputStream(file))) {
+        return reader.readAllAsString();
+      }
     } catch (NoSuchFileException _) {
       throw StartFailure.configuration("no configuration file " + path);
     } catch (IOException e) {
@@ -125,43 +131,28 @@ final class ConfigFile {
     }
   }
 
-  private @Nullable Object parse(String text) {
-    var options = new LoaderOptions();
-    // Keep scalars as text: the name 0123 is not octal, and the token "no" is not false.
-    var texts =
-        new Resolver() {
-          @Override
-          protected void addImplicitResolvers() {
-            addImplicitResolver(Tag.MERGE, MERGE, "<");
-          }
-        };
-    var yaml =
-        new Yaml(
-            new SafeConstructor(options),
-            new Representer(new DumperOptions()),
-            new DumperOptions(),
-            options,
-            texts);
-    try {
-      if (yaml.compose(new StringReader(text)) instanceof MappingNode root) {
-        checkDuplicateKeys(root);
-        for (NodeTuple pair : root.getValue()) {
-          if (pair.getValueNode() instanceof MappingNode object) {
-            checkDuplicateKeys(object);
-          }
-        }
-      }
-      return yaml.load(text);
-    } catch (MarkedYAMLException e) {
-      int line = e.getProblemMark() == null ? 0 : e.getProblemMark().getLine() + 1;
-      throw failure("line " + line + ": " + e.getProblem());
-    } catch (YAMLException e) {
-      throw failure(String.valueOf(e.getMessage()).replace('\n', ' '));
+  private void take(YamlDocument document) {
+    if (document.hasMore()) {
+      warn("only the first document is read; the rest is ignored");
     }
+    Node root = document.root();
+    if (root == null || YamlDocument.isUnset(root)) {
+      return;
+    }
+    Map<String, Node> entries = YamlDocument.entries(root);
+    checkDuplicateKeys(root);
+    entries.values().stream().distinct().forEach(this::checkDuplicateKeys);
+    if (entries.get("peer-transport-security") instanceof MappingNode peers) {
+      peerValues.addAll(YamlDocument.entries(peers).values());
+    }
+    entries.forEach(this::take);
   }
 
   /// Warns of duplicate keys; the last one wins, as in etcd. A duplicate security key is an error.
-  private void checkDuplicateKeys(MappingNode object) {
+  private void checkDuplicateKeys(Node value) {
+    if (!(value instanceof MappingNode object)) {
+      return;
+    }
     var seen = new HashSet<String>();
     for (NodeTuple pair : object.getValue()) {
       if (pair.getKeyNode() instanceof ScalarNode key && !seen.add(key.getValue())) {
@@ -169,56 +160,53 @@ final class ConfigFile {
         if (SpellingSuggestions.of(key.getValue(), known()).isSecuritySetting()) {
           throw failure(what);
         }
-        notices.accept(
-            ConfigNotice.warning(
-                "configuration file " + path + ": " + what + "; the last value is used"));
+        warn(what + "; the last value is used");
       }
     }
   }
 
   /// Keys are case-insensitive, as in etcd.
-  private void take(String name, @Nullable Object value) {
+  private void take(String name, Node value) {
     String key = name.toLowerCase(Locale.ROOT);
     Map<String, String> inner = NESTED.get(key);
     if (inner == null) {
-      if (value instanceof Map && FlagTable.find(key) != null) {
+      if (value instanceof MappingNode && FlagTable.find(key) != null) {
         throw failure(key + ": expected a value, not a section");
       }
       set(name, key.replace("snapshot-catch-up-", "snapshot-catchup-"), value);
-    } else if (value instanceof Map<?, ?> object) {
-      object.forEach((part, its) -> takeNested(key, inner, String.valueOf(part), its));
-    } else if (!isUnset(value)) {
+    } else if (value instanceof MappingNode) {
+      YamlDocument.entries(value).forEach((part, its) -> takeNested(key, inner, part, its));
+    } else if (!YamlDocument.isUnset(value)) {
       throw failure(key + " must be a section with keys: " + String.join(", ", sorted(inner)));
     }
   }
 
-  private void takeNested(
-      String object, Map<String, String> inner, String name, @Nullable Object value) {
-    if (value instanceof Map<?, ?> deeper) {
-      deeper.forEach((key, part) -> takeNested(object, inner, name + "." + key, part));
+  private void takeNested(String object, Map<String, String> inner, String name, Node value) {
+    if (value instanceof MappingNode && !isHelper(name)) {
+      YamlDocument.entries(value)
+          .forEach((key, part) -> takeNested(object, inner, name + "." + key, part));
       return;
     }
     String flag = inner.get(name.toLowerCase(Locale.ROOT));
-    if (flag == null) {
-      ignore(name + "\" in \"" + object, SpellingSuggestions.of(name, inner));
+    if (flag == null && object.startsWith("client-") && peerValues.contains(value)) {
+      warn("key \"" + name + "\" applies only to peers");
+    } else if (flag == null) {
+      ignore(name + "\" in \"" + object, value, SpellingSuggestions.of(name, inner));
     } else {
       set(object + "." + name, flag, value);
     }
   }
 
-  private void set(String key, String flagName, @Nullable Object value) {
+  private void set(String key, String flagName, Node value) {
     Flag<?> flag = FlagTable.find(flagName);
     if (flag == null || flagName.equals("config-file") || flagName.equals("version")) {
-      ignore(key, SpellingSuggestions.of(key, known()));
+      ignore(key, value, SpellingSuggestions.of(key, known()));
       return;
     }
-    if (isUnset(value)) {
+    if (YamlDocument.isUnset(value)) {
       return;
     }
-    String text =
-        value instanceof List<?> list
-            ? String.join(",", list.stream().map(String::valueOf).toList())
-            : String.valueOf(value);
+    String text = YamlDocument.text(value);
     Object example = FlagTable.successor(flag).defaultValue();
     if (!(example instanceof String || example instanceof List)) {
       text = plain(text);
@@ -235,7 +223,8 @@ final class ConfigFile {
       return Boolean.toString(text.equalsIgnoreCase("y"));
     }
     try {
-      return switch (new Yaml(new SafeConstructor(new LoaderOptions())).load(text)) {
+      return switch (new Yaml(new SafeConstructor(new LoaderOptions()))
+          .load(text.replaceFirst("^0o", "0"))) {
         case Boolean truth -> truth.toString();
         case Double number when number == Math.rint(number) -> Long.toString(number.longValue());
         case Integer number -> number.toString();
@@ -256,7 +245,15 @@ final class ConfigFile {
     return known;
   }
 
-  private void ignore(String key, SpellingSuggestions misspelling) {
+  /// Whether a key has one of the prefixes that people give to the holders of anchors.
+  private static boolean isHelper(String key) {
+    return key.matches("([xX]-|[._]).*");
+  }
+
+  private void ignore(String key, Node value, SpellingSuggestions misspelling) {
+    if (isHelper(key) || (YamlDocument.hasAnchor(value) && !misspelling.isSecuritySetting())) {
+      return;
+    }
     String what = "unknown key \"" + key + "\"";
     if (misspelling.isSecuritySetting()) {
       throw failure(what + misspelling.suggestion());
@@ -267,17 +264,15 @@ final class ConfigFile {
               + " looks like a setting of TLS or authentication: correct or remove it"
               + misspelling.suggestion());
     }
-    notices.accept(
-        ConfigNotice.warning(
-            "configuration file " + path + ": " + what + " is ignored" + misspelling.suggestion()));
+    warn(what + " is ignored" + misspelling.suggestion());
+  }
+
+  private void warn(String what) {
+    notices.accept(ConfigNotice.warning("configuration file " + path + ": " + what));
   }
 
   private StartFailure failure(String what) {
     return StartFailure.configuration("configuration file " + path + ": " + what);
-  }
-
-  private static boolean isUnset(@Nullable Object value) {
-    return value == null || (value instanceof String text && text.matches("|~|null|Null|NULL"));
   }
 
   private static List<String> sorted(Map<String, String> keys) {
