@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -187,23 +188,81 @@ final class ProcessIT {
     assertThat(result.errors()).contains("a library is missing", "snakeyaml");
   }
 
-  /// The pipe of the log is full, and nobody reads it any more.
   @Test
   void readerOfTheLogWhoHangs_holdsNoEndUp() {
     String address = Loopback.next(2379, 2380);
+    try (Program node = startWithFullLog(trial(address), address)) {
+      node.signal("TERM");
+      assertThat(node.awaitExit(BOUND)).isZero();
+    }
+  }
+
+  /// The member logs each of these reads as slow, with the start of its key.
+  @Test
+  void readerOfTheLogWhoHangs_holdsNoClientUp() throws IOException {
+    String address = Loopback.next(2379, 2380);
+    Program.Launch member = member(address).with("--warning-apply-duration=1ns");
+    try (Program _ = startWithFullLog(member, address)) {
+      ask(address, "slow");
+      assertThat(Http.get("http://" + address + ":2379/livez").status()).isEqualTo(200);
+      assertThat(Http.get("http://" + address + ":2379/metrics").body())
+          .contains("\nkvorum_log_lines_dropped_total 0");
+    }
+  }
+
+  @Test
+  void readerOfTheLogWhoComesBack_getsTheReasonOfTheExit() throws IOException {
+    String address = Loopback.next(2379, 2380);
+    try (Program node = startWithFullLog(trial(address), address)) {
+      ask(address, "Input/output error");
+      try (Program reader = Program.command("cat", folder.resolve("pipe").toString()).start()) {
+        assertThat(node.awaitExit(BOUND)).isEqualTo(74);
+        assertThat(reader.awaitExit(BOUND)).isZero();
+        assertThat(reader.output().lines().toList().getLast()).contains("Input/output error");
+      }
+    }
+  }
+
+  @Test
+  void logOnAFullDisk_isCounted_andTheReasonOfTheExitGoesToStandardError() throws IOException {
+    String address = Loopback.next(2379, 2380);
+    try (Program node = trial(address).with("--log-outputs=/dev/full").start()) {
+      awaitServing(node, address);
+      assertThat(Http.get("http://" + address + ":2379/metrics").body())
+          .containsPattern("\nkvorum_log_lines_dropped_total [1-9]");
+      ask(address, "No space left on device");
+      assertThat(node.awaitExit(BOUND)).isEqualTo(73);
+      assertThat(node.errors().lines().toList().getLast()).contains("what-to-do");
+    }
+  }
+
+  /// Standard error becomes a full pipe that nobody reads.
+  private Program startWithFullLog(Program.Launch launch, String address) {
     String pipe = folder.resolve("pipe").toString();
     assertThat(Program.command("mkfifo", pipe).run(BOUND).exitCode()).isZero();
-    Program.Launch unread =
+    Program node =
         Program.command("sh", "-c", "exec 2<>\"$0\"; exec \"$@\"", pipe)
-            .with(trial(address).words().toArray(String[]::new));
-    try (Program node = unread.start()) {
+            .with(launch.words().toArray(String[]::new))
+            .start();
+    awaitServing(node, address);
+    Program.Result filled =
+        Program.command("dd", "if=/dev/zero", "of=" + pipe, "bs=1", "oflag=nonblock").run(BOUND);
+    assertThat(filled.errors()).contains("Resource temporarily unavailable");
+    return node;
+  }
+
+  @Test
+  void dataDirectoryThatOthersMayEnter_bringsAWarning() throws IOException {
+    String address = Loopback.next(2379, 2380);
+    Path data = Files.createDirectory(folder.resolve("data"));
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxrwxrwx"));
+    try (Program node = trial(address).start()) {
       awaitServing(node, address);
-      Program.Result filled =
-          Program.command("dd", "if=/dev/zero", "of=" + pipe, "bs=1", "oflag=nonblock").run(BOUND);
-      assertThat(filled.errors()).contains("Resource temporarily unavailable");
-      node.signal("TERM");
-      node.signal("TERM");
-      assertThat(node.awaitExit(BOUND)).isEqualTo(128 + 15);
+      node.terminate();
+      assertThat(node.awaitExit(BOUND)).isZero();
+      assertThat(node.errors())
+          .containsOnlyOnce("check file permission")
+          .contains("chmod 700 " + data);
     }
   }
 

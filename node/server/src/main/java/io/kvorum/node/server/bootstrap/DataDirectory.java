@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 
 /// The directory of one member, opened and locked by this process. Its layout is described in
 /// `node/README.md`.
@@ -55,7 +56,12 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Creates missing directories and locks them. Fails if this member cannot use them.
   public static DataDirectory open(Path dataDirectory, Path logDirectory) {
-    return open(dataDirectory, logDirectory, DataDirectory::checkOwner);
+    DataDirectory opened = open(dataDirectory, logDirectory, DataDirectory::checkOwner);
+    warnUnlessPrivate(dataDirectory);
+    if (!logDirectory.startsWith(dataDirectory)) {
+      warnUnlessPrivate(logDirectory);
+    }
+    return opened;
   }
 
   /// Opens the directory with another check of whose data it holds. The check runs under the lock.
@@ -66,6 +72,8 @@ public final class DataDirectory implements AutoCloseable {
       createPrivate(dataDirectory);
       createPrivate(member);
       createPrivate(logDirectory);
+      maybeMakePrivate(member);
+      maybeMakePrivate(logDirectory);
       var directory = new DataDirectory(member, folders(member, logDirectory));
       boolean usable = false;
       try {
@@ -281,6 +289,35 @@ public final class DataDirectory implements AutoCloseable {
     }
     Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PRIVATE));
     AtomicFile.syncDirectory(AtomicFile.parent(directory));
+  }
+
+  /// Closes a directory that somebody has made for the member. One with data keeps its mode.
+  private static void maybeMakePrivate(Path directory) {
+    try {
+      if (!hasFiles(directory)) {
+        Files.setPosixFilePermissions(directory, PRIVATE);
+      }
+    } catch (IOException _) {
+      // It has another owner, as the root of a volume may. The start warns of that.
+    }
+  }
+
+  /// The message is etcd's.
+  private static void warnUnlessPrivate(Path directory) {
+    try {
+      Set<PosixFilePermission> mode = Files.getPosixFilePermissions(directory);
+      if (!PRIVATE.containsAll(mode)) {
+        LoggerFactory.getLogger("node")
+            .atWarn()
+            .addKeyValue(
+                "error",
+                "the directory %s has the permissions %s, so other users have access: run chmod 700 %s"
+                    .formatted(directory, PosixFilePermissions.toString(mode), directory))
+            .log("check file permission");
+      }
+    } catch (IOException e) {
+      throw failure("cannot read the permissions of " + directory, e);
+    }
   }
 
   static boolean hasFiles(Path directory) {

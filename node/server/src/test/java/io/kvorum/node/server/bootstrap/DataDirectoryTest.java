@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.StartFailure;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,5 +51,21 @@ final class DataDirectoryTest {
             StartFailure.class,
             failure ->
                 assertThat(failure.exitCode()).isIn(ExitCode.NO_PERMISSION, ExitCode.DISK_FAILED));
+  }
+
+  /// A directory with data may have been opened to a backup job on purpose.
+  @Test
+  void givenLogDirectory_becomesPrivateWhileItIsEmpty() throws IOException {
+    Path log = Files.createDirectory(folder.resolve("log"));
+    var open = PosixFilePermissions.fromString("rwxr-xr-x");
+    Files.setPosixFilePermissions(log, open);
+    DataDirectory.open(folder.resolve("a"), log).close();
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(log)))
+        .isEqualTo("rwx------");
+
+    Files.createFile(log.resolve("segment"));
+    Files.setPosixFilePermissions(log, open);
+    DataDirectory.open(folder.resolve("a"), log, _ -> {}).close();
+    assertThat(Files.getPosixFilePermissions(log)).isEqualTo(open);
   }
 }
