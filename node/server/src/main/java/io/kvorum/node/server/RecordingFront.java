@@ -1,12 +1,14 @@
 package io.kvorum.node.server;
 
 import io.grpc.ServerServiceDefinition;
+import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.process.SystemdNotify;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.front.ClientFront;
 import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
+import java.util.function.Predicate;
 
 /// Records in the data directory that the member has joined, then opens the client ports and
 /// notifies systemd. From then on a missing log counts as damage.
@@ -21,9 +23,13 @@ final class RecordingFront implements ClientFront {
   }
 
   @Override
-  public void open(List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status) {
+  public void open(
+      List<ServerServiceDefinition> services,
+      HttpPages v2,
+      LocalStatus status,
+      Predicate<HttpCall> isRoot) {
     directory.recordFormed();
-    front.open(services, v2, status);
+    front.open(services, v2, status, isRoot);
     SystemdNotify.notifyReady();
   }
 

@@ -47,7 +47,8 @@ public final class FakeMemberMain {
     front.open(
         List.of(new Ends(events, member).bindService()),
         _ -> CompletableFuture.completedFuture(HttpAnswer.notFound()),
-        member);
+        member,
+        _ -> true);
     return member;
   }
 

@@ -15,6 +15,7 @@ import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.config.TokenSpec;
+import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -375,7 +377,11 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     @Override
-    public void open(List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status) {
+    public void open(
+        List<ServerServiceDefinition> services,
+        HttpPages v2,
+        LocalStatus status,
+        Predicate<HttpCall> isRoot) {
       this.services = List.copyOf(services);
       NettyServerBuilder builder = NettyServerBuilder.forAddress(address).directExecutor();
       services.forEach(builder::addService);

@@ -24,10 +24,12 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Serves the requests of one HTTP/1.1 connection in order. One read is always pending, except
@@ -38,6 +40,8 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   enum Drain {
     NOW
   }
+
+  private static final Pattern HOST = Pattern.compile("[\\w!$%&'()*+,.:;=~\\[\\]-]*");
 
   private final HttpPages pages;
   private final RequestDeadline deadline;
@@ -200,8 +204,19 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
         : AsciiString.containsIgnoreCase(first, HttpHeaderValues.KEEP_ALIVE);
   }
 
+  /// RFC 9112, 3.2: a request has one valid `Host` header. HTTP/1.0 may have none.
+  private static boolean hasValidHost(HttpRequest request) {
+    List<String> hosts = request.headers().getAll(HttpHeaderNames.HOST);
+    return hosts.isEmpty()
+        ? !request.protocolVersion().isKeepAliveDefault()
+        : hosts.size() == 1 && HOST.matcher(hosts.getFirst()).matches();
+  }
+
   private void begin(ChannelHandlerContext ctx, HttpRequest request) {
     DecoderResult result = request.decoderResult();
+    if (result.isSuccess() && !hasValidHost(request)) {
+      result = DecoderResult.failure(new IllegalArgumentException("invalid Host header"));
+    }
     boolean keepAlive = result.isSuccess() && wantsKeepAlive(request);
     var begun = new Http1Exchange(this, ctx, request, keepAlive);
     exchange = begun;

@@ -158,7 +158,9 @@ final class Http2Pages extends Http2FrameListenerDecorator {
     var headers = new HashMap<String, String>();
     from.forEach(
         header -> headers.putIfAbsent(header.getKey().toString(), header.getValue().toString()));
-    headers.putIfAbsent("host", text(from.authority()));
+    if (from.authority() != null) {
+      headers.put("host", text(from.authority()));
+    }
     return headers;
   }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 final class Http1HandlerTest {
 
   private static final int REQUESTS = 50;
-  private static final String REQUEST = "GET / HTTP/1.1\r\n\r\n";
+  private static final String REQUEST = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 
   /// Opens a port that runs `work` on its event loop for each request.
   private static SocketAddress serve(EventLoops loops, Consumer<EventLoop> work)

@@ -11,6 +11,7 @@ import io.grpc.ServerInterceptor;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.net.tls.CommonName;
+import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
 import io.kvorum.node.server.api.Backend;
@@ -80,18 +81,30 @@ final class AuthInterceptor implements ServerInterceptor {
     if (token == null || token.isEmpty()) {
       token = headers.get(AUTHORIZATION);
     }
-    if (token == null) {
-      return "";
-    }
+    return token == null ? "" : withoutScheme(token);
+  }
+
+  private static String withoutScheme(String token) {
     return token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
   }
 
   private ClientIdentity.Credentials certified(ServerCall<?, ?> call, Metadata headers) {
     String name = certificateNames && !headers.containsKey(GATEWAY) ? commonName(call) : "";
-    return () ->
-        name.isEmpty()
-            ? ClientIdentity.Known.NOBODY
-            : new ClientIdentity.Known(new Identity(name, backend.accounts().revision()));
+    return () -> named(name);
+  }
+
+  private ClientIdentity named(String name) {
+    return name.isEmpty()
+        ? ClientIdentity.Known.NOBODY
+        : new ClientIdentity.Known(new Identity(name, backend.accounts().revision()));
+  }
+
+  /// Identifies the caller of an HTTP page that is not part of the gateway.
+  ClientIdentity caller(HttpCall call) {
+    String token = withoutScheme(call.header("authorization"));
+    return token.isEmpty()
+        ? named(certificateNames ? call.client().commonName() : "")
+        : caller(token);
   }
 
   private ClientIdentity caller(String token) {

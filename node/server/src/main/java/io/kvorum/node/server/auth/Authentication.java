@@ -3,8 +3,10 @@ package io.kvorum.node.server.auth;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.TokenSpec;
+import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.StateObserver;
@@ -19,7 +21,7 @@ public final class Authentication implements AutoCloseable {
   private final SimpleTokens simple;
   private final TokenProvider tokens;
   private final StateWaiters entries;
-  private final ServerInterceptor interceptor;
+  private final AuthInterceptor interceptor;
 
   /// @param timeoutMillis how long a call waits for this member to apply its token
   /// @param appliedIndex the applied index at start
@@ -42,6 +44,11 @@ public final class Authentication implements AutoCloseable {
   /// The interceptor for all calls.
   public ServerInterceptor interceptor() {
     return interceptor;
+  }
+
+  /// Whether an HTTP request may do what only root may.
+  public boolean isRoot(HttpCall call) {
+    return interceptor.caller(call).refusal(backend.accounts(), Access::root) == null;
   }
 
   /// The order matters: a token must be stored before the calls that wait for it resume.

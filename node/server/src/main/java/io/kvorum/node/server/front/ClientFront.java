@@ -1,9 +1,11 @@
 package io.kvorum.node.server.front;
 
 import io.grpc.ServerServiceDefinition;
+import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
+import java.util.function.Predicate;
 
 /// Serves the gRPC services and HTTP pages on the client URLs. It opens only after the member has
 /// published its attributes, so an accepted connection means that the member has joined.
@@ -11,7 +13,12 @@ public interface ClientFront {
   /// Opens the client port. Services run on the direct executor, so their handlers must not block.
   ///
   /// @param v2 the pages of the v2 API, used if it is enabled
-  void open(List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status);
+  /// @param isRoot whether a request may do what only root may; true while auth is disabled
+  void open(
+      List<ServerServiceDefinition> services,
+      HttpPages v2,
+      LocalStatus status,
+      Predicate<HttpCall> isRoot);
 
   /// Asks all clients to finish their calls and leave, and refuses new ones for this long.
   void drain(long refuseMillis);

@@ -4,6 +4,7 @@ import io.grpc.ServerServiceDefinition;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.port.ClientTimeouts;
 import io.kvorum.node.runtime.port.EarlySockets;
@@ -16,6 +17,7 @@ import io.kvorum.node.server.metrics.MemberMetrics;
 import io.kvorum.node.server.status.LocalStatus;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -106,7 +108,10 @@ public final class ClientPorts implements ClientFront {
 
   @Override
   public synchronized void open(
-      List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status) {
+      List<ServerServiceDefinition> services,
+      HttpPages v2,
+      LocalStatus status,
+      Predicate<HttpCall> isRoot) {
     metrics.observe(status);
     metrics.grpc().register(services);
     JsonGateway gateway =
@@ -122,7 +127,8 @@ public final class ClientPorts implements ClientFront {
                 config.http().hosts(),
                 new CorsOrigins(config.http().origins()),
                 gateway,
-                config.http().v2() ? v2 : null));
+                config.http().v2() ? v2 : null,
+                isRoot));
     boolean apart = !config.listen().clientHttpUrls().isEmpty();
     listen(config.listen().clientUrls(), new Ports.Content(services, apart ? null : pages));
     listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages));

@@ -11,10 +11,11 @@ import io.kvorum.node.server.metrics.HealthCounts;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.v2.V2Api;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Routes a member's HTTP requests. Every port serves `/health`, `/livez`, `/readyz` and
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberPages implements HttpPages {
 
   private static final String LOG_LEVEL = "/config/local/log";
+  private static final Pattern PORT = Pattern.compile("^(\\[[^]]*]|[^:]*):\\d*$");
 
   private final HealthPage health;
   private final HealthChecks checks;
@@ -45,7 +47,8 @@ final class MemberPages implements HttpPages {
         List<String> hosts,
         CorsOrigins origins,
         @Nullable JsonGateway gateway,
-        @Nullable HttpPages v2)
+        @Nullable HttpPages v2,
+        Predicate<HttpCall> isRoot)
         implements Scope {}
   }
 
@@ -91,7 +94,9 @@ final class MemberPages implements HttpPages {
       handlerFactory = clients.gateway().handlerFactory(call);
     } else if (clients.v2() != null && V2Api.isUnder(call.path())) {
       handlerFactory = clients.v2().handlerFactory(call);
-    } else if (call.path().equals(LOG_LEVEL) && call.method().equals("PUT")) {
+    } else if (call.path().equals(LOG_LEVEL)
+        && call.method().equals("PUT")
+        && clients.isRoot().test(call)) {
       handlerFactory = LogLevelHandler::new;
     }
     if (handlerFactory == null) {
@@ -131,9 +136,15 @@ final class MemberPages implements HttpPages {
     return switch (call.path()) {
       case "/version" -> done(onlyGet(call, version()));
       case "/debug/vars" -> done(onlyGet(call, DebugPage.answer(status.currentStatus())));
-      case LOG_LEVEL -> done(HttpAnswer.methodNotAllowed("PUT"));
+      case LOG_LEVEL ->
+          done(call.method().equals("PUT") ? onlyRoot() : HttpAnswer.methodNotAllowed("PUT"));
       case String _ -> monitoring(call);
     };
+  }
+
+  private static HttpAnswer onlyRoot() {
+    return HttpAnswer.text(
+        403, "permission denied: send the token of a user with the root role as Authorization\n");
   }
 
   private static HttpAnswer onlyGet(HttpCall call, HttpAnswer answer) {
@@ -179,7 +190,9 @@ final class MemberPages implements HttpPages {
   private static boolean isAllowed(Scope.Clients clients, HttpCall call) {
     return clients.hosts().isEmpty()
         || call.client().secure()
-        || clients.hosts().contains(hostName(call.header("host")));
+        || clients.hosts().stream()
+            .map(MemberPages::bare)
+            .anyMatch(hostName(call.header("host"))::equalsIgnoreCase);
   }
 
   private static HttpAnswer wrongHost() {
@@ -206,9 +219,12 @@ final class MemberPages implements HttpPages {
   }
 
   private static String hostName(String host) {
-    int colon = host.lastIndexOf(':');
-    String name = colon > host.lastIndexOf(']') ? host.substring(0, colon) : host;
-    return name.toLowerCase(Locale.ROOT);
+    return bare(PORT.matcher(host).replaceFirst("$1"));
+  }
+
+  /// Removes the brackets around an IPv6 address.
+  private static String bare(String host) {
+    return host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
   }
 
   static CompletableFuture<HttpAnswer> done(HttpAnswer answer) {

@@ -173,7 +173,7 @@ public final class RunningMember implements Member {
           .name("open-front")
           .start(() -> {
             try {
-              front.open(parts.services(), parts.v2, parts.backend);
+              front.open(parts.services(), parts.v2, parts.backend, parts.authentication::isRoot);
             } catch (RuntimeException failure) {
               failed(failure);
             }

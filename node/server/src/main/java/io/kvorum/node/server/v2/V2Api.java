@@ -20,11 +20,13 @@ import org.jspecify.annotations.Nullable;
 
 /// A member's v2 API: keys, members, machines and statistics under `/v2/`.
 ///
-/// While auth is enabled, keys and members are unavailable, because the v2 API has no v3 users.
+/// While auth is enabled, keys, members and machines are unavailable, because the v2 API has no v3
+/// users.
 public final class V2Api implements HttpPages {
 
   private static final String KEYS = "/v2/keys";
   private static final String MEMBERS = "/v2/members";
+  private static final String MACHINES = "/v2/machines";
   private static final String MEMBER_METHODS = "GET,POST,DELETE,PUT";
   private static final String KEY_METHODS = "HEAD,GET,PUT,POST,DELETE";
 
@@ -137,11 +139,14 @@ public final class V2Api implements HttpPages {
     if (isAt(path, KEYS)) {
       return HttpAnswer.methodNotAllowed(KEY_METHODS);
     }
+    if ((isAt(path, MEMBERS) || path.equals(MACHINES)) && backend.accounts().enabled()) {
+      return V2MembersHandler.message(401, V2Error.NO_USERS);
+    }
     if (isAt(path, MEMBERS)) {
       return members(call, path);
     }
     return switch (path) {
-      case "/v2/machines" ->
+      case MACHINES ->
           call.method().equals("GET") || call.method().equals("HEAD")
               ? HttpAnswer.ok(HttpAnswer.TEXT, machines())
               : HttpAnswer.methodNotAllowed("GET,HEAD");
@@ -166,9 +171,6 @@ public final class V2Api implements HttpPages {
   }
 
   private HttpAnswer members(HttpCall call, String path) {
-    if (backend.accounts().enabled()) {
-      return V2MembersHandler.message(401, V2Error.NO_USERS);
-    }
     if (!call.method().equals("GET")) {
       return HttpAnswer.methodNotAllowed(MEMBER_METHODS);
     }

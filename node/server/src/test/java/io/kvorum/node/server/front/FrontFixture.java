@@ -64,7 +64,8 @@ class FrontFixture implements AutoCloseable {
     front.open(
         List.of(new FakeKvService().definition(), new FakeWatchService().bindService()),
         _ -> CompletableFuture.completedFuture(HttpAnswer.notFound()),
-        member);
+        member,
+        _ -> true);
   }
 
   /// What must be there before the front opens, made for its address.

@@ -69,6 +69,21 @@ final class HttpFlagsIT {
     }
   }
 
+  @Test
+  void hosts_matchInAnyCase_andAddressesWithOrWithoutBrackets() {
+    try (var front = new FrontFixture("http", "--host-whitelist=::1,Etcd.Example,[FD00::2]")) {
+      String url = front.url("http") + "/health";
+      for (String host :
+          List.of("[::1]:2379", "[::1]", "Etcd.Example", "etcd.example:1", "[fd00::2]:1")) {
+        assertThat(curl(url, "-H", "Host: " + host)).as(host).endsWith("200");
+      }
+      for (String host :
+          List.of("[::2]:2379", "[::1]evil", "etcd.example:1:2", "etcd.example.evil")) {
+        assertThat(curl(url, "-H", "Host: " + host)).as(host).endsWith("421");
+      }
+    }
+  }
+
   /// The body, or all of the answer with `-i`, and its status behind it; 000 for no answer.
   private static String curl(String url, String... arguments) {
     var command = new ArrayList<>(List.of("curl", "-s", "--max-time", "100", "-w", "%{http_code}"));

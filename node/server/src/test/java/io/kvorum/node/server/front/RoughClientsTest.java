@@ -54,7 +54,7 @@ final class RoughClientsTest {
       try (Socket socket = connect()) {
         sendInPieces(
             socket,
-            "POST /v3/kv/range HTTP/1.1\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+            "POST /v3/kv/range HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
                 .formatted(body.length(), body));
         assertThat(readAll(socket)).startsWith("HTTP/1.1 200 OK");
       }
@@ -107,6 +107,27 @@ final class RoughClientsTest {
     }
   }
 
+  /// A proxy before the member may take such a request for another host's.
+  @Test
+  void requestWithoutOneValidHost_isRefused() throws IOException {
+    for (String hosts :
+        List.of(
+            "",
+            "Host: a\r\nhost: b\r\n",
+            "Host: a\r\nHost: a\r\n",
+            "Host: a b\r\n",
+            "Host: u@a\r\n",
+            "Host: a/b\r\n")) {
+      assertThat(exchange("GET /health HTTP/1.1\r\nConnection: close\r\n" + hosts + "\r\n"))
+          .as(hosts)
+          .startsWith("HTTP/1.1 400 ");
+    }
+    assertThat(exchange("GET /health HTTP/1.0\r\nHost: a\r\nHost: b\r\n\r\n")).contains(" 400 ");
+    assertThat(exchange("GET /health HTTP/1.0\r\n\r\n")).contains(" 200 OK");
+    assertThat(exchange("GET /health HTTP/1.1\r\nConnection: close\r\nHost:\r\n\r\n"))
+        .contains(" 200 OK");
+  }
+
   /// `nc` and `socat` shut down their output when their input ends.
   @Test
   void requestsBeforeAHalfClose_areAnswered() throws IOException {
@@ -127,7 +148,7 @@ final class RoughClientsTest {
         .startsWith("HTTP/1.1 431 ");
     assertThat(
             exchange(
-                "POST /health HTTP/1.1\r\nContent-Length: 9999999\r\nConnection: close\r\n\r\n"))
+                "POST /health HTTP/1.1\r\nHost: a\r\nContent-Length: 9999999\r\nConnection: close\r\n\r\n"))
         .startsWith("HTTP/1.1 413 ");
   }
 
