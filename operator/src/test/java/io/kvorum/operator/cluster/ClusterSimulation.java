@@ -388,7 +388,7 @@ public final class ClusterSimulation {
     }
     String identity = volume.identity;
     if (identity != null && store.wasRemoved(identity)) {
-      stop(pod, 65);
+      stop(pod, 0);
       return;
     }
     pod.running = true;

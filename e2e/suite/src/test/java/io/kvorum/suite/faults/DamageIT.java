@@ -86,8 +86,8 @@ final class DamageIT {
         new Row(
             "removed before",
             m -> Files.writeString(m.resolve("REMOVED"), "yes\n"),
-            65,
-            "cannot run again",
+            0,
+            "permanently removed",
             DELETE));
   }
 

@@ -67,7 +67,7 @@ final class BadInputIT {
         "--no-such-flag | 2 | flag provided but not defined: -no-such-flag",
         "stray | 1 | 'stray' is not a valid flag",
         "--name | 1 | flag needs an argument: -name",
-        "--heartbeat-interval=fast | 1 | invalid value \"fast\" for --heartbeat-interval",
+        "--heartbeat-interval=fast | 1 | invalid value \\\"fast\\\" for --heartbeat-interval",
         "--listen-client-urls=ftp://127.0.0.1:2379 | 1 | --listen-client-urls",
         "--listen-client-urls=http://127.0.0.1 | 1 | --listen-client-urls",
         "--initial-cluster-state=old | 1 | --initial-cluster-state",

@@ -41,7 +41,7 @@ public enum Product {
   List<Integer> removedExitCodes() {
     return switch (this) {
       case ETCD -> List.of(0, 1);
-      case KVORUM -> List.of(65);
+      case KVORUM -> List.of(0);
     };
   }
 }

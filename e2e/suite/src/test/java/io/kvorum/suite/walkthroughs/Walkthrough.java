@@ -278,7 +278,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
     for (String line : machine.member().errors().lines().toList()) {
       if (line.startsWith("{")) {
         JsonNode logged = JSON.readTree(line);
-        words = logged.path("level").asText().equals("error") ? logged.path("msg").asText() : words;
+        words = logged.has("exit-code") ? logged.path("msg").asText() : words;
       }
     }
     return NormalizedOutput.of(there(words));

@@ -45,9 +45,11 @@ final class NodeLauncher {
         case Request.Run(NodeConfig config, List<ConfigNotice> notices) -> run(config, notices);
       };
     } catch (StartFailure e) {
-      String hint =
-          e.exitCode() == ExitCode.UNKNOWN_FLAG ? "; kvorum node --help lists the flags" : "";
-      System.err.println("kvorum node: " + e.getMessage() + hint);
+      if (e.exitCode() != ExitCode.UNKNOWN_FLAG) {
+        Logs.openIfClosed();
+        return ProcessExit.logReason(e);
+      }
+      System.err.println("kvorum node: " + e.getMessage() + "; kvorum node --help lists the flags");
       return e.exitCode();
     }
   }

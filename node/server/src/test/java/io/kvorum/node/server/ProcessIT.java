@@ -57,7 +57,7 @@ final class ProcessIT {
     Program.Result wrong = node("--heartbeat-interval=x").run(BOUND);
     assertThat(wrong.exitCode()).isEqualTo(1);
     assertThat(wrong.errors())
-        .contains("invalid value \"x\" for --heartbeat-interval")
+        .contains("invalid value \\\"x\\\" for --heartbeat-interval")
         .hasLineCount(1);
     assertThat(wrong.output()).isEmpty();
   }
@@ -309,11 +309,11 @@ final class ProcessIT {
     try (Program node = trial(address).start()) {
       awaitServing(node, address);
       ask(address, "removed");
-      assertThat(node.awaitExit(BOUND)).isEqualTo(65);
+      assertThat(node.awaitExit(BOUND)).isZero();
     }
     Program.Result again = trial(address).run(BOUND);
-    assertThat(again.exitCode()).isEqualTo(65);
-    assertThat(again.errors()).contains("was removed from its cluster and cannot run again");
+    assertThat(again.exitCode()).isZero();
+    assertThat(again.errors()).contains("permanently removed");
   }
 
   @ParameterizedTest
@@ -323,7 +323,7 @@ final class ProcessIT {
     "Permission denied, 77, Permission denied",
     "Read-only file system, 77, Read-only",
     "defect, 70, IllegalStateException: a defect",
-    "removed, 65, this member was removed"
+    "removed, 0, permanently removed"
   })
   void failure_hasItsCode_andTheLastLine(String failure, int code, String reason) {
     String address = Loopback.next(2379, 2380);

@@ -3,6 +3,10 @@ package io.kvorum.node.runtime.config;
 /// The exit codes of a member. A supervisor uses them to decide what to do next.
 public enum ExitCode {
   GRACEFUL(0, "stopped on request, after transferring leadership and finishing open calls", ""),
+  REMOVED(
+      0,
+      "or: this member was removed from its cluster and cannot run again",
+      "delete the data directory; add a new member if you need one"),
   FATAL(1, "bad configuration, or an error that has no code of its own", ""),
   UNKNOWN_FLAG(2, "unknown flag", ""),
   IDENTITY_LOST(
@@ -10,10 +14,6 @@ public enum ExitCode {
       "this member's data is lost, or the data belongs to another member: remove"
           + " the member from the cluster and add a new one",
       Remedy.REPLACE),
-  REMOVED(
-      65,
-      "this member was removed from its cluster and cannot run again: delete its data",
-      "delete the data directory; add a new member if you need one"),
   DAMAGED_LOG(
       66,
       "the write-ahead log is damaged; the message names the file and the offset",

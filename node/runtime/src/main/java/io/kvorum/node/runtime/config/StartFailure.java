@@ -29,6 +29,12 @@ public final class StartFailure extends RuntimeException {
     return new StartFailure(ExitCode.FATAL, message);
   }
 
+  /// The end of a removed member. Start scripts search the log for these words of etcd.
+  public static StartFailure removed() {
+    return new StartFailure(
+        ExitCode.REMOVED, "the member has been permanently removed from the cluster");
+  }
+
   /// A port that can't be opened.
   public static StartFailure cannotListen(String where, Throwable failure) {
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();

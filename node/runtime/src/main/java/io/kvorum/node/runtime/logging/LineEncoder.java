@@ -110,6 +110,9 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
   }
 
   private static String level(ILoggingEvent event) {
+    if (event.getMarkerList() != null && event.getMarkerList().contains(Logs.FATAL)) {
+      return "fatal";
+    }
     return event.getLevel().equals(Level.TRACE)
         ? "debug"
         : event.getLevel().toString().toLowerCase(Locale.ROOT);

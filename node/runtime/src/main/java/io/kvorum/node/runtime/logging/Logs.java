@@ -20,10 +20,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.LogManager;
 import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
 import org.slf4j.bridge.SLF4JBridgeHandler;
+import org.slf4j.helpers.BasicMarkerFactory;
 
 /// Configures logging from the flags. Nothing is logged before that.
 public final class Logs {
+
+  /// Gives a line the level `fatal`, which SLF4J lacks. Start scripts wait for it.
+  public static final Marker FATAL = new BasicMarkerFactory().getMarker("FATAL");
 
   private static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
 

@@ -65,6 +65,9 @@ public final class ProcessExit {
         LOG.error("stopping because of an error", failure.getCause());
       }
       LoggingEventBuilder line = LOG.atError().addKeyValue("exit-code", code.code());
+      if (code.code() != 0) {
+        line = line.addMarker(Logs.FATAL);
+      }
       (code.remedy().isEmpty() ? line : line.addKeyValue("what-to-do", code.remedy()))
           .log(why.substring(0, Math.min(why.length(), MAX_REASON_LENGTH)));
     });

@@ -7,6 +7,7 @@ import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.runtime.logging.RateLimitedLog;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
@@ -17,8 +18,11 @@ import io.kvorum.node.server.peer.ClusterProbe.Answer;
 import io.kvorum.node.server.peer.DescribedCluster;
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.LoggerFactory;
 
 /// Decides the member's identity and how it gets its first log entry.
 ///
@@ -222,31 +226,46 @@ public final class Bootstrap {
     long clusterId = cluster.clusterId();
     long memberId = cluster.memberId(config.name());
     peers.announceBootstrap(clusterId);
-    for (Answer.Known known : ask(cluster, new ClusterInquiry.Purpose.Found(clusterId)).known()) {
-      requireUnstarted(known.view(), clusterId, memberId, known.from());
-    }
+    awaitFounders(cluster, clusterId, memberId);
     return new Decision(
         new MemberConfig.Identity(clusterId, memberId, config.name()),
         new Founding.Found(cluster.founders()));
+  }
+
+  /// Waits while peers of another cluster answer and no majority is ready for this one. Their
+  /// machines may be rebuilt next. Nothing is recorded meanwhile, so wrong flags can be corrected.
+  private void awaitFounders(InitialCluster cluster, long clusterId, long memberId) {
+    var warnings = new RateLimitedLog(LoggerFactory.getLogger(Bootstrap.class));
+    while (true) {
+      ClusterInquiry.Findings found = ask(cluster, new ClusterInquiry.Purpose.Found(clusterId));
+      found.known().forEach(known -> requireUnstarted(known.view(), clusterId, memberId));
+      if (found.known().isEmpty()
+          || found.majorityFounds()
+          || found.known().stream().anyMatch(known -> known.view().clusterId() == clusterId)) {
+        return;
+      }
+      Answer.Known stranger = found.known().getFirst();
+      warnings
+          .atWarn()
+          .addKeyValue("error", "cluster ID mismatch")
+          .addKeyValue("remote-peer-url", stranger.from())
+          .addKeyValue("remote-peer-cluster-id", MemberIds.text(stranger.view().clusterId()))
+          .addKeyValue("local-member-cluster-id", MemberIds.text(clusterId))
+          .log(
+              "a peer belongs to another cluster; waiting until a majority starts this one."
+                  + " If that is not the plan, check --initial-cluster and --initial-cluster-token");
+      LockSupport.parkNanos(timeouts.objections().toNanos());
+    }
   }
 
   private ClusterInquiry.Findings ask(InitialCluster cluster, ClusterInquiry.Purpose purpose) {
     return new ClusterInquiry(peers, cluster, config.name(), purpose).make(timeouts);
   }
 
-  private static void requireUnstarted(
-      DescribedCluster view, long clusterId, long memberId, URI from) {
+  /// Another cluster knows this id only if the token is the same. The member has then lost its data
+  /// and its list of members has changed.
+  private static void requireUnstarted(DescribedCluster view, long clusterId, long memberId) {
     requireNotRemoved(view, memberId);
-    if (view.clusterId() != clusterId) {
-      throw configuration(
-          "cluster ID mismatch: the peer at "
-              + from
-              + " belongs to cluster "
-              + MemberIds.text(view.clusterId())
-              + ", but the flags describe cluster "
-              + MemberIds.text(clusterId)
-              + ": check --initial-cluster and --initial-cluster-token");
-    }
     for (NamedMember member : view.members()) {
       if (member.memberId() == memberId) {
         if (!member.name().isEmpty()) {
@@ -255,12 +274,14 @@ public final class Bootstrap {
         return;
       }
     }
-    throw configuration(
-        "member "
-            + MemberIds.text(memberId)
-            + " is not part of the running cluster "
-            + MemberIds.text(clusterId)
-            + ": add it with 'member add' and start it with --initial-cluster-state=existing");
+    if (view.clusterId() == clusterId) {
+      throw configuration(
+          "member "
+              + MemberIds.text(memberId)
+              + " is not part of the running cluster "
+              + MemberIds.text(clusterId)
+              + ": add it with 'member add' and start it with --initial-cluster-state=existing");
+    }
   }
 
   private Decision join(InitialCluster cluster) {
@@ -278,22 +299,24 @@ public final class Bootstrap {
   }
 
   /// Joins the cluster that one of the answers describes. A lagging peer may not list this member
-  /// yet. If any peer lists it as started, the join fails.
+  /// yet. If any peer of that cluster lists it as started, the join fails.
   private Decision joined(InitialCluster cluster, List<Answer.Known> answers) {
     var decisions = new ArrayList<Decision>();
-    var failures = new ArrayList<StartFailure>();
+    var failures = new LinkedHashMap<Answer.Known, StartFailure>();
     for (Answer.Known answer : answers) {
       try {
         decisions.add(joined(cluster, answer.view()));
       } catch (StartFailure e) {
-        failures.add(e);
+        failures.put(answer, e);
       }
     }
-    for (StartFailure failure : failures) {
-      if (decisions.isEmpty() || failure.exitCode() != ExitCode.FATAL) {
+    failures.forEach((answer, failure) -> {
+      if (decisions.isEmpty()
+          || (failure.exitCode() != ExitCode.FATAL
+              && answer.view().clusterId() == decisions.getFirst().identity().clusterId())) {
         throw failure;
       }
-    }
+    });
     return decisions.getFirst();
   }
 
@@ -389,13 +412,7 @@ public final class Bootstrap {
 
   private static void requireNotRemoved(DescribedCluster view, long memberId) {
     if (view.removed().contains(memberId)) {
-      throw new StartFailure(
-          ExitCode.REMOVED,
-          "member "
-              + MemberIds.text(memberId)
-              + " was removed from cluster "
-              + MemberIds.text(view.clusterId())
-              + " and cannot rejoin: add a new member with 'member add'");
+      throw StartFailure.removed();
     }
   }
 

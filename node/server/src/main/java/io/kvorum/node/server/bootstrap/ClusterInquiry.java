@@ -62,7 +62,8 @@ final class ClusterInquiry {
   /// The answers of the other members.
   ///
   /// @param attempts the failed attempts
-  record Findings(List<Answer.Known> known, List<String> attempts) {}
+  /// @param majorityFounds whether a majority, with this member, is about to bootstrap the cluster
+  record Findings(List<Answer.Known> known, List<String> attempts, boolean majorityFounds) {}
 
   ClusterInquiry(Bootstrap.Peers peers, InitialCluster cluster, String self, Purpose purpose) {
     this.peers = peers;
@@ -136,10 +137,13 @@ final class ClusterInquiry {
   }
 
   private boolean doOthersAgree() {
-    return isKnown()
-        || (purpose instanceof Purpose.Found(long clusterId)
-            && 1 + latest.values().stream().filter(new Answer.Founding(clusterId)::equals).count()
-                > (others.size() + 1) / 2);
+    return isKnown() || majorityFounds();
+  }
+
+  private boolean majorityFounds() {
+    return purpose instanceof Purpose.Found(long clusterId)
+        && 1 + latest.values().stream().filter(new Answer.Founding(clusterId)::equals).count()
+            > (others.size() + 1) / 2;
   }
 
   private Findings findings() {
@@ -152,6 +156,6 @@ final class ClusterInquiry {
         case Answer.Silent(List<String> tried, _) -> attempts.addAll(tried);
       }
     });
-    return new Findings(known, attempts);
+    return new Findings(known, attempts, majorityFounds());
   }
 }

@@ -205,12 +205,7 @@ public final class DataDirectory implements AutoCloseable {
       throw unfinishedRestore(member);
     }
     if (Files.exists(member.resolve("REMOVED"))) {
-      throw new StartFailure(
-          ExitCode.REMOVED,
-          "the member in "
-              + member
-              + " was removed from its cluster and cannot run again: delete its data"
-              + " directory, and add a new member if you need one");
+      throw StartFailure.removed();
     }
     if (stored().isEmpty() && (hasLog() || hasState())) {
       throw unknownOwner(member);

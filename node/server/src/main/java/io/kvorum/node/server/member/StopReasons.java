@@ -42,8 +42,7 @@ public final class StopReasons {
   /// The exit code and the last words of a member that stops by itself.
   public static StartFailure explain(StopReason reason) {
     return switch (reason) {
-      case StopReason.Removed() ->
-          new StartFailure(ExitCode.REMOVED, "this member was removed from its cluster");
+      case StopReason.Removed() -> StartFailure.removed();
       case StopReason.DiskFailed(Throwable cause) ->
           StartFailure.ofDisk(String.valueOf(cause.getMessage()), cause);
       case StopReason.Damaged(Throwable cause) ->

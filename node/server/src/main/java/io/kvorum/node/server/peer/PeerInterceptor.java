@@ -68,7 +68,10 @@ final class PeerInterceptor implements ServerInterceptor {
     Refusal refusal = refusal(sender);
     if (refusal != null) {
       String reason = reason(refusal, sender);
-      refusals.warn("rejected a peer request from " + caller(sender, call) + ": " + reason);
+      // Start scripts take these words of etcd to mean that this member was replaced. So only the
+      // receiver logs them, and the sender is not told them.
+      String words = refusal == Refusal.RECEIVER ? "ignored streaming request; ID mismatch: " : "";
+      refusals.warn(words + "rejected a peer request from " + caller(sender, call) + ": " + reason);
       return refused(
           call, Status.FAILED_PRECONDITION.withDescription(reason), PeerHeaders.refusal(refusal));
     }
@@ -127,7 +130,7 @@ final class PeerInterceptor implements ServerInterceptor {
           "the sender uses peer protocol %d, but the receiver uses %d"
               .formatted(sender.protocol(), PeerHeaders.PROTOCOL);
       case CLUSTER ->
-          "the sender belongs to cluster %x, but the receiver belongs to cluster %x"
+          "request cluster ID mismatch: the sender belongs to cluster %x, but the receiver belongs to cluster %x"
               .formatted(sender.clusterId(), clusterId);
       case RECEIVER ->
           "the sender expects member %s at this address, but the receiver is member %s"

@@ -191,6 +191,10 @@ final class PeerLink {
         announced = true;
         loggedFailure = "";
         LOG.atInfo().addKeyValue("peer-id", peer).log("peer became active");
+        // Start scripts wait for these words of etcd.
+        LOG.atInfo()
+            .addKeyValue("remote-peer-id", peer)
+            .log("established TCP streaming connection with remote peer");
         owner.connected(peer);
       }
     }
@@ -200,8 +204,14 @@ final class PeerLink {
       if (refusal == Refusal.REMOVED) {
         owner.removalReportedBy(peer);
       } else if (refusal != null && logsFailures) {
-        refusals.warn(
-            "member " + peer + " rejected this member's connection: " + status.getDescription());
+        refusals
+            .atWarn()
+            .addKeyValue("error", refusal == Refusal.CLUSTER ? "cluster ID mismatch" : "refused")
+            .log(
+                "member "
+                    + peer
+                    + " rejected this member's connection: "
+                    + status.getDescription());
       } else if (logsFailures && !wasOpen) {
         logOnce(status);
       }

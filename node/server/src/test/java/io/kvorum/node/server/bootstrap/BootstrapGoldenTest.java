@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// - `start <flags>` decides, and prints identity and founding, or the exit code and its line.
 /// - `peers silent` and `peers known <cluster>` (with `member <id> <urls> [name] [learner]` and
 ///   `removed <id>` as input) are what running members answer from now on.
+/// - `also` takes the same, or `founding <cluster>`, for the peer at port 22380 alone.
 /// - `log`, `state` write a file there, as a member does; `opened`, `formed` and `removed` are what
 ///   the process records; `write <file> <text>` and `delete <file>` are accidents; `wipe` loses
 ///   all.
@@ -52,9 +53,13 @@ final class BootstrapGoldenTest {
   }
 
   private static final class Scene {
+    private static final int SECOND_PORT = 22380;
+
     private final Path data;
     private final Path member;
     private volatile Answer answer = new Answer.Silent(List.of("connection refused"), true);
+
+    private volatile Answer second = answer;
 
     Scene(Path folder) {
       this.data = folder.resolve("data");
@@ -67,6 +72,11 @@ final class BootstrapGoldenTest {
         case "start" -> start(args).replace(data.toString(), "DATA");
         case "peers" -> {
           answer = answer(args, command.input().lines().toList());
+          second = answer;
+          yield "ok";
+        }
+        case "also" -> {
+          second = answer(args, command.input().lines().toList());
           yield "ok";
         }
         case "log" -> create(member.resolve("log").resolve("segment"), "x");
@@ -115,7 +125,7 @@ final class BootstrapGoldenTest {
 
       @Override
       public Answer ask(List<URI> peerUrls, long deadlineMillis) {
-        return answer;
+        return peerUrls.getFirst().getPort() == SECOND_PORT ? second : answer;
       }
     }
 
@@ -160,6 +170,9 @@ final class BootstrapGoldenTest {
     private static Answer answer(List<String> args, List<String> lines) {
       if (args.getFirst().equals("silent")) {
         return new Answer.Silent(List.of("http://127.0.0.1:1 connection refused"), true);
+      }
+      if (args.getFirst().equals("founding")) {
+        return new Answer.Founding(Long.parseUnsignedLong(args.getLast(), 16));
       }
       var members = new ArrayList<NamedMember>();
       var removed = new ArrayList<Long>();
