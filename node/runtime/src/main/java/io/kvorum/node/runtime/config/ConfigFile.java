@@ -90,19 +90,24 @@ final class ConfigFile {
 
   private final String path;
   private final Consumer<ConfigNotice> notices;
+  private final Consumer<String> doubts;
   private final Map<String, FlagValue> given = new LinkedHashMap<>();
 
   /// The values in the section of the peers. An anchor may bring them into that of the clients.
   private final Set<Node> peerValues = new HashSet<>();
 
-  private ConfigFile(String path, Consumer<ConfigNotice> notices) {
+  private ConfigFile(String path, Consumer<ConfigNotice> notices, Consumer<String> doubts) {
     this.path = path;
     this.notices = notices;
+    this.doubts = doubts;
   }
 
   /// Returns the file's values by flag name.
-  static Map<String, FlagValue> read(String path, Consumer<ConfigNotice> notices) {
-    var file = new ConfigFile(path, notices);
+  ///
+  /// @param doubts gets a message for each unknown key that may have been meant to guard a port
+  static Map<String, FlagValue> read(
+      String path, Consumer<ConfigNotice> notices, Consumer<String> doubts) {
+    var file = new ConfigFile(path, notices, doubts);
     try {
       file.take(YamlDocument.parse(file.text()));
     } catch (MarkedYAMLException e) {
@@ -255,16 +260,16 @@ final class ConfigFile {
       return;
     }
     String what = "unknown key \"" + key + "\"";
-    if (misspelling.isSecuritySetting()) {
-      throw failure(what + misspelling.suggestion());
+    boolean asks =
+        !YamlDocument.isUnset(value)
+            && !(value instanceof ScalarNode text && !AccessFlags.asks(text.getValue()));
+    if (asks && (misspelling.isSecuritySetting() || misspelling.mentionsSecurity())) {
+      doubts.accept(
+          "configuration file %s: %s looks like a setting of TLS or authentication: correct or remove it%s"
+              .formatted(path, what, misspelling.suggestion()));
+    } else {
+      warn(what + " is ignored" + misspelling.suggestion());
     }
-    if (misspelling.mentionsSecurity()) {
-      throw failure(
-          what
-              + " looks like a setting of TLS or authentication: correct or remove it"
-              + misspelling.suggestion());
-    }
-    warn(what + " is ignored" + misspelling.suggestion());
   }
 
   private void warn(String what) {

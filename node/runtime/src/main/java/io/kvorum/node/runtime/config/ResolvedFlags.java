@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -44,11 +45,17 @@ final class ResolvedFlags {
     FlagValue file = commandLine.getOrDefault(fileFlag, variables.get(fileFlag));
     if (file != null && !file.text().isEmpty()) {
       settings.reportIgnored(file, commandLine, variables);
-      settings.given.putAll(ConfigFile.read(file.text(), settings.notices::add));
+      var doubts = new ArrayList<String>();
+      settings.given.putAll(ConfigFile.read(file.text(), settings.notices::add, doubts::add));
+      if (!doubts.isEmpty() && AccessFlags.hasTls(settings)) {
+        throw StartFailure.configuration(doubts.getFirst());
+      }
+      doubts.forEach(settings::warn);
     } else {
       settings.reportShadowed(commandLine, variables);
       settings.given.putAll(variables);
       settings.given.putAll(commandLine);
+      settings.requireNoOpenPort(environment);
     }
     settings.moveOldNames();
     settings.replaceUnusableValues();
@@ -101,26 +108,43 @@ final class ResolvedFlags {
         variables.put(flag.name(), new FlagValue(text, new FlagValue.Source.Environment()));
       }
     }
-    environment.keySet().stream()
+    unknownNames(environment).forEach(this::ignoreVariable);
+    return variables;
+  }
+
+  private static List<String> unknownNames(Map<String, String> environment) {
+    return environment.keySet().stream()
         .filter(name -> name.startsWith(Flag.ENVIRONMENT_PREFIX))
         .filter(name -> !name.equals(VERSION_VARIABLE) && !name.equals(ARCHITECTURE_VARIABLE))
         .filter(name -> FlagTable.all().stream().noneMatch(f -> f.environmentName().equals(name)))
         .sorted()
-        .forEach(this::ignoreVariable);
-    return variables;
+        .toList();
+  }
+
+  private static String asFlag(String variable) {
+    return variable
+        .substring(Flag.ENVIRONMENT_PREFIX.length())
+        .toLowerCase(Locale.ROOT)
+        .replace('_', '-');
+  }
+
+  private void requireNoOpenPort(Map<String, String> environment) {
+    for (String name : unknownNames(environment)) {
+      Optional<Flag<?>> meant = AccessFlags.missed(asFlag(name), this);
+      if (meant.isPresent() && AccessFlags.asks(environment.getOrDefault(name, ""))) {
+        throw StartFailure.configuration(
+            "unrecognized environment variable %s would leave a port open: rename it to %s, or unset it"
+                .formatted(name, meant.get().environmentName()));
+      }
+    }
   }
 
   private void ignoreVariable(String name) {
     var misspelling =
         SpellingSuggestions.of(
-            name.substring(Flag.ENVIRONMENT_PREFIX.length())
-                .toLowerCase(Locale.ROOT)
-                .replace('_', '-'),
+            asFlag(name),
             FlagTable.all().stream().collect(Collectors.toMap(Flag::name, Flag::name)));
     String what = "unrecognized environment variable " + name + misspelling.suggestion();
-    if (misspelling.isSecuritySetting() || misspelling.isSecurityVariant()) {
-      throw StartFailure.configuration(what);
-    }
     notices.add(ConfigNotice.warning(what));
   }
 

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /// The likely intended spelling of an unknown name. etcd ignores unknown names in files and in the
-/// environment, so most only cause a warning. A misspelled security setting fails the start,
-/// because the member would run unprotected.
+/// environment, so most only cause a warning. A misspelled security setting may fail the start, see
+/// [AccessFlags].
 ///
 /// @param meant the closest known name and its flag; empty if there is none
 record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> meant) {
@@ -53,11 +53,6 @@ record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> mean
         .find();
   }
 
-  /// Whether the name has such a word and is close to a security setting, as `trusted-ca-path` is.
-  boolean isSecurityVariant() {
-    return mentionsSecurity() && meant.filter(known -> guards(known.getValue())).isPresent();
-  }
-
   private static String letters(String name) {
     return name.toLowerCase(Locale.ROOT).replaceAll("[-_. ]", "");
   }
@@ -75,7 +70,7 @@ record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> mean
 
   /// The edit distance: how many letters must be inserted, deleted, changed or swapped with their
   /// neighbour.
-  private static int mistakes(String one, String other) {
+  static int mistakes(String one, String other) {
     var edits = new int[one.length() + 1][other.length() + 1];
     for (int i = 0; i <= one.length(); i++) {
       for (int j = 0; j <= other.length(); j++) {
