@@ -8,8 +8,9 @@ FROM scratch AS store
 ARG TARGETARCH
 COPY store-${TARGETARCH}/ /
 ENV LC_ALL=C.UTF-8 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
-USER 65532:65532
-WORKDIR /var/lib/kvorum
+USER 0:0
+EXPOSE 2379 2380
+WORKDIR /var/lib/etcd
 ENTRYPOINT ["/opt/kvorum/java/bin/java", "@/opt/kvorum/node.args"]
 
 FROM scratch AS operator

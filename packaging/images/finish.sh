@@ -23,10 +23,8 @@ esac
 root=$home
 for name in "${names[@]}"; do
   [ "$training" = none ] || [ -e "$image/$name.aot" ]
-  flags=()
-  [ "$name" != ctl ] || flags=(-Dkvorum.started-by-file=true)
   # A cache also holds some machine code for the CPU that built it, but an image runs on other CPUs.
-  java_arguments "$image" "$name" "${flags[@]}" -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching
+  java_arguments "$image" "$name" -Dkvorum.in-image=true -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching
   printf '%s\n' "${arguments[@]//"$image"/$home}" >"$image/$name.args"
   rm "$image/$name.classpath"
 done

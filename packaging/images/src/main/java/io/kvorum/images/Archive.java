@@ -12,6 +12,7 @@ import com.google.cloud.tools.jib.api.buildplan.AbsoluteUnixPath;
 import com.google.cloud.tools.jib.api.buildplan.FileEntriesLayer;
 import com.google.cloud.tools.jib.api.buildplan.FilePermissions;
 import com.google.cloud.tools.jib.api.buildplan.ImageFormat;
+import com.google.cloud.tools.jib.api.buildplan.Port;
 import com.google.cloud.tools.jib.global.JibSystemProperties;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +74,8 @@ record Archive(Path output, Image image, Platform platform, String version) {
                     platform.toString(), "linux")))
         .setFileEntriesLayers(layers())
         .setCreationTime(FILE_TIME)
-        .setUser(Image.USER)
+        .setUser(image.user())
+        .setExposedPorts(image.ports().stream().map(Port::tcp).collect(Collectors.toSet()))
         .setEnvironment(Image.environment())
         .setWorkingDirectory(AbsoluteUnixPath.get("/" + image.workingFolder()))
         .setEntrypoint(image.entryPoint())

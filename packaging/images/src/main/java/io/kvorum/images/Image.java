@@ -15,10 +15,6 @@ enum Image {
 
   static final String JAVA = HOME + "/java";
 
-  /// Numeric, because the kubelet cannot verify that a named user is not root. Any other ID works
-  /// too.
-  static final String USER = "65532:65532";
-
   private final String description;
 
   Image(String description) {
@@ -37,11 +33,28 @@ enum Image {
     };
   }
 
+  /// The default user; any other works too. A member's is root, as in etcd's image: kubeadm names
+  /// no user, and only root may read its keys and its data directory. The operator's Pods name one.
+  String user() {
+    return switch (this) {
+      case STORE -> "0:0";
+      case OPERATOR -> "65532:65532";
+    };
+  }
+
+  /// The ports that a container engine publishes on request.
+  List<Integer> ports() {
+    return switch (this) {
+      case STORE -> List.of(2379, 2380);
+      case OPERATOR -> List.of();
+    };
+  }
+
   /// The working directory. Any user may write to it, and so to a new volume that Docker mounts
   /// there.
   String workingFolder() {
     return switch (this) {
-      case STORE -> "var/lib/kvorum";
+      case STORE -> "var/lib/etcd";
       case OPERATOR -> "tmp";
     };
   }

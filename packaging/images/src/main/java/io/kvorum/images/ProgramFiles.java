@@ -59,7 +59,7 @@ record ProgramFiles(Path project, Path built) {
     }
     if (image == Image.STORE) {
       unpackNativeCode(platform, home.resolve("lib"));
-      addClientCommands(root);
+      addCommands(root);
     }
   }
 
@@ -83,12 +83,13 @@ record ProgramFiles(Path project, Path built) {
     }
   }
 
-  /// Adds the client commands as `#!` files. The kernel starts the JVM directly, so no shell is
-  /// needed.
-  private static void addClientCommands(Path root) throws IOException {
-    for (String name : List.of("ctl", "etcdctl")) {
+  /// Adds the commands as `#!` files. The kernel starts the JVM directly, so no shell is needed.
+  private static void addCommands(Path root) throws IOException {
+    for (String name : List.of("ctl", "etcd", "etcdctl", "etcdutl")) {
       Path file = root.resolve("usr/local/bin").resolve(name);
-      Folders.write(file, "#!" + String.join(" ", Image.command("ctl")) + "\n");
+      Folders.write(
+          file,
+          "#!" + String.join(" ", Image.command(name.equals("etcd") ? "node" : "ctl")) + "\n");
       Folders.makeExecutable(file);
     }
   }

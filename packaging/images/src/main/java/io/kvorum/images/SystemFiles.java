@@ -58,6 +58,15 @@ final class SystemFiles {
     Folders.makeExecutable(loader);
     Files.copy(root.resolve("usr/lib/os-release"), root.resolve("etc/os-release"));
     Folders.write(root.resolve("etc/nsswitch.conf"), "hosts: files dns\n");
+    // The users that a compose file can name with etcd's image.
+    Folders.write(
+        root.resolve("etc/passwd"),
+        """
+        root:x:0:0::/:/sbin/nologin
+        nonroot:x:65532:65532::/:/sbin/nologin
+        nobody:x:65534:65534::/:/sbin/nologin
+        """);
+    Folders.write(root.resolve("etc/group"), "root:x:0:\nnonroot:x:65532:\nnobody:x:65534:\n");
     trustPublicAuthorities(root);
   }
 

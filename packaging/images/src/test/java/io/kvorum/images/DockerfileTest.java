@@ -19,7 +19,7 @@ final class DockerfileTest {
         ARG TARGETARCH
         COPY %s-${TARGETARCH}/ /
         ENV %s
-        USER %s
+        USER %s%s
         WORKDIR /%s
         ENTRYPOINT ["%s"]
         """
@@ -29,7 +29,12 @@ final class DockerfileTest {
                 Image.environment().entrySet().stream()
                     .map(variable -> variable.getKey() + "=" + variable.getValue())
                     .collect(joining(" ")),
-                Image.USER,
+                image.user(),
+                image.ports().isEmpty()
+                    ? ""
+                    : image.ports().stream()
+                        .map(String::valueOf)
+                        .collect(joining(" ", "\nEXPOSE ", "")),
                 image.workingFolder(),
                 String.join("\", \"", image.entryPoint()));
     assertThat(ProjectRoot.find().resolve("packaging/images/Dockerfile")).content().contains(stage);

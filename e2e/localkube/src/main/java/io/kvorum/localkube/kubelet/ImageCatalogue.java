@@ -58,7 +58,18 @@ public final class ImageCatalogue {
     String last = name.substring(name.lastIndexOf('/') + 1);
     List<String> ctl = List.of(launcher.toString(), "ctl");
     return switch (last) {
-      case "store" -> ours("node", Map.of("ctl", ctl, "etcdctl", ctl));
+      case "store" ->
+          ours(
+              "node",
+              Map.of(
+                  "ctl",
+                  ctl,
+                  "etcdctl",
+                  ctl,
+                  "etcd",
+                  List.of(launcher.toString(), "node"),
+                  "etcdutl",
+                  List.of(launcher.toString(), "ctl", "etcdutl")));
       case "operator" -> ours("operator", Map.of());
       case "etcd" -> Optional.of(new Image(List.of("etcd"), NamedHosts.MOUNT));
       case "busybox", "debian", "alpine" -> Optional.of(new Image(List.of("sh"), NamedHosts.MOUNT));

@@ -94,7 +94,11 @@ final class DebianPackageIT {
       Program.skipTest("only root installs packages");
     }
     Path root = emptyRoot();
+    Path stock =
+        Files.writeString(
+            Files.createDirectories(root.resolve("usr/bin")).resolve("etcdctl"), "etcd's");
     dpkg(root, "-i", built().toString());
+    answersToTheNamesOfEtcd(root);
     Path data = root.resolve("var/lib/kvorum");
     assertThat(printed("stat", "-c", "%a", data.toString()).strip()).isEqualTo("700");
     serves(root);
@@ -110,11 +114,30 @@ final class DebianPackageIT {
 
     dpkg(root, "-r", "kvorum");
     assertThat(root.resolve("usr/bin/kvorum")).doesNotExist();
+    assertThat(root.resolve("usr/bin").toFile().list()).containsExactly("etcdctl");
+    assertThat(stock).hasContent("etcd's");
     assertThat(configuration).exists();
     assertThat(dpkg(root, "-P", "kvorum")).contains("was kept");
     assertThat(configuration).doesNotExist();
     assertThat(data.resolve("default.etcd/member/IDENTITY")).exists();
     purgeIsAsked(root, data);
+  }
+
+  /// The installed links are absolute, so they lead out of the root. Links of the same names run.
+  private void answersToTheNamesOfEtcd(Path root) throws IOException {
+    assertThat(root.resolve("usr/bin/etcd")).isSymbolicLink();
+    assertThat(root.resolve("usr/bin/etcdutl")).isSymbolicLink();
+    for (String name : List.of("etcd", "etcdctl", "etcdutl")) {
+      Path target = Files.readSymbolicLink(root.resolve("etc/alternatives/" + name));
+      Path link = Files.createSymbolicLink(folder.resolve(name), Path.of(root + target.toString()));
+      Program.Result version =
+          Program.command(link.toString(), name.equals("etcd") ? "--version" : "version")
+              .environment("JAVA_HOME", System.getProperty("java.home"))
+              .run(BOUND);
+      assertThat(version.output())
+          .as(version.errors())
+          .startsWithIgnoringCase(name + " version: 3.6.");
+    }
   }
 
   private static void purgeIsAsked(Path root, Path data) throws IOException {

@@ -2,6 +2,7 @@ package io.kvorum.suite.packaging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
@@ -65,13 +66,15 @@ final class ImagesIT {
   }
 
   @Test
-  void images_haveNoShell_noRootUser_andNameTheirPackages() throws IOException {
+  void images_haveNoShell_andNameTheirPackages() throws IOException {
+    assertThat(operator.configuration().at("/config/User").asText()).isEqualTo("65532:65532");
     for (UnpackedImage image : List.of(store, operator)) {
-      assertThat(image.configuration().at("/config/User").asText()).isEqualTo("65532:65532");
+
       assertThat(image.files())
           .filteredOn(Files::isExecutable)
           .map(file -> image.root().relativize(file).toString())
-          .allMatch(path -> path.matches("opt/kvorum/java/.*|lib(64)?/ld-.*|usr/local/bin/.*ctl"));
+          .allMatch(
+              path -> path.matches("opt/kvorum/java/.*|lib(64)?/ld-.*|usr/local/bin/(ctl|etcd.*)"));
       assertThat(image.root().resolve("etc/os-release")).content().contains("ID=debian");
       assertThat(image.root().resolve("var/lib/dpkg/status.d/libc6"))
           .content()
@@ -105,10 +108,33 @@ final class ImagesIT {
       ctl(container, client, "snapshot", "restore", "/data/backup", "--data-dir=/data/größer");
       assertThat(container.volume().resolve("größer/member")).isDirectory();
 
+      printed(container.exec("etcdutl", "defrag", "--data-dir=/data/größer").run(BOUND));
+      assertThat(printed(container.exec("etcd", "--version").run(BOUND)))
+          .startsWith("etcd Version");
       String mapped = Files.readString(Path.of("/proc/" + pidOf(member) + "/maps"));
       assertThat(mapped).contains("librocksdbjni", "native_epoll", "libamazonCorretto", "node.aot");
       member.terminate();
       assertThat(member.awaitExit(BOUND)).as(member.errors()).isZero();
+    }
+  }
+
+  @Test
+  void store_startsAsTheImageOfEtcdDoes() throws IOException {
+    JsonNode settings = store.configuration().at("/config");
+    assertThat(settings.at("/User").asText()).isEqualTo("0:0");
+    assertThat(settings.at("/WorkingDir").asText()).isEqualTo("/var/lib/etcd");
+    assertThat(settings.at("/ExposedPorts").fieldNames())
+        .toIterable()
+        .containsOnly("2379/tcp", "2380/tcp");
+    try (var container = new Container(store, folder)) {
+      for (String path : List.of("", "/usr/local/bin/")) {
+        assertThat(printed(container.launch("", path + "etcd", "--version").run(BOUND)))
+            .startsWith("etcd Version: 3.6.");
+        for (String tool : List.of("etcdctl", "etcdutl")) {
+          assertThat(printed(container.launch("", path + tool, "version").run(BOUND)))
+              .startsWith(tool + " version: 3.6.");
+        }
+      }
     }
   }
 

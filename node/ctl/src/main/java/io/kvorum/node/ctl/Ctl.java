@@ -5,6 +5,7 @@ import io.kvorum.node.ctl.command.CommandParser;
 import io.kvorum.node.ctl.command.Help;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.ParsedCommand;
+import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -12,14 +13,13 @@ import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.format.OutputFormat;
 import io.kvorum.node.ctl.v2.V2Ctl;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Parses and runs one command line, and turns a failure into a message and an exit code.
 final class Ctl {
-
-  private static final CommandParser PARSER = new CommandParser(Commands.all(), CtlConfig.FLAGS);
 
   /// A field, because `java.util.logging` drops the level of a logger that is garbage collected.
   private static final Logger LIBRARY_LOG = Logger.getLogger("");
@@ -40,13 +40,29 @@ final class Ctl {
 
   private static ExitStatus runOrFail(List<String> words, Console console)
       throws ConsoleOutput.Closed {
+    if (!words.isEmpty() && words.getFirst().equals(UtilityCommands.NAME)) {
+      var environment = new HashMap<>(console.environment());
+      environment.keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
+      return runOneOf(
+          UtilityCommands.GROUPS,
+          words.subList(1, words.size()),
+          new Console(console.input(), console.output(), console.errors(), environment));
+    }
     if (console.environment().getOrDefault("ETCDCTL_API", "3").equals("2")) {
       return V2Ctl.run(words, console);
     }
+    return runOneOf(Commands.GROUPS, words, console);
+  }
+
+  private static ExitStatus runOneOf(
+      List<Subcommand.Group> groups, List<String> words, Console console)
+      throws ConsoleOutput.Closed {
+    List<Subcommand> commands =
+        groups.stream().flatMap(group -> group.commands().stream()).toList();
     try {
-      switch (PARSER.parse(words)) {
+      switch (new CommandParser(commands, CtlConfig.FLAGS).parse(words)) {
         case CommandParser.Request.Help(String path) ->
-            console.output().text(Help.on(path, Commands.GROUPS));
+            console.output().text(Help.on(path, groups));
         case CommandParser.Request.Run(ParsedCommand line) -> {
           CtlConfig settings = CtlConfig.of(line.flags(), console);
           OutputFormat.check(settings.writeOut());

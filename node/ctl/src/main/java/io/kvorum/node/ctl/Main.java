@@ -22,7 +22,7 @@ import java.util.Map;
 public final class Main {
 
   /// Set in the image, where the command is a `#!` file: the kernel passes that file's path first.
-  private static final String STARTED_BY_FILE = "kvorum.started-by-file";
+  private static final String IN_IMAGE = "kvorum.in-image";
 
   private Main() {}
 
@@ -33,9 +33,11 @@ public final class Main {
             new ConsoleOutput(new FileOutputStream(FileDescriptor.out)),
             new ConsoleOutput(new FileOutputStream(FileDescriptor.err)),
             environment());
-    List<String> words = words(args);
-    int first = Boolean.getBoolean(STARTED_BY_FILE) ? 1 : 0;
-    ShutdownSignals.exit(Ctl.run(words.subList(first, words.size()), console));
+    var words = new ArrayList<>(words(args));
+    if (Boolean.getBoolean(IN_IMAGE) && words.removeFirst().endsWith(UtilityCommands.NAME)) {
+      words.addFirst(UtilityCommands.NAME);
+    }
+    ShutdownSignals.exit(Ctl.run(words, console));
   }
 
   private static List<String> words(String[] args) {

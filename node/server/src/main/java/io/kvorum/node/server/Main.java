@@ -25,7 +25,7 @@ public final class Main {
     Signals.listen(ProcessExit::bySignal);
     ExitCode code;
     try {
-      code = run(List.of(args));
+      code = run(ImageEntryPoint.dispatch(List.of(args)));
     } catch (Throwable defect) {
       // Not rethrown: running threads would keep the process alive and its ports open.
       Logs.openIfClosed();

@@ -27,6 +27,7 @@ import io.kvorum.node.server.front.ClientPorts;
 import io.kvorum.node.server.member.Member;
 import io.kvorum.node.server.member.StopReasons;
 import io.kvorum.node.server.metrics.MemberMetrics;
+import io.kvorum.node.server.offline.Takeover;
 import io.kvorum.node.server.peer.ClusterProbe;
 import io.kvorum.node.server.peer.PeerPort;
 import io.kvorum.node.server.stage.MemberEvents;
@@ -114,6 +115,7 @@ final class Node {
 
   /// Runs a member, or a proxy if discovery finds the cluster full.
   private ExitCode takePart() throws IOException {
+    new Takeover(config.dataDirectory(), config.logDirectory()).maybeRun();
     String founders;
     try (Member.Preparation _ = start.prepare();
         DataDirectory directory =

@@ -17,8 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Runs the member's `restore-snapshot`, `inspect` or `save-snapshot` in a child process, because
-/// only the member's program knows the data directory's layout.
+/// Runs one of the member's offline commands, such as `restore-snapshot`, in a child process,
+/// because only the member's program knows the data directory's layout.
 public final class OfflineProcess {
   /// The flags that describe a restored member.
   public static final List<FlagSpec> MEMBER_FLAGS =

@@ -39,6 +39,30 @@ public final class SnapshotCommands {
                       "do not expire leases for this many seconds after the member starts")))
           .toList();
 
+  public static final Subcommand STATUS =
+      Subcommand.of(
+          "snapshot status FILE",
+          "verify a snapshot and show its hash, revision, key count and size",
+          SnapshotCommands::status);
+
+  public static final Subcommand HASH =
+      Subcommand.of(
+              "hashkv FILE",
+              "show the hash of a snapshot's key-value history",
+              SnapshotCommands::hash,
+              FlagSpec.number("rev", "hash up to this revision; 0 means the latest"))
+          .withDetails(
+              "It equals `endpoint hashkv --rev` at the same revision and compact revision.");
+
+  public static final Subcommand RESTORE =
+      Subcommand.of(
+              "snapshot restore FILE",
+              "create a new member's data directory from a snapshot",
+              SnapshotCommands::restore)
+          .withFlags(RESTORE_FLAGS)
+          .withDetails(
+              "Restores keys, history and leases. Restore the same file for every member.");
+
   public static final List<Subcommand> ALL =
       List.of(
           Subcommand.of(
@@ -46,24 +70,9 @@ public final class SnapshotCommands {
                   "save a snapshot of one member in etcd's file format",
                   SnapshotCommands::save)
               .withDetails("There is no time limit unless --command-timeout is set."),
-          Subcommand.of(
-              "snapshot status FILE",
-              "verify a snapshot and show its hash, revision, key count and size",
-              SnapshotCommands::status),
-          Subcommand.of(
-                  "hashkv FILE",
-                  "show the hash of a snapshot's key-value history",
-                  SnapshotCommands::hash,
-                  FlagSpec.number("rev", "hash up to this revision; 0 means the latest"))
-              .withDetails(
-                  "It equals `endpoint hashkv --rev` at the same revision and compact revision."),
-          Subcommand.of(
-                  "snapshot restore FILE",
-                  "create a new member's data directory from a snapshot",
-                  SnapshotCommands::restore)
-              .withFlags(RESTORE_FLAGS)
-              .withDetails(
-                  "Restores keys, history and leases. Restore the same file for every member."),
+          STATUS,
+          HASH,
+          RESTORE,
           InspectCommand.INSPECT);
 
   private SnapshotCommands() {}

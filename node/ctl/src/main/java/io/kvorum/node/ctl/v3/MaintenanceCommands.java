@@ -60,7 +60,10 @@ public final class MaintenanceCommands {
               invocation -> downgrade(invocation, DowngradeAction.CANCEL)));
 
   public static final Subcommand VERSION =
-      Subcommand.of("version", "print the etcdctl and API versions", MaintenanceCommands::version);
+      Subcommand.of(
+          "version",
+          "print the etcdctl and API versions",
+          invocation -> version(invocation, "etcdctl"));
 
   private MaintenanceCommands() {}
 
@@ -163,8 +166,9 @@ public final class MaintenanceCommands {
         "Downgrade %s success, cluster version %s".formatted(what, response.getVersion()));
   }
 
-  private static void version(Invocation invocation) throws IOException {
-    invocation.println("etcdctl version: " + ETCD_VERSION);
+  /// Prints the version under the name of one of etcd's programs.
+  public static void version(Invocation invocation, String program) throws IOException {
+    invocation.println(program + " version: " + ETCD_VERSION);
     invocation.println("API version: " + API_VERSION);
   }
 }

@@ -10,7 +10,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /// Writes small files atomically, even across a power loss.
-final class AtomicFile {
+public final class AtomicFile {
 
   private AtomicFile() {}
 
@@ -35,7 +35,7 @@ final class AtomicFile {
   }
 
   /// Syncs a directory, which makes its entries durable.
-  static void syncDirectory(Path directory) throws IOException {
+  public static void syncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }

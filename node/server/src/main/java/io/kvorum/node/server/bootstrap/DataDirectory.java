@@ -68,7 +68,7 @@ public final class DataDirectory implements AutoCloseable {
   static DataDirectory open(Path dataDirectory, Path logDirectory, Consumer<DataDirectory> check) {
     Path member = dataDirectory.resolve("member");
     try {
-      refuseForeign(dataDirectory, member);
+      refuseForeign(dataDirectory, logDirectory);
       createPrivate(dataDirectory);
       createPrivate(member);
       createPrivate(logDirectory);
@@ -253,17 +253,17 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Rejects an etcd data directory. The directory names overlap, but the formats are incompatible.
-  static void refuseForeign(Path dataDirectory, Path member) {
+  static void refuseForeign(Path dataDirectory, Path logDirectory) {
+    Path member = dataDirectory.resolve("member");
     for (Path foreign :
         List.of(member.resolve("wal"), member.resolve("snap"), dataDirectory.resolve("proxy"))) {
-      if (Files.exists(foreign)) {
+      if (Files.exists(foreign) && !foreign.equals(logDirectory)) {
         throw StartFailure.configuration(
-            "the data directory "
-                + dataDirectory
-                + " contains etcd's data ("
-                + foreign
-                + "), which Kvorum cannot open: use another --data-dir, and move the data"
-                + " with 'ctl migrate' or 'ctl snapshot restore'");
+            ("the data directory %s contains etcd's data (%s), which Kvorum cannot open:"
+                    + " start etcd on it again and run 'etcdctl snapshot save backup.db'; then move the directory away and run"
+                    + " 'etcdutl snapshot restore backup.db --data-dir %1$s' with this member's --name, --initial-cluster and"
+                    + " --initial-advertise-peer-urls; or copy the running etcd with 'kvorum ctl migrate'")
+                .formatted(dataDirectory, foreign));
       }
     }
   }

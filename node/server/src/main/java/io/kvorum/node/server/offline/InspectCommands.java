@@ -72,7 +72,8 @@ final class InspectCommands {
         arguments
             .path(OfflineCommand.DATA_DIR)
             .orElseThrow(() -> OfflineFailure.invalid("--data-dir is required"));
-    directory = ReadOnlyDirectory.find(data, arguments.logDirectory(data)).orElseThrow(this::empty);
+    directory =
+        ReadOnlyDirectory.find(data, arguments.logDirectory(data)).orElseThrow(() -> empty(data));
     work = outside(arguments.path(WORK_DIR).orElse(Path.of(System.getProperty("java.io.tmpdir"))));
   }
 
@@ -122,7 +123,7 @@ final class InspectCommands {
   private JsonObject describe(ReplayedMember member) {
     ReadView view = member.view();
     if (view.appliedIndex() == 0) {
-      throw empty();
+      throw empty(data);
     }
     var result = new JsonObject();
     result.addProperty("clusterID", Long.toHexString(directory.identity().clusterId()));
@@ -203,7 +204,7 @@ final class InspectCommands {
     }
   }
 
-  private OfflineFailure empty() {
+  static OfflineFailure empty(Path data) {
     return new OfflineFailure(
         Reason.NO_DATA,
         "no member has stored data in %s: --data-dir is the directory that contains member/"

@@ -12,7 +12,11 @@ import java.util.Optional;
 /// Runs one offline command, and reports its result or its failure.
 public final class OfflineCommands {
   private static final List<OfflineCommand> ALL =
-      List.of(RestoreCommand.RESTORE, InspectCommands.INSPECT, InspectCommands.SAVE);
+      List.of(
+          RestoreCommand.RESTORE,
+          InspectCommands.INSPECT,
+          InspectCommands.SAVE,
+          DefragCommand.DEFRAG);
 
   private static final String STANDARD_OUTPUT = "-";
 

@@ -107,7 +107,7 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
     return new ReadOnlyLog(SegmentFolder.forReading(folder), identity, source.running());
   }
 
-  private static OfflineFailure missing(String what, Path folder) {
+  static OfflineFailure missing(String what, Path folder) {
     return new OfflineFailure(
         Reason.DAMAGED,
         "%s holds no %s: use another member's directory, or a backup".formatted(folder, what));

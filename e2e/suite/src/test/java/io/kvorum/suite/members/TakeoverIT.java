@@ -1,0 +1,151 @@
+package io.kvorum.suite.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Data directories that etcd's own programs have made, and our `etcdutl`.
+@Timeout(600)
+@Tag("store")
+final class TakeoverIT {
+
+  private static final Duration BOUND = Duration.ofMinutes(2);
+
+  @TempDir private Path folder;
+
+  @Test
+  void restoredDirectories_areTakenOver_andKept() throws IOException {
+    Path backup = backupOfEtcd();
+    Path log = folder.resolve("log");
+    try (var cluster = new MemberCluster(Product.KVORUM, folder, 2)) {
+      MemberProcess first = cluster.member(0);
+      MemberProcess second = cluster.member(1);
+      restoreWithEtcd(backup, cluster, first);
+      restoreWithEtcd(backup, cluster, second, "--wal-dir=" + log);
+      byte[] database = Files.readAllBytes(first.dataFolder().resolve("member/snap/db"));
+
+      for (int start = 0; start < 2; start++) {
+        // As in etcd, the directory names the members and the flags do not.
+        first.start(first.name() + "=" + first.peerUrl(), "new");
+        second.start(cluster.initialCluster(), "existing", "--wal-dir=" + log);
+        cluster.members().forEach(MemberProcess::awaitHealthy);
+        assertThat(cluster.succeedAt(second.endpoint(), "get", "key"))
+            .isEqualTo("key\n" + start + "\n");
+        cluster.succeed("put", "key", "1");
+      }
+      assertThat(cluster.succeed("member", "list").lines()).hasSize(2);
+      assertThat(first.dataFolder().resolve("member.etcd/snap/db")).hasBinaryContent(database);
+      assertThat(log).isDirectoryContaining("glob:**.wal");
+    }
+  }
+
+  @Test
+  void interruptedTakeover_isRepeatedOrFinished() throws IOException {
+    Path backup = backupOfEtcd();
+    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1)) {
+      MemberProcess member = cluster.member(0);
+      Path data = member.dataFolder();
+      restoreWithEtcd(backup, cluster, member);
+      Files.createDirectories(data.resolve("takeover/member/state/unfinished"));
+      assertThat(cluster.start().succeed("get", "key")).isEqualTo("key\n0\n");
+      member.close();
+
+      // As between the two renames.
+      Files.move(
+          data.resolve("member"),
+          Files.createDirectory(data.resolve("takeover")).resolve("member"));
+      assertThat(cluster.start().succeed("get", "key")).isEqualTo("key\n0\n");
+      member.close();
+
+      // The original is never read again: it is older than what clients have seen.
+      Files.move(data.resolve("member"), folder.resolve("deleted"));
+      assertThat(cluster.start().succeed("get", "key")).isEmpty();
+    }
+  }
+
+  @Test
+  void directoryThatEtcdHasRunOn_isRefused_evenAfterARestore() {
+    Path backup = backupOfEtcd();
+    try (var etcd = new MemberCluster(Product.ETCD, folder, 1);
+        var cluster = new MemberCluster(Product.KVORUM, folder, 1)) {
+      restoreWithEtcd(backup, etcd, etcd.member(0));
+      etcd.start().member(0).close();
+      MemberProcess member = cluster.member(0);
+      for (Path data : new Path[] {member.dataFolder(), folder.resolve("etcd/infra0")}) {
+        member.start(cluster.initialCluster(), "new", "--data-dir=" + data);
+        assertThat(member.program().awaitExit(BOUND)).isEqualTo(1);
+        assertThat(member.program().errors())
+            .contains("etcdctl snapshot save", "etcdutl snapshot restore");
+        assertThat(data.toFile().list()).containsExactly("member");
+      }
+    }
+  }
+
+  @Test
+  void etcdutl_restores_andDefragmentsOnlyAStoppedMember() {
+    String backup = backupOfEtcd().toString();
+    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1)) {
+      String data = "--data-dir=" + cluster.member(0).dataFolder();
+      assertThat(printed(etcdutl("version"))).startsWith("etcdutl version: 3.6.");
+      assertThat(printed(etcdutl("snapshot", "status", backup, "-w", "json")))
+          .contains("\"revision\":2,");
+      assertThat(printed(etcdutl("hashkv", backup, "-w", "json"))).contains("\"hashRevision\":2,");
+      assertThat(etcdutl("defrag", data).errors()).contains("no member has stored data");
+
+      // Most guides give no name and no URL here.
+      printed(etcdutl(data, "snapshot", "restore", backup, "--initial-memory-map-size=1"));
+      cluster.start().succeed("put", "more", "1");
+      assertThat(etcdutl("defrag", data).errors()).contains("is in use by process");
+      cluster.member(0).program().kill();
+      var _ = cluster.member(0).program().awaitExit(BOUND);
+      printed(etcdutl("defrag", data));
+      assertThat(cluster.start().succeed("get", "", "--prefix")).isEqualTo("key\n0\nmore\n1\n");
+    }
+  }
+
+  /// The variables of etcdctl mean nothing to it.
+  private static Program.Result etcdutl(String... words) {
+    return Product.ctl()
+        .with("etcdutl")
+        .with(words)
+        .environment("ETCDCTL_API", "2")
+        .environment("ETCDCTL_WRITE_OUT", "table")
+        .run(BOUND);
+  }
+
+  private Path backupOfEtcd() {
+    Program.needs("etcd", "etcdctl");
+    Path backup = folder.resolve("backup.db");
+    Path home = folder.resolve("etcd");
+    assertThat(home.toFile().mkdir()).isTrue();
+    try (var etcd = new MemberCluster(Product.ETCD, home, 1).start()) {
+      etcd.succeed("put", "key", "0");
+      etcd.succeed("snapshot", "save", backup.toString());
+    }
+    return backup;
+  }
+
+  private static void restoreWithEtcd(
+      Path backup, MemberCluster cluster, MemberProcess member, String... more) {
+    printed(
+        Program.command("etcdctl", "snapshot", "restore", backup.toString())
+            .with("--name=" + member.name(), "--data-dir=" + member.dataFolder())
+            .with("--initial-cluster=" + cluster.initialCluster())
+            .with("--initial-advertise-peer-urls=" + member.peerUrl())
+            .with(more)
+            .run(BOUND));
+  }
+
+  private static String printed(Program.Result result) {
+    assertThat(result.exitCode()).as(result.errors()).isZero();
+    return result.output();
+  }
+}

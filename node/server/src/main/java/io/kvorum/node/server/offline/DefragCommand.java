@@ -1,0 +1,53 @@
+package io.kvorum.node.server.offline;
+
+import com.google.gson.JsonObject;
+import io.kvorum.node.server.bootstrap.DataDirectory;
+import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
+import io.kvorum.node.server.offline.OfflineCommand.Report;
+import io.kvorum.node.server.snapshot.StateFolder;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.storage.rocksdb.StoreSettings;
+import java.nio.file.Path;
+import java.util.List;
+
+/// `kvorum node defrag`, which `etcdutl defrag` delegates to.
+final class DefragCommand {
+
+  static final OfflineCommand DEFRAG =
+      new OfflineCommand(
+          "defrag",
+          false,
+          """
+          Releases the unused disk space of a member that does not run.
+          """,
+          List.of(OfflineCommand.DATA_DIR, OfflineCommand.RESULT_FILE),
+          DefragCommand::run);
+
+  private DefragCommand() {}
+
+  private static Report run(OfflineArguments arguments, ProgressLines progress) {
+    Path data =
+        arguments
+            .path(OfflineCommand.DATA_DIR)
+            .orElseThrow(() -> OfflineFailure.invalid("--data-dir is required"));
+    Path log = arguments.logDirectory(data);
+    ReadOnlyDirectory found =
+        ReadOnlyDirectory.find(data, log).orElseThrow(() -> InspectCommands.empty(data));
+    try (DataDirectory _ = DataDirectory.open(data, log)) {
+      Path folder = found.folders().state();
+      // Opening would create an empty state, and so hide that it is lost.
+      if (new StateFolder(folder).findNewest().isEmpty()) {
+        throw ReplayedMember.missing("state", folder);
+      }
+      progress.begin("defragmenting");
+      var state =
+          new StateHolder(folder, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
+      try {
+        state.current().store().defragment();
+      } finally {
+        state.close();
+      }
+    }
+    return new Report(new JsonObject(), "", "defragmented " + data + "\n");
+  }
+}
