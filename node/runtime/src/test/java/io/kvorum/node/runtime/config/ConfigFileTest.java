@@ -115,8 +115,12 @@ final class ConfigFileTest {
   private Map<String, String> read(String text, Charset charset) throws IOException {
     Path file = Files.writeString(folder.resolve("node.yaml"), text, charset);
     var values = new TreeMap<String, String>();
-    ConfigFile.read(file.toString(), notices::add)
+    ConfigFile.read(file.toString(), notices::add, ConfigFileTest::asWithTls)
         .forEach((flag, value) -> values.put(flag, value.text()));
     return values;
+  }
+
+  private static void asWithTls(String doubt) {
+    throw StartFailure.configuration(doubt);
   }
 }
