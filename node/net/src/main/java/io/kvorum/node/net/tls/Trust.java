@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -141,6 +142,10 @@ public final class Trust extends X509ExtendedTrustManager {
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
     require(chain, KeyPurpose.CLIENT, null);
+    if (Stream.of(chain).anyMatch(NamelessCertificates::includes)) {
+      // The JDK could not read these back from a session ticket. A session with values gets none.
+      engine.getHandshakeSession().putValue("nameless", true);
+    }
   }
 
   @Override

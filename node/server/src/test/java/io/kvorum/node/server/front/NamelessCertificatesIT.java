@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,6 +58,10 @@ final class NamelessCertificatesIT {
       for (String client : new String[] {"root", "critical", "uncritical", "bare", "below"}) {
         assertThat(health(front, client)).as(client).contains("\"health\":\"true\"");
       }
+      for (String version : new String[] {"-tls1_2", "-tls1_3"}) {
+        assertThat(healthInSession(front, version, "-sess_out")).contains("\"health\"");
+        assertThat(healthInSession(front, version, "-sess_in")).contains("\"health\"");
+      }
       for (String client : new String[] {"expired", "forged", "serving", "unknown"}) {
         assertThat(health(front, client)).as(client).isEmpty();
       }
@@ -89,6 +94,20 @@ final class NamelessCertificatesIT {
         .with("--key", "own.key", front.url("https") + "/health")
         .in(folder)
         .run(BOUND)
+        .output();
+  }
+
+  private String healthInSession(FrontFixture front, String version, String direction) {
+    return Program.command("openssl", "s_client", version, "-ign_eof", direction, "session")
+        .with(
+            "-connect",
+            front.address + ":" + FrontFixture.PORT,
+            "-cert",
+            "root.crt",
+            "-key",
+            "own.key")
+        .in(folder)
+        .run("GET /health HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII), BOUND)
         .output();
   }
 }
