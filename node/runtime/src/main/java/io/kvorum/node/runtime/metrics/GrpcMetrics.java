@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.metrics;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -11,6 +12,7 @@ import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.regex.Pattern;
@@ -24,6 +26,12 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
   private static final Pattern VERSION = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){1,2}");
   private static final int MAX_CLIENT_VERSIONS = 50;
+
+  private static final Context.Key<Call> CALL = Context.key("counted call");
+
+  /// The calls that etcd counts as Unknown if the client leaves before the answer.
+  private static final Set<String> WRITES =
+      Set.of("Put", "DeleteRange", "Txn", "Compact", "LeaseGrant", "LeaseRevoke");
 
   private static final String[] LABELS = {"grpc_type", "grpc_service", "grpc_method"};
   private static final String[] LABELS_WITH_CODE = {
@@ -106,6 +114,14 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     }
     count(method, headers.get(CLIENT_VERSION));
     return new Call(method);
+  }
+
+  /// Notes how the handler has ended the call that has this context.
+  public static void answered(Context context, Status status) {
+    Call call = CALL.get(context);
+    if (call != null) {
+      call.answer = status.getCode();
+    }
   }
 
   /// Clients control the version header, so only a limited number of well-formed values become
@@ -230,6 +246,8 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   private final class Call extends ServerStreamTracer {
     private final Method method;
     private final long startNanos;
+    private volatile Status.@Nullable Code answer;
+    private volatile boolean requested;
 
     Call(Method method) {
       this.method = method;
@@ -238,7 +256,13 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     }
 
     @Override
+    public Context filterContext(Context context) {
+      return context.withValue(CALL, this);
+    }
+
+    @Override
     public void inboundMessage(int sequence) {
+      requested = true;
       method.received.increment();
     }
 
@@ -259,10 +283,25 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
     @Override
     public void streamClosed(Status status) {
-      method.handled[status.getCode().value()].increment();
+      Status.Code answered = answer;
+      method.handled[(answered == null ? unanswered(status) : answered).value()].increment();
       if (method.seconds != null) {
         method.seconds.observe((System.nanoTime() - startNanos) / 1e9);
       }
+    }
+
+    /// grpc-java reports a lost connection as Unavailable, and a broken frame as Internal. Alerts
+    /// would take these for failures of the member, though only a client has left.
+    private Status.Code unanswered(Status status) {
+      Status.Code code = status.getCode();
+      if (code != Status.Code.CANCELLED
+          && code != Status.Code.UNAVAILABLE
+          && code != Status.Code.INTERNAL) {
+        return code;
+      }
+      return requested && WRITES.contains(method.labels[2])
+          ? Status.Code.UNKNOWN
+          : Status.Code.CANCELLED;
     }
   }
 }

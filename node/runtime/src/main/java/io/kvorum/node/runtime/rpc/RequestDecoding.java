@@ -1,6 +1,7 @@
 package io.kvorum.node.runtime.rpc;
 
 import io.grpc.Attributes;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.SecurityLevel;
@@ -9,6 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +70,7 @@ public final class RequestDecoding {
   private static final class Call<Q, S> extends ServerCall<Q, S> {
     private final ServerCall<Read<Q>, S> outer;
     private final MethodDescriptor<Q, S> method;
+    private final Context context = Context.current();
     private volatile boolean ended;
 
     Call(ServerCall<Read<Q>, S> outer, MethodDescriptor<Q, S> method) {
@@ -137,7 +140,9 @@ public final class RequestDecoding {
     @Override
     public void close(Status status, Metadata trailers) {
       if (!ended) {
-        outer.close(Methods.notRepeated(method.getFullMethodName(), status), trailers);
+        Status sent = Methods.notRepeated(method.getFullMethodName(), status);
+        GrpcMetrics.answered(context, sent);
+        outer.close(sent, trailers);
       }
     }
 
@@ -154,6 +159,7 @@ public final class RequestDecoding {
           one
               ? "grpc: error unmarshalling request: "
               : "grpc: failed to unmarshal the received message ";
+      GrpcMetrics.answered(context, Status.CANCELLED);
       outer.close(Status.INTERNAL.withDescription(what + reason), new Metadata());
     }
   }

@@ -13,6 +13,8 @@ import io.kvorum.node.proto.etcd.CompactionResponse;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -26,11 +28,13 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -44,9 +48,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// A write has reached its handler, and the port ends it. No client may take that for a reason to
-/// send the write again.
+/// send the write again. The metrics count each end as etcd's do.
 @Timeout(120)
 final class EndedCallsTest {
   private static final int PORT = 2379;
@@ -56,6 +62,8 @@ final class EndedCallsTest {
   private final EventLoops loops = EventLoops.start("ended-calls");
   private final BlockingQueue<Put> puts = new LinkedBlockingQueue<>();
   private final List<ManagedChannel> channels = new ArrayList<>();
+  private final PrometheusRegistry registry = new PrometheusRegistry();
+  private final BlockingQueue<RangeRequest> ranges = new LinkedBlockingQueue<>();
 
   private record Put(StreamObserver<PutResponse> client, @Nullable Deadline deadline) {
     void answer() {
@@ -83,7 +91,7 @@ final class EndedCallsTest {
   @Test
   void unansweredKeepAlive_doesNotCancel() throws Exception {
     open(Duration.ofMillis(100));
-    try (Socket socket = rawPut()) {
+    try (Socket socket = rawCall("Put", new byte[0])) {
       assertThat(resetOn(socket)).isEqualTo(Http2Error.INTERNAL_ERROR);
     }
   }
@@ -133,6 +141,64 @@ final class EndedCallsTest {
     assertThat(statusOf(later).isOk()).isTrue();
   }
 
+  /// Alerts take Unavailable and Internal for failures of the member.
+  @ParameterizedTest
+  @CsvSource({
+    "Range, close, Canceled",
+    "Range, reset, Canceled",
+    "Range, garbage, Canceled",
+    "Put, close, Unknown"
+  })
+  void callWhoseClientLeaves_isCountedAsInEtcd(String method, String how, String code)
+      throws Exception {
+    open(Duration.ZERO);
+    try (Socket socket = rawCall(method, new byte[0])) {
+      var _ = (method.equals("Put") ? puts : ranges).take();
+      socket.setSoLinger(how.equals("reset"), 0);
+      if (how.equals("garbage")) {
+        socket
+            .getOutputStream()
+            .write("this is no frame of HTTP/2".getBytes(StandardCharsets.UTF_8));
+        var _ = socket.getInputStream().readAllBytes();
+      }
+    }
+    assertThat(countedCode()).isEqualTo(code);
+  }
+
+  @Test
+  void malformedRequest_isNoFailureOfTheMember() throws Exception {
+    open(Duration.ZERO);
+    try (Socket _ = rawCall("Put", new byte[] {-1})) {
+      assertThat(countedCode()).isEqualTo("Canceled");
+    }
+  }
+
+  @Test
+  void answeredCall_isCountedWithItsAnswer() throws Exception {
+    open(Duration.ZERO);
+    var _ = put(connect());
+    puts.take().client().onError(ApiError.NO_LEADER.exception());
+    assertThat(countedCode()).isEqualTo("Unavailable");
+  }
+
+  private String countedCode() {
+    var codes = new ArrayList<String>();
+    Await.until(
+        "a call is counted",
+        BOUND,
+        () -> {
+          for (var metric : registry.scrape(name -> name.startsWith("grpc_server_handled"))) {
+            for (var point : ((CounterSnapshot) metric).getDataPoints()) {
+              if (point.getValue() > 0) {
+                codes.add(point.getLabels().get("grpc_code"));
+              }
+            }
+          }
+          return !codes.isEmpty();
+        });
+    return String.join(" ", codes);
+  }
+
   @Test
   void dataThatLooksLikeAReset_isNotChanged() {
     String reset = "000004030000000001";
@@ -147,7 +213,7 @@ final class EndedCallsTest {
 
   private Ports open(Duration keepAlive) {
     var calls = new NodeConfig.Calls(100, Duration.ofSeconds(5), keepAlive, keepAlive);
-    var metrics = new GrpcMetrics(new PrometheusRegistry(), false);
+    var metrics = new GrpcMetrics(registry, false);
     var ports = new Ports(loops, metrics, null, new Ports.Limits(1 << 20, calls, false));
     var service =
         new KVGrpc.KVImplBase() {
@@ -157,10 +223,16 @@ final class EndedCallsTest {
           }
 
           @Override
+          public void range(RangeRequest request, StreamObserver<RangeResponse> client) {
+            ranges.add(request);
+          }
+
+          @Override
           public void compact(CompactionRequest request, StreamObserver<CompactionResponse> to) {
             to.onError(ApiError.TIMED_OUT.exception());
           }
         };
+    metrics.register(List.of(service.bindService()));
     ports.listen(
         new Listener(host, new InetSocketAddress(host, PORT), true, false),
         new Ports.Content(List.of(service.bindService()), null));
@@ -187,13 +259,13 @@ final class EndedCallsTest {
     }
   }
 
-  /// Sends a put on a connection that answers no ping.
-  private Socket rawPut() throws IOException {
+  /// Sends a request on a connection that answers no ping.
+  private Socket rawCall(String method, byte[] request) throws IOException {
     var socket = new Socket(host, PORT);
     socket.setSoTimeout((int) BOUND.toMillis());
     new Http2Bytes()
-        .call(1, "etcdserverpb.KV/Put", List.of())
-        .message(1, 0, 0, new byte[0], Http2Bytes.END_STREAM)
+        .call(1, "etcdserverpb.KV/" + method, List.of())
+        .message(1, 0, request.length, request, Http2Bytes.END_STREAM)
         .drainTo(socket.getOutputStream());
     return socket;
   }

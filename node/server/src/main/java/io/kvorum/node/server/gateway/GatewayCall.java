@@ -16,6 +16,7 @@ import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
 import io.kvorum.node.runtime.http.UploadMemory;
+import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.server.api.EncodedResponse;
 import java.net.SocketAddress;
 import java.util.concurrent.ScheduledFuture;
@@ -57,7 +58,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   /// Ends the call at the client's deadline.
   private final @Nullable ScheduledFuture<?> deadline;
 
-  private final Context.CancellableContext context = Context.ROOT.withCancellation();
+  private final Context.CancellableContext context;
 
   private volatile boolean cancelled;
   private final AtomicLong pendingBytes = new AtomicLong();
@@ -106,6 +107,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     this.request = request;
     this.limits = limits;
     this.tracer = tracer;
+    this.context = tracer.filterContext(Context.ROOT).withCancellation();
     this.reply = reply;
     this.frames = new JsonFrames(limits.maxBodyBytes());
     this.granted = () -> onLoop(this::memoryGranted);
@@ -410,6 +412,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     }
     closed = true;
     cancelDeadline();
+    GrpcMetrics.answered(context, status);
     tracer.streamClosed(status);
     releaseMemory();
     if (!status.isOk()) {
