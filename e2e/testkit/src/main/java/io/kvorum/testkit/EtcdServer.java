@@ -28,6 +28,11 @@ public final class EtcdServer implements AutoCloseable {
             .in(folder)
             .start();
     Http.awaitOk(program, client + "/health", START_BOUND);
+    // etcd 3.6 begins with the storage version of 3.5, and raises it while it serves.
+    program.awaitWhileAlive(
+        "the final storage version",
+        START_BOUND,
+        () -> !Http.get(client + "/version").body().contains("\"storage\":\"3.5"));
   }
 
   /// `host:port` for clients.

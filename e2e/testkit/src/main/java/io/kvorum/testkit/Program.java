@@ -117,9 +117,11 @@ public final class Program implements AutoCloseable {
         throw new AssertionError("only a class named *IT may start a program: " + command);
       }
       needs(command.getFirst());
+      StockEtcd.requireApi(command, environment);
       var words = new ArrayList<>(List.of("env", "--default-signal=HUP,INT,QUIT", "--"));
       words.addAll(command);
       var builder = new ProcessBuilder(words).directory(folder.toFile());
+      builder.environment().put("PATH", path());
       environment.forEach((name, value) -> {
         if (value.isEmpty()) {
           builder.environment().remove(name);
@@ -191,9 +193,17 @@ public final class Program implements AutoCloseable {
     throw new TestAbortedException(reason);
   }
 
+  private static String path() {
+    String etcd = System.getenv().getOrDefault(StockEtcd.FOLDER_VARIABLE, "");
+    if (!etcd.isEmpty() && !Files.isExecutable(Path.of(etcd, "etcd"))) {
+      throw new AssertionError(StockEtcd.FOLDER_VARIABLE + " names a folder without etcd: " + etcd);
+    }
+    return (etcd.isEmpty() ? "" : etcd + ":") + System.getenv("PATH");
+  }
+
   private static boolean isMissing(String program) {
     return !program.contains("/")
-        && Stream.of(System.getenv("PATH").split(":"))
+        && Stream.of(path().split(":"))
             .noneMatch(folder -> Files.isExecutable(Path.of(folder, program)));
   }
 
