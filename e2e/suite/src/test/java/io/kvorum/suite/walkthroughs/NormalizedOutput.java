@@ -17,6 +17,16 @@ final class NormalizedOutput {
       Set.of(
           "ID", "VERSION", "DB SIZE", "IS LEADER", "RAFT TERM", "RAFT INDEX", "RAFT APPLIED INDEX");
 
+  /// Columns of `endpoint status` that etcdctl 3.4 lacks.
+  private static final Set<String> NEWER =
+      Set.of(
+          "STORAGE VERSION",
+          "IN USE",
+          "PERCENTAGE NOT IN USE",
+          "QUOTA",
+          "DOWNGRADE TARGET VERSION",
+          "DOWNGRADE ENABLED");
+
   private NormalizedOutput() {}
 
   static String of(String printed) {
@@ -37,7 +47,7 @@ final class NormalizedOutput {
   private static void flush(List<String> table, List<String> lines) {
     if (!table.isEmpty()) {
       List<String> columns = cells(table.getFirst());
-      lines.add(row(columns));
+      lines.add(row(columns.stream().filter(column -> !NEWER.contains(column)).toList()));
       table.stream()
           .skip(1)
           .map(line -> row(masked(columns, cells(line))))
@@ -61,7 +71,9 @@ final class NormalizedOutput {
     var masked = new ArrayList<String>();
     for (int i = 0; i < cells.size(); i++) {
       boolean varies = VARYING.contains(columns.get(i)) && !cells.get(i).isEmpty();
-      masked.add(varies ? columns.get(i).toLowerCase(Locale.ROOT) : cells.get(i));
+      if (!NEWER.contains(columns.get(i))) {
+        masked.add(varies ? columns.get(i).toLowerCase(Locale.ROOT) : cells.get(i));
+      }
     }
     return masked;
   }

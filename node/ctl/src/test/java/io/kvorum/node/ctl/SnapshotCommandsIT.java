@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.StockEtcd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,26 +30,38 @@ final class SnapshotCommandsIT {
   @Test
   void savedFiles_areSoundForBoth() throws IOException {
     Path ours = folder.resolve("ours.db");
+    String version = StockEtcd.isOld() ? "" : "Server version 3.6.0\n";
     try (var server = new EtcdServer(Files.createDirectory(folder.resolve("etcd")))) {
       var environment = Map.of("ETCDCTL_ENDPOINTS", server.endpoint());
-      for (String line : List.of("put k v", "put k w", "lease grant 100", "del k")) {
+      for (String line :
+          List.of(
+              "put k v", "put k w", "lease grant 100", "del k", "put a 1", "put a 2", "put b 1")) {
         assertThat(CommandRun.of(List.of(line.split(" ", -1)), "", environment).exitCode())
             .isZero();
       }
       assertThat(CommandRun.of(List.of("snapshot", "save", ours.toString()), "", environment))
-          .isEqualTo(new CommandRun(0, "Snapshot saved at " + ours + "\n", ""));
+          .isEqualTo(new CommandRun(0, "Snapshot saved at " + ours + "\n" + version, ""));
     }
     assertThat(folder.resolve("ours.db.part")).doesNotExist();
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(ours)))
         .as("it holds the hashes of passwords")
         .isEqualTo("rw-------");
-    for (String format : List.of("simple", "json", "fields", "table", "protobuf")) {
-      List<String> words = List.of("snapshot", "status", ours.toString(), "-w", format);
-      Program.Result stock =
-          Program.command("etcdctl").with(words.toArray(String[]::new)).run(BOUND);
-      CommandRun run = CommandRun.of(words, "", Map.of());
-      assertThat(run.output()).as(format).isEqualTo(stock.rawOutput());
-      assertThat(run.exitCode()).as(format).isEqualTo(stock.exitCode());
+    assertThat(CommandRun.of("snapshot", "status", ours.toString(), "-w", "json").output())
+        .as("two keys are left")
+        .contains("\"revision\":7,\"totalKey\":2,");
+    for (String command : List.of("snapshot status", "hashkv", "hashkv --rev 3")) {
+      for (String format : List.of("simple", "json", "fields", "table", "protobuf")) {
+        String line = command + " -w " + format;
+        String[] words = (line + " " + ours).split(" ", -1);
+        CommandRun run = CommandRun.of(words);
+        // etcdutl writes to the file that it hashes.
+        words[words.length - 1] = Files.copy(ours, folder.resolve(line)).toString();
+        Program.Result stock = StockEtcd.fileTool(words).run(BOUND);
+        if (!EtcdctlDifferences.include(line)) {
+          assertThat(run.output()).as(line).isEqualTo(stock.rawOutput());
+          assertThat(run.exitCode()).as(line).isEqualTo(stock.exitCode());
+        }
+      }
     }
     damage_isTold(ours);
   }

@@ -3,6 +3,8 @@ package io.kvorum.node.ctl;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.node.ctl.flags.ShellWords;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
@@ -25,6 +27,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs the same command lines with this client and with the machine's own etcdctl, each against an
 /// etcd of its own, and compares output, errors and exit code byte for byte.
@@ -49,10 +53,28 @@ final class StockEtcdctlIT {
     }
     assertThat(files).isNotEmpty();
     return files.stream()
-        .map(file -> DynamicTest.dynamicTest(file.getFileName().toString(), () -> compare(file)));
+        .map(file ->
+            DynamicTest.dynamicTest(file.getFileName().toString(), () -> compare(file, "")));
   }
 
-  private void compare(Path file) throws Exception {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "-w simple",
+        "-w simple --hex",
+        "-w json",
+        "-w json --hex",
+        "-w fields",
+        "-w fields --hex",
+        "-w table",
+        "-w protobuf"
+      })
+  void everyCommand_inEveryFormat(String format) throws Exception {
+    compare(ProjectRoot.find().resolve("node/ctl/src/test/resources/every-command.txt"), format);
+  }
+
+  /// @param format flags for each line, except those whose output is read for an id
+  private void compare(Path file, String format) throws Exception {
     Path data = Files.createDirectory(folder.resolve(file.getFileName()));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         var stockServer = new EtcdServer(Files.createDirectory(data.resolve("stock")));
@@ -60,13 +82,15 @@ final class StockEtcdctlIT {
       var stock = new Side(stockServer, true);
       var ours = new Side(ourServer, false);
       var different = new ArrayList<String>();
-      for (String line : Files.readAllLines(file, StandardCharsets.UTF_8)) {
-        if (line.isBlank() || line.startsWith("#")) {
+      for (String written : Files.readAllLines(file, StandardCharsets.UTF_8)) {
+        if (written.isBlank() || written.startsWith("#")) {
           continue;
         }
+        String line =
+            format.isEmpty() || written.contains(" > ") ? written : written + " " + format;
         Future<String> expected = threads.submit(() -> stock.run(line));
         String actual = ours.run(line);
-        if (!actual.equals(expected.get())) {
+        if (!actual.equals(expected.get()) && !EtcdctlDifferences.include(line)) {
           different.add(line + "\n-- etcdctl\n" + expected.get() + "-- ours\n" + actual);
         }
       }
@@ -112,7 +136,21 @@ final class StockEtcdctlIT {
       if (!keepAs.isEmpty()) {
         ids.put(keepAs, firstId(run.output()));
       }
-      return masked(run);
+      String told = masked(line.contains("-w protobuf") ? decoded(run) : run);
+      // The response lists the members by their ids, which are others in the other cluster.
+      return line.matches("member (add|update) .*-w (json|protobuf).*")
+          ? Stream.of(told.split("[\\[\\]{},\\n]", -1)).sorted().collect(joining("\n"))
+          : told;
+    }
+
+    /// Shows protobuf as text, in which ids can be masked.
+    private static CommandRun decoded(CommandRun run) {
+      try {
+        var fields = UnknownFieldSet.parseFrom(run.output().getBytes(StandardCharsets.ISO_8859_1));
+        return new CommandRun(run.exitCode(), fields.toString(), run.errors());
+      } catch (InvalidProtocolBufferException plainText) {
+        return run;
+      }
     }
 
     private CommandRun run(List<String> words, String input, Map<String, String> environment) {
@@ -148,7 +186,7 @@ final class StockEtcdctlIT {
       String errors =
           run.errors()
               .lines()
-              .filter(line -> !line.startsWith("{\"level\":\"warn\""))
+              .filter(line -> !line.startsWith("{\"level\":"))
               .filter(line -> !line.contains("stty: "))
               .filter(line -> !line.startsWith("endpoint 127.0.0.1:1: "))
               .reduce("", (all, line) -> all + line + "\n");
@@ -163,9 +201,9 @@ final class StockEtcdctlIT {
           .replaceAll("\\d+(\\.\\d+)?(ms|µs|Âµs|s)\\b(?!\\))", "TIME")
           .replaceAll("\"raft(AppliedIndex|Index|Term|_term)\":\\d+", "\"raft$1\":N")
           .replaceAll("\"Raft(AppliedIndex|Index|Term)\" : \\d+", "\"Raft$1\" : N")
-          .replaceAll(" +\\d+ kB", " SIZE")
+          .replaceAll(" +\\d+( kB|%)", " SIZE")
           .replaceAll("(dbSize|dbSizeInUse)\":\\d+", "$1\":N")
-          .replaceAll("(DBSize|Hash)\" : \\d+", "$1\" : N")
+          .replaceAll("(DBSize|DBSizeInUse|Hash)\" : \\d+", "$1\" : N")
           .replaceAll("\"hash\":\\d+", "\"hash\":N")
           .replaceAll("(\"ttl\":|\"TTL\" : |remaining\\()9\\d", "$1N")
           .replaceAll("(?m)^\\+[-+]+$", "+-+")

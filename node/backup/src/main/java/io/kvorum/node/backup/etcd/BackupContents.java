@@ -3,12 +3,14 @@ package io.kvorum.node.backup.etcd;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.core.kv.apply.HistoryImport;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
@@ -21,10 +23,13 @@ public final class BackupContents {
   /// The keys must still expire, and their holder needs time to return.
   public static final long UNKNOWN_LEASE_SECONDS = 60;
 
+  /// Bounds the keys that are in memory while they are counted.
+  private static final long CHANGES_PER_PASS = 1_000_000;
+
   private final BoltFile file;
 
   /// What `snapshot status` prints.
-  public record Summary(long hash, long revision, long keys, long sizeBytes) {}
+  public record Summary(long hash, long revision, long keys, long sizeBytes, String version) {}
 
   public BackupContents(BoltFile file) {
     this.file = file;
@@ -38,10 +43,10 @@ public final class BackupContents {
   }
 
   /// Reads every row, which reveals any damage. The hash covers the names and contents of all
-  /// buckets, in order. As in etcdctl, the key count includes all buckets.
+  /// buckets, in order.
   public Summary summary() {
     var hash = new CRC32C();
-    long keys = 0;
+    long changes = 0;
     long revision = 0;
     for (String bucket : file.buckets()) {
       hash.update(bucket.getBytes(StandardCharsets.UTF_8));
@@ -49,14 +54,40 @@ public final class BackupContents {
         while (entries.next()) {
           hash.update(entries.key());
           hash.update(entries.value());
-          keys++;
+
           if (bucket.equals(EtcdBuckets.KEY) && entries.key().length >= Long.BYTES) {
             revision = ByteBuffer.wrap(entries.key()).getLong();
+            changes++;
           }
         }
       }
     }
-    return new Summary(hash.getValue(), revision, keys, file.usedBytes());
+    byte[] version = row(EtcdBuckets.META, EtcdBuckets.STORAGE_VERSION);
+    return new Summary(
+        hash.getValue(),
+        revision,
+        countKeys(Math.ceilDiv(changes, CHANGES_PER_PASS)),
+        file.usedBytes(),
+        version == null ? "" : new String(version, StandardCharsets.UTF_8));
+  }
+
+  /// Counts the keys whose last change is no deletion. Each pass takes a share of the keys.
+  private long countKeys(long passes) {
+    long count = 0;
+    for (long pass = 0; pass < passes; pass++) {
+      long share = pass;
+      var keys = new HashSet<Bytes>();
+      forEachChange(change -> {
+        Bytes key = change.current().key();
+        if (change.isDeletion()) {
+          keys.remove(key);
+        } else if (Math.floorMod(key.hashCode(), passes) == share) {
+          keys.add(key);
+        }
+      });
+      count += keys.size();
+    }
+    return count;
   }
 
   /// Adds the changes.

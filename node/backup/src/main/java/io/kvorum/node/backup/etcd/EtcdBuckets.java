@@ -29,6 +29,7 @@ public record EtcdBuckets(
   static final String KEY = "key";
   static final String META = "meta";
   static final String LEASE = "lease";
+  static final String STORAGE_VERSION = "storageVersion";
   static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
   static final String FINISHED_COMPACTION = "finishedCompactRev";
 
@@ -164,7 +165,7 @@ public record EtcdBuckets(
     rows.put(utf8("consistent_index"), EtcdRows.number(view.appliedIndex()));
     rows.put(utf8("term"), EtcdRows.number(view.appliedTerm()));
     rows.put(utf8("confState"), utf8(confState()));
-    rows.put(utf8("storageVersion"), utf8(apiVersion));
+    rows.put(utf8(STORAGE_VERSION), utf8(apiVersion));
     if (view.compactRevision() >= 0) {
       rows.put(utf8(SCHEDULED_COMPACTION), EtcdRows.revision(view.compactRevision(), 0));
     }

@@ -22,7 +22,11 @@ import io.kvorum.node.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.node.proto.etcd.LeaseStatus;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.proto.etcd.Member;
+import io.kvorum.node.proto.etcd.MemberAddResponse;
 import io.kvorum.node.proto.etcd.MemberListResponse;
+import io.kvorum.node.proto.etcd.MemberPromoteResponse;
+import io.kvorum.node.proto.etcd.MemberRemoveResponse;
+import io.kvorum.node.proto.etcd.MemberUpdateResponse;
 import io.kvorum.node.proto.etcd.MoveLeaderResponse;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeResponse;
@@ -34,14 +38,28 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.util.List;
+import java.util.Set;
 
 /// The `fields` format: one `"Name" : value` per line.
 public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
+  /// The responses that etcdctl does not print in this format.
+  private static final Set<Class<?>> UNSUPPORTED =
+      Set.of(
+          MemberAddResponse.class,
+          MemberRemoveResponse.class,
+          MemberUpdateResponse.class,
+          MemberPromoteResponse.class,
+          MoveLeaderResponse.class,
+          DowngradeResponse.class,
+          AuthStatusResponse.class,
+          AuthUserGetResponse.class,
+          AuthUserListResponse.class);
 
   @Override
   public void print(Printout result) throws CtlFailure, ConsoleOutput.Closed {
     switch (result) {
-      case Printout.Text(MoveLeaderResponse _, _) -> throw OutputFormat.unsupported("fields");
+      case Printout.Response single when UNSUPPORTED.contains(single.response().getClass()) ->
+          throw OutputFormat.unsupported("fields");
       case Printout.Response single -> response(single.response());
       case Printout.EndpointHealth healths -> {
         for (Printout.Health health : healths.healths()) {
@@ -58,6 +76,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
           header(hash.response().getHeader());
           quoted("Endpoint", hash.endpoint());
           field("Hash", Integer.toUnsignedString(hash.response().getHash()));
+          field("HashRevision", hash.response().getHashRevision());
           output.line("");
         }
       }
@@ -66,6 +85,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
         field("Revision", status.revision());
         field("Keys", status.keys());
         field("Size", status.bytes());
+        field("Version", status.version());
       }
       case Printout.BackupHash hash -> {
         field("Hash", hash.hash());
@@ -90,7 +110,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
       case LeaseTimeToLiveResponse lease -> timeToLive(lease);
       case LeaseLeasesResponse leases -> {
         for (LeaseStatus lease : leases.getLeasesList()) {
-          field("ID", lease.getID());
+          field("ID", leaseId(lease.getID()));
         }
       }
       case MemberListResponse members -> {
@@ -100,12 +120,12 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
       }
       case AlarmResponse alarms -> {
         for (AlarmMember alarm : alarms.getAlarmsList()) {
-          field("MemberID", Long.toUnsignedString(alarm.getMemberID()));
+          field("MemberID", id(alarm.getMemberID()));
           field("AlarmType", alarm.getAlarm().name());
           output.line("");
         }
       }
-      case DowngradeResponse downgrade -> quoted("Version", downgrade.getVersion());
+
       case Message _ -> auth(response);
     }
   }
@@ -126,10 +146,16 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
     return hex ? Long.toHexString(id) : Long.toUnsignedString(id);
   }
 
+  private String leaseId(long id) {
+    return hex ? "%016x".formatted(id) : Long.toString(id);
+  }
+
   private void header(ResponseHeader header) throws ConsoleOutput.Closed {
     field("ClusterID", id(header.getClusterId()));
     field("MemberID", id(header.getMemberId()));
-    field("Revision", header.getRevision());
+    if (header.getRevision() > 0) {
+      field("Revision", header.getRevision());
+    }
     field("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
   }
 
@@ -139,7 +165,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
     field(prefix + "ModRevision", kv.getModRevision());
     field(prefix + "Version", kv.getVersion());
     quoted(prefix + "Value", kv.getValue());
-    field(prefix + "Lease", kv.getLease());
+    field(prefix + "Lease", leaseId(kv.getLease()));
   }
 
   private void get(RangeResponse response) throws ConsoleOutput.Closed {
@@ -181,7 +207,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
   }
 
   private void lease(long id, long timeToLive) throws ConsoleOutput.Closed {
-    field("ID", id);
+    field("ID", leaseId(id));
     field("TTL", timeToLive);
   }
 
@@ -217,13 +243,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
 
   private void auth(Message response) throws ConsoleOutput.Closed {
     switch (response) {
-      case AuthStatusResponse status -> {
-        field("Enabled", status.getEnabled());
-        field("AuthRevision", Long.toUnsignedString(status.getAuthRevision()));
-      }
-      case AuthUserListResponse users -> names("Users", users.getUsersList());
-      case AuthUserGetResponse user -> names("Roles", user.getRolesList());
-      case AuthRoleListResponse roles -> names("Roles", roles.getRolesList());
+      case AuthRoleListResponse roles -> roles(roles.getRolesList());
       case AuthRoleGetResponse role -> {
         for (Permission permission : role.getPermList()) {
           field("PermType", " " + permission.getPermType());
@@ -235,8 +255,8 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
     }
   }
 
-  private void names(String what, List<String> names) throws ConsoleOutput.Closed {
-    output.text("\"" + what + "\" :");
+  private void roles(List<String> names) throws ConsoleOutput.Closed {
+    output.text("\"Roles\" :");
     for (String name : names) {
       output.text(" " + GoText.quote(name));
     }
@@ -246,14 +266,19 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
   private void status(String endpoint, StatusResponse response) throws ConsoleOutput.Closed {
     header(response.getHeader());
     quoted("Version", response.getVersion());
+    quoted("StorageVersion", response.getStorageVersion());
     field("DBSize", response.getDbSize());
-    field("Leader", id(response.getLeader()));
+    field("DBSizeInUse", response.getDbSizeInUse());
+    field("DBSizeQuota", response.getDbSizeQuota());
+    field("Leader", Long.toUnsignedString(response.getLeader()));
     field("IsLearner", response.getIsLearner());
     field("RaftIndex", Long.toUnsignedString(response.getRaftIndex()));
-    field("RaftTerm", Long.toUnsignedString(response.getRaftTerm()));
+
     field("RaftAppliedIndex", Long.toUnsignedString(response.getRaftAppliedIndex()));
     field("Errors", "[" + String.join(" ", response.getErrorsList()) + "]");
     quoted("Endpoint", endpoint);
+    quoted("DowngradeTargetVersion", response.getDowngradeInfo().getTargetVersion());
+    field("DowngradeEnabled", response.getDowngradeInfo().getEnabled());
     output.line("");
   }
 }

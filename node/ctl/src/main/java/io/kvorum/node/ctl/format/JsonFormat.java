@@ -12,6 +12,7 @@ import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberListResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
+import java.util.List;
 
 /// The `json` format: one line per result, with the field names and order of etcd's Go client.
 record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
@@ -29,6 +30,8 @@ record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
         }
         json.endList();
       }
+      case Printout.EndpointStatus(var none) when none.isEmpty() -> json.nothing();
+      case Printout.EndpointHash(var none) when none.isEmpty() -> json.nothing();
       case Printout.EndpointStatus statuses -> {
         json.beginList();
         for (Printout.Status status : statuses.statuses()) {
@@ -48,7 +51,8 @@ record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
         json.begin().name("hash").number(status.hash());
         json.name("revision").number(status.revision());
         json.name("totalKey").number(status.keys());
-        json.name("totalSize").number(status.bytes()).end();
+        json.name("totalSize").number(status.bytes());
+        json.name("version").text(status.version()).end();
       }
       case Printout.BackupHash hash -> {
         json.begin().name("hash").number(hash.hash());
@@ -137,10 +141,24 @@ record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
     for (Member member : response.getMembersList()) {
       json.item().begin();
       json.name("ID").text(Long.toHexString(member.getID()));
-      json.fields(member.toBuilder().clearID().clearIsLearner().build());
+      json.name("name").text(member.getName());
+      urls(json.name("peerURLs"), member.getPeerURLsList());
+      urls(json.name("clientURLs"), member.getClientURLsList());
       json.end();
     }
     json.endList().end();
+  }
+
+  private static void urls(GoJsonWriter json, List<String> urls) throws ConsoleOutput.Closed {
+    if (urls.isEmpty()) {
+      json.nothing();
+      return;
+    }
+    json.beginList();
+    for (String url : urls) {
+      json.item().text(url);
+    }
+    json.endList();
   }
 
   private static void health(GoJsonWriter json, Printout.Health health)

@@ -48,8 +48,10 @@ public sealed interface Printout {
   /// A summary of a snapshot file.
   ///
   /// @param hash the CRC32C of all its buckets
-  /// @param keys the number of entries in all its buckets
-  record DatabaseStatus(long hash, long revision, long keys, long bytes) implements Tabular {}
+  /// @param keys the number of keys that exist at its revision
+  /// @param version its storage version; empty before etcd 3.6
+  record DatabaseStatus(long hash, long revision, long keys, long bytes, String version)
+      implements Tabular {}
 
   /// The HashKV of a snapshot file.
   record BackupHash(long hash, long revision, long compactRevision) implements Tabular {}

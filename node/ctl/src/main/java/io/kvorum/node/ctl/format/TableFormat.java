@@ -43,7 +43,7 @@ record TableFormat(ConsoleOutput output) implements OutputFormat {
     for (List<List<String>> row : cells) {
       append(table, row, widths);
     }
-    return (cells.isEmpty() ? table : table.append(rule)).toString();
+    return table.append(rule).toString();
   }
 
   /// Wraps a row's cells at the current column widths, and increases `widths` where needed.

@@ -68,46 +68,63 @@ public record TableRows(List<String> header, List<List<String>> rows) {
               status.endpoint(),
               Long.toHexString(response.getHeader().getMemberId()),
               response.getVersion(),
+              response.getStorageVersion(),
               GoText.size(response.getDbSize()),
+              GoText.size(response.getDbSizeInUse()),
+              (100 - response.getDbSizeInUse() * 100 / Math.max(1, response.getDbSize())) + "%",
+              GoText.size(response.getDbSizeQuota()),
               Boolean.toString(response.getLeader() == response.getHeader().getMemberId()),
               Boolean.toString(response.getIsLearner()),
               Long.toUnsignedString(response.getRaftTerm()),
               Long.toUnsignedString(response.getRaftIndex()),
               Long.toUnsignedString(response.getRaftAppliedIndex()),
-              String.join(", ", response.getErrorsList())));
+              String.join(", ", response.getErrorsList()),
+              response.getDowngradeInfo().getTargetVersion(),
+              Boolean.toString(response.getDowngradeInfo().getEnabled())));
     }
     return new TableRows(
         List.of(
             "endpoint",
             "ID",
             "version",
+            "storage version",
             "db size",
+            "in use",
+            "percentage not in use",
+            "quota",
             "is leader",
             "is learner",
             "raft term",
             "raft index",
             "raft applied index",
-            "errors"),
+            "errors",
+            "downgrade target version",
+            "downgrade enabled"),
         rows);
   }
 
   private static TableRows hashes(Printout.EndpointHash result) {
     var rows = new ArrayList<List<String>>();
     for (Printout.Hash hash : result.hashes()) {
-      rows.add(List.of(hash.endpoint(), Integer.toUnsignedString(hash.response().getHash())));
+      rows.add(
+          List.of(
+              hash.endpoint(),
+              Integer.toUnsignedString(hash.response().getHash()),
+              Long.toString(hash.response().getHashRevision())));
     }
-    return new TableRows(List.of("endpoint", "hash"), rows);
+    return new TableRows(List.of("endpoint", "hash", "hash revision"), rows);
   }
 
   private static TableRows database(Printout.DatabaseStatus status) {
     return new TableRows(
-        List.of("hash", "revision", "total keys", "total size"),
+        List.of("hash", "revision", "total keys", "total size", "version"),
         List.of(
             List.of(
                 Long.toHexString(status.hash()),
                 Long.toString(status.revision()),
                 Long.toString(status.keys()),
-                GoText.size(status.bytes()))));
+                GoText.size(status.bytes()),
+                status.version())));
   }
 
   private static TableRows backupHash(Printout.BackupHash result) {

@@ -78,7 +78,7 @@ public final class SnapshotCommands {
   private SnapshotCommands() {}
 
   private static void save(Invocation invocation) throws CtlFailure, IOException {
-    invocation.requireArguments(1, "snapshot save expects one argument");
+    invocation.requireArguments(1, "snapshot save expects one argument <filename>");
     Client client = invocation.client();
     if (client.endpoints().size() != 1) {
       throw CtlFailure.of(
@@ -88,9 +88,13 @@ public final class SnapshotCommands {
     }
     String file = invocation.argument(0);
     boolean bounded = invocation.flags().isSet("command-timeout");
-    SnapshotDownload.save(
-        client, Path.of(file), bounded ? invocation.settings().commandTimeout().toNanos() : 0);
+    String version =
+        SnapshotDownload.save(
+            client, Path.of(file), bounded ? invocation.settings().commandTimeout().toNanos() : 0);
     invocation.println("Snapshot saved at " + file);
+    if (!version.isEmpty()) {
+      invocation.println("Server version " + version);
+    }
   }
 
   private static void status(Invocation invocation) throws CtlFailure, IOException {
@@ -145,7 +149,7 @@ public final class SnapshotCommands {
   private static Printout summary(BoltFile file) {
     BackupContents.Summary summary = new BackupContents(file).summary();
     return new Printout.DatabaseStatus(
-        summary.hash(), summary.revision(), summary.keys(), summary.sizeBytes());
+        summary.hash(), summary.revision(), summary.keys(), summary.sizeBytes(), summary.version());
   }
 
   private static void restore(Invocation invocation) throws CtlFailure, IOException {

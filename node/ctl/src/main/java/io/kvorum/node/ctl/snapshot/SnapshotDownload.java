@@ -21,7 +21,8 @@ public final class SnapshotDownload {
   /// Downloads the snapshot, verifies its hash and moves the file into place.
   ///
   /// @param timeoutNanos 0 for no timeout
-  public static void save(Client client, Path file, long timeoutNanos)
+  /// @return the member's storage version; empty before etcd 3.6
+  public static String save(Client client, Path file, long timeoutNanos)
       throws CtlFailure, IOException {
     var stub = MaintenanceGrpc.newBlockingStub(client.stream()).withWaitForReady();
     if (timeoutNanos > 0) {
@@ -30,10 +31,14 @@ public final class SnapshotDownload {
 
     try (var saving = new BackupWriter(file)) {
       Iterator<SnapshotResponse> parts = stub.snapshot(SnapshotRequest.getDefaultInstance());
+      String version = "";
       while (parts.hasNext()) {
-        saving.write(parts.next().getBlob());
+        SnapshotResponse part = parts.next();
+        version = version.isEmpty() ? part.getVersion() : version;
+        saving.write(part.getBlob());
       }
       saving.finish();
+      return version;
     } catch (StatusRuntimeException e) {
       throw CtlFailure.of(ExitStatus.INTERRUPTED, RpcErrors.text(e.getStatus()));
     }

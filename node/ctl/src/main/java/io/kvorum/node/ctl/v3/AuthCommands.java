@@ -111,7 +111,7 @@ public final class AuthCommands {
     invocation.requireArguments(0, "auth enable command does not accept any arguments");
     var request = AuthEnableRequest.getDefaultInstance();
     try {
-      confirm(invocation, "Authentication Enabled", AuthGrpc.getAuthEnableMethod(), request);
+      invocation.write(AuthGrpc.getAuthEnableMethod(), request);
     } catch (CtlFailure e) {
       if (!e.text().contains("root user does not have root role")) {
         throw e;
@@ -127,17 +127,15 @@ public final class AuthCommands {
       invocation.write(
           AuthGrpc.getUserGrantRoleMethod(),
           AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
-      confirm(invocation, "Authentication Enabled", AuthGrpc.getAuthEnableMethod(), request);
+      invocation.write(AuthGrpc.getAuthEnableMethod(), request);
     }
+    invocation.println("Authentication Enabled");
   }
 
   private static void disable(Invocation invocation) throws CtlFailure, IOException {
     invocation.requireArguments(0, "auth disable command does not accept any arguments");
-    confirm(
-        invocation,
-        "Authentication Disabled",
-        AuthGrpc.getAuthDisableMethod(),
-        AuthDisableRequest.getDefaultInstance());
+    invocation.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+    invocation.println("Authentication Disabled");
   }
 
   private static void status(Invocation invocation) throws CtlFailure, IOException {

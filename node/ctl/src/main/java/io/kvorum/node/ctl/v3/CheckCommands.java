@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /// `check perf` and `check datascale`.
 public final class CheckCommands {
@@ -223,8 +224,9 @@ public final class CheckCommands {
       for (Client each : client.each()) {
         String name = GoText.quote(each.endpoint().text());
         output.line("Defragmenting " + name);
-        if (!MaintenanceCommands.defragment(each, invocation)) {
-          throw CtlFailure.error("");
+        Optional<String> error = MaintenanceCommands.defragment(each);
+        if (error.isPresent()) {
+          throw CtlFailure.error(error.get());
         }
         output.line("Defragmented " + name);
       }

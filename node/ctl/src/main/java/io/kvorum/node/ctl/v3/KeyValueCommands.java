@@ -84,6 +84,9 @@ public final class KeyValueCommands {
     if (invocation.flags().on("count-only") && !invocation.asFields()) {
       throw CtlFailure.badArguments("--count-only is only for `--write-out=fields`");
     }
+    if (valuesOnly && !invocation.plain()) {
+      throw CtlFailure.badArguments("print-value-only is only for `--write-out=simple`");
+    }
     var response = invocation.read(KVGrpc.getRangeMethod(), request);
     invocation.print(new Printout.KeyValues(response, valuesOnly));
   }

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /// `move-leader`, `alarm`, `defrag`, `downgrade` and `version`.
 public final class MaintenanceCommands {
@@ -124,9 +125,15 @@ public final class MaintenanceCommands {
   private static void defragment(Invocation invocation) throws CtlFailure, IOException {
     boolean failed = false;
     for (Client client : EndpointCommands.clients(invocation)) {
-      if (defragment(client, invocation)) {
-        invocation.println("Finished defragmenting etcd member[" + client.endpoint().text() + "]");
+      long start = System.nanoTime();
+      Optional<String> error = defragment(client);
+      String what =
+          "etcd member[%s]. took %s"
+              .formatted(client.endpoint().text(), GoText.duration(System.nanoTime() - start));
+      if (error.isEmpty()) {
+        invocation.println("Finished defragmenting " + what);
       } else {
+        invocation.printError("Failed to defragment %s. (%s)".formatted(what, error.get()));
         failed = true;
       }
     }
@@ -135,18 +142,15 @@ public final class MaintenanceCommands {
     }
   }
 
-  /// Defragments one endpoint. Prints the error and returns false if that fails.
-  static boolean defragment(Client client, Invocation invocation) throws IOException {
-    String endpoint = client.endpoint().text();
+  /// Defragments one endpoint. Returns the error if that fails.
+  static Optional<String> defragment(Client client) throws IOException {
     try {
       var _ =
           client.write(
               MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
-      return true;
+      return Optional.empty();
     } catch (CtlFailure e) {
-      invocation.printError(
-          "Failed to defragment etcd member[%s] (%s)".formatted(endpoint, e.text()));
-      return false;
+      return Optional.of(e.text());
     }
   }
 

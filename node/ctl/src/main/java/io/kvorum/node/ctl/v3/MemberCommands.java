@@ -81,8 +81,8 @@ public final class MemberCommands {
             .setIsLearner(invocation.flags().on("learner"))
             .build();
     MemberAddResponse response = invocation.write(ClusterGrpc.getMemberAddMethod(), request);
-    invocation.print(
-        response, changed(response.getMember().getID(), "added to", response.getHeader()));
+    String how = response.getMember().getIsLearner() ? "added as learner to" : "added to";
+    invocation.print(response, changed(response.getMember().getID(), how, response.getHeader()));
     if (invocation.plain()) {
       printSettings(invocation, response, urls);
     }
