@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs the same operation sequences on Kvorum and etcd, and compares each response field by field.
-/// docs/use/compatibility.md lists the intended differences. Any other difference fails the test,
-/// which prints the shortest sequence that reproduces it. So do too many excused steps.
+/// [KnownDifferences] lists the intended differences. Any other difference fails the test, which
+/// prints the shortest sequence that reproduces it. So do too many excused steps.
 ///
 /// `-Dseeds=5000` searches longer. Sequences that once failed are kept in `conformance/*.txt`.
 @Timeout(value = 60, unit = TimeUnit.MINUTES)

@@ -72,7 +72,7 @@ final class SequenceJudgeTest {
 
   private static SequenceJudge.Verdict judge(Fake etcd, Fake kvorum, String... steps)
       throws IOException {
-    return new SequenceJudge(KnownDifferences.read(), etcd::run, kvorum::run)
+    return new SequenceJudge(KnownDifferences.read(true), etcd::run, kvorum::run)
         .judge(SequenceStep.parseAll(String.join("\n", steps)));
   }
 

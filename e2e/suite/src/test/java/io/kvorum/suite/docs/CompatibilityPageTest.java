@@ -6,8 +6,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
-import com.google.protobuf.Descriptors.MethodDescriptor;
-import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.election.LeaderKey;
 import io.kvorum.node.proto.etcd.RangeRequest;
@@ -18,7 +16,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -30,8 +27,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Checks docs/use/compatibility.md against the API descriptors, the flags, the endpoints, and the
-/// tests that it names. The data on etcd is in `resources/compatibility`.
+/// Checks the promises of docs/use/compatibility.md about messages, flags and endpoints, and that
+/// the tests exist that other lists name. The data on etcd is in `resources/compatibility`.
 final class CompatibilityPageTest {
 
   private static final Path ROOT = ProjectRoot.find();
@@ -45,8 +42,6 @@ final class CompatibilityPageTest {
           LockRequest.getDescriptor().getFile(),
           LeaderKey.getDescriptor().getFile());
 
-  private static final Pattern CALL =
-      Pattern.compile("\\| `(\\w+/\\w+)` \\| (.*?) \\| (\\w+) \\|.*\\|");
   private static final Pattern NAME = Pattern.compile("`([^`]+)`");
 
   /// `| `--name` | `default` | standing | meaning |`, or without the default.
@@ -121,42 +116,6 @@ final class CompatibilityPageTest {
         .collect(Collectors.joining("; "));
   }
 
-  // ---- Calls
-
-  @Test
-  void everyCall_hasItsRow_withItsFields() throws IOException {
-    Map<String, String> calls = new LinkedHashMap<>();
-    for (FileDescriptor file : FILES) {
-      for (ServiceDescriptor service : file.getServices()) {
-        for (MethodDescriptor method : service.getMethods()) {
-          calls.put(
-              service.getName() + "/" + method.getName(),
-              names(method.getInputType()) + " → " + names(method.getOutputType()));
-        }
-      }
-    }
-    for (String method : List.of("Check", "List", "Watch")) {
-      calls.put("Health/" + method, "gRPC's own");
-    }
-    Map<String, String> rows = new LinkedHashMap<>();
-    for (String line : section("Every call")) {
-      Matcher row = CALL.matcher(line);
-      if (row.matches()) {
-        assertThat(row.group(3)).as(line).isIn("same", "better", "different", "missing");
-        assertThat(rows.put(row.group(1), row.group(2))).as("two rows of %s", line).isNull();
-      }
-    }
-    assertThat(rows).containsExactlyInAnyOrderEntriesOf(calls);
-  }
-
-  private static String names(Descriptor type) {
-    return type.getFields().isEmpty()
-        ? "nothing"
-        : type.getFields().stream()
-            .map(field -> "`" + field.getName() + "`")
-            .collect(Collectors.joining(", "));
-  }
-
   // ---- Flags and endpoints
 
   @Test
@@ -190,22 +149,18 @@ final class CompatibilityPageTest {
   }
 
   @Test
-  void everyEndpoint_hasItsRow() throws IOException {
-    String rows =
-        section("HTTP on the client port").stream()
-            .filter(line -> line.startsWith("| "))
-            .collect(Collectors.joining("\n"));
+  void everyEndpoint_isNamed() throws IOException {
     for (String endpoint : table("endpoints.txt")) {
-      assertThat(rows).contains(endpoint);
+      assertThat(page()).contains(endpoint);
     }
   }
 
-  // ---- The tests that the page names
+  // ---- The tests that lists name
 
   @Test
   void everyKnownWeakness_namesTestsThatExist() throws IOException {
     var rows =
-        section("Known weaknesses of etcd").stream()
+        Files.readAllLines(ROOT.resolve("docs/develop/etcd-weaknesses.md")).stream()
             .filter(line -> line.startsWith("| ") && !line.contains(" | shown by |"))
             .toList();
     assertThat(rows).hasSizeGreaterThan(40);

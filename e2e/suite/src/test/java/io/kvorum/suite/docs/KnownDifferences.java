@@ -1,26 +1,34 @@
 package io.kvorum.suite.docs;
 
 import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.StockEtcd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// The table in docs/use/compatibility.md: where Kvorum differs from etcd 3.4, and why.
+/// Where Kvorum differs from etcd, and why. A row of `compatibility/differences.txt` is:
 ///
-/// A row is `| operation | what 3.4 answers | what Kvorum answers | reason |`; the first three
-/// cells are regular expressions in backticks, found in the step and in the two answers. A reason
-/// may begin with a [Condition].
+/// ```
+/// old: the reason
+///   operation `a regular expression that is found in the step`
+///   etcd `one that is found in etcd's answer`
+///   kvorum `one that is found in Kvorum's answer`
+///   only if an optional condition
+/// ```
+///
+/// `old` rows apply to releases before 3.6, and `all` rows to every release.
 public record KnownDifferences(List<Row> rows) {
-
-  private static final Path PAGE = ProjectRoot.find().resolve("docs/use/compatibility.md");
+  private static final Path FILE =
+      ProjectRoot.find().resolve("e2e/suite/src/test/resources/compatibility/differences.txt");
   private static final Pattern ROW =
-      Pattern.compile("\\| `([^`]*)` \\| `([^`]*)` \\| `([^`]*)` \\| (.*) \\|");
-
-  private static final Pattern ONLY_IF = Pattern.compile("\\*\\*Only if (.*?):\\*\\* ");
+      Pattern.compile(
+          "(old|all): (.*)\n  operation `(.*)`\n  etcd `(.*)`\n  kvorum `(.*)`(?:\n  only if (.*))?\n?");
 
   /// What must be true of a generated sequence for a row to apply.
   public enum Condition {
@@ -42,16 +50,13 @@ public record KnownDifferences(List<Row> rows) {
       return Stream.of(values())
           .filter(condition -> condition.text.equals(text))
           .findFirst()
-          .orElseThrow(() -> new IllegalStateException(PAGE + ": unknown condition: " + text));
+          .orElseThrow(() -> new IllegalStateException(FILE + ": unknown condition: " + text));
     }
   }
 
   /// One row: an operation, and what the two answer to it.
-  public record Row(Pattern operation, Pattern etcd, Pattern kvorum, String reason) {
-    public Optional<Condition> onlyIf() {
-      return ONLY_IF.matcher(reason).results().findFirst().map(text -> Condition.of(text.group(1)));
-    }
-
+  public record Row(
+      Pattern operation, Pattern etcd, Pattern kvorum, String reason, Optional<Condition> onlyIf) {
     public boolean explains(String what, String theirs, String ours) {
       return operation.matcher(what).find()
           && etcd.matcher(theirs).find()
@@ -59,27 +64,29 @@ public record KnownDifferences(List<Row> rows) {
     }
   }
 
-  /// The rows of the page.
+  /// The rows that apply to the installed etcd.
   public static KnownDifferences read() throws IOException {
-    List<Row> rows =
-        Files.readAllLines(PAGE).stream()
-            .map(ROW::matcher)
-            .filter(row -> row.matches())
-            .map(row ->
-                new Row(
-                    pattern(row.group(1)),
-                    pattern(row.group(2)),
-                    pattern(row.group(3)),
-                    row.group(4)))
-            .toList();
-    if (rows.isEmpty()) {
-      throw new IllegalStateException("no row of differences in " + PAGE);
-    }
-    return new KnownDifferences(rows);
+    return read(StockEtcd.isOld());
   }
 
-  /// A vertical line would end the cell, so the table writes it as an entity.
-  private static Pattern pattern(String cell) {
-    return Pattern.compile(cell.replace("&#124;", "|"));
+  public static KnownDifferences read(boolean old) throws IOException {
+    var rows = new ArrayList<Row>();
+    for (String text :
+        Files.readString(FILE).replaceAll("(?m)^#.*\n", "").strip().split("\n\n", -1)) {
+      Matcher row = ROW.matcher(text);
+      if (!row.matches()) {
+        throw new IllegalStateException(FILE + ": not a row: " + text);
+      }
+      if (old || row.group(1).equals("all")) {
+        rows.add(
+            new Row(
+                Pattern.compile(row.group(3)),
+                Pattern.compile(row.group(4)),
+                Pattern.compile(row.group(5)),
+                row.group(2),
+                Optional.ofNullable(row.group(6)).map(Condition::of)));
+      }
+    }
+    return new KnownDifferences(rows);
   }
 }

@@ -4,10 +4,12 @@ import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.StockEtcd;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
@@ -16,15 +18,14 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/// Sends the same requests to the installed etcd and to Kvorum. If they respond alike, the script
-/// has one response. Otherwise it has both, below a comment that says why.
+/// Sends the same requests to the installed etcd and to Kvorum. A script has Kvorum's responses.
+/// Where etcd responds otherwise, a comment says why, and `gateway-of-etcd` has its response.
 ///
 /// - `post <path>` and `request <method> <path>` send the input as the body, with curl
 /// - `sign-in <user> <password>` gets a token for later requests, `as <user>` selects a user's last
@@ -45,8 +46,6 @@ final class GatewayIT {
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/gateway");
 
   @TempDir private static Path folder;
-
-  private static final List<Pair> OPEN = new ArrayList<>();
 
   /// A member, and a client of it.
   private record Side(MemberCluster member, JsonClient client) implements AutoCloseable {
@@ -78,12 +77,12 @@ final class GatewayIT {
   private static final class Pair implements AutoCloseable {
     private final boolean tls;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final StringBuilder differences = new StringBuilder();
     private @Nullable Side etcd;
     private @Nullable Side kvorum;
 
     Pair(boolean tls) {
       this.tls = tls;
-      OPEN.add(this);
     }
 
     String run(Golden.Case command) throws Exception {
@@ -98,8 +97,26 @@ final class GatewayIT {
       JsonClient reference = theirs.client();
       Future<String> awaited = threads.submit(() -> reference.run(command));
       String actual = ours.client().run(command);
-      String expected = awaited.get();
-      return actual.equals(expected) ? actual : "etcd 3.4: " + expected + "\nkvorum: " + actual;
+      // Go's protobuf varies its spaces from build to build.
+      String expected = anyPatch(awaited.get()).replace('\u00a0', ' ');
+      if (!anyPatch(asThisReleaseWrites(actual)).equals(expected)) {
+        String request = String.join(" ", command.args()) + "\n" + command.input();
+        differences.append(
+            "%s %s\n----\n%s\n\n".formatted(command.name(), request.strip(), expected.strip()));
+      }
+      return actual;
+    }
+
+    private static String anyPatch(String response) {
+      return response.replaceAll("\"version\":\"3\\.6\\.\\d+", "\"version\":\"3.6.N");
+    }
+
+    /// Kvorum's errors have the field `error`, which 3.6 has dropped.
+    private static String asThisReleaseWrites(String response) {
+      return StockEtcd.isOld()
+          ? response
+          : response.replaceAll(
+              "\\{\"error\":\"[^\"]*\",(\"message\":\"[^\"]*\"),(\"code\":\\d+)}", "{$2,$1}");
     }
 
     @Override
@@ -109,18 +126,27 @@ final class GatewayIT {
     }
   }
 
-  @AfterAll
-  static void stop() {
-    OPEN.forEach(Pair::close);
+  static List<String> scripts() throws IOException {
+    try (Stream<Path> files = Files.walk(SCRIPTS)) {
+      return files
+          .filter(Files::isRegularFile)
+          .map(file -> SCRIPTS.relativize(file).toString())
+          .sorted()
+          .toList();
+    }
   }
 
-  @TestFactory
-  List<DynamicTest> inPlaintext() {
-    return Golden.scripts(SCRIPTS.resolve("plaintext"), () -> new Pair(false)::run);
-  }
-
-  @TestFactory
-  List<DynamicTest> withCertificates() {
-    return Golden.scripts(SCRIPTS.resolve("certificates"), () -> new Pair(true)::run);
+  @ParameterizedTest
+  @MethodSource("scripts")
+  void responses_areEtcds(String script) throws Exception {
+    if (script.endsWith("websocket.txt") && !StockEtcd.isOld()) {
+      Program.skipTest("on a WebSocket, etcd 3.6 answers neither garbage nor unary calls");
+    }
+    try (var pair = new Pair(script.startsWith("certificates/"))) {
+      Golden.script(SCRIPTS.resolve(script), pair::run);
+      Path recorded =
+          SCRIPTS.resolveSibling("gateway-of-etcd/" + (StockEtcd.isOld() ? "3.4" : "3.6"));
+      Golden.file(recorded.resolve(script), pair.differences.toString());
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.StockEtcd;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -35,7 +36,7 @@ public final class Backup {
       MemberProcess member, Product product, String cluster, Path backup, String... more) {
     Program.Launch launch =
         switch (product) {
-          case ETCD -> Program.command("etcdctl", "snapshot", "restore");
+          case ETCD -> StockEtcd.fileTool("snapshot", "restore");
           case KVORUM -> product.member().with("restore-snapshot");
         };
     return launch

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.StockEtcd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +43,8 @@ final class BackupIT {
       save(from, backup);
     }
     assertThat(status(backup)).contains("\"revision\":" + revisions.getLast() + ",");
-    assertThat(status(backup)).contains("\"totalSize\":" + (Files.size(backup) - 32) + "}");
+    assertThat(status(backup))
+        .containsPattern("\"totalSize\":" + (Files.size(backup) - 32) + "[,}]");
     assertHashes(backup, saved);
     restoreAndCompare(Product.ETCD, 1, backup, revisions, saved);
     damagedFiles_areRefused(backup);
@@ -182,7 +184,10 @@ final class BackupIT {
     var words = new ArrayList<>(List.of("snapshot", "save", backup.toString()));
     words.addAll(List.of(more));
     assertThat(from.succeed(words.toArray(String[]::new)))
-        .isEqualTo("Snapshot saved at " + backup + "\n");
+        .isEqualTo(
+            "Snapshot saved at "
+                + backup
+                + (StockEtcd.isOld() ? "\n" : "\nServer version 3.6.0\n"));
   }
 
   /// `hashkv` says of the file what the member said that it comes from.
@@ -203,8 +208,7 @@ final class BackupIT {
   /// What etcdctl says of the file, having checked all its pages.
   private static String status(Path backup) {
     Program.Result result =
-        Program.command("etcdctl", "snapshot", "status", backup.toString(), "-w", "json")
-            .run(BOUND);
+        StockEtcd.fileTool("snapshot", "status", backup.toString(), "-w", "json").run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();
     return result.output();
   }

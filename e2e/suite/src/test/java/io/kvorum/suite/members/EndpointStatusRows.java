@@ -1,5 +1,6 @@
 package io.kvorum.suite.members;
 
+import io.kvorum.testkit.StockEtcd;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -7,7 +8,6 @@ import java.util.List;
 final class EndpointStatusRows {
 
   private static final int ID = 1;
-  private static final int IS_LEADER = 4;
 
   private EndpointStatusRows() {}
 
@@ -22,10 +22,11 @@ final class EndpointStatusRows {
   }
 
   private static List<String> column(MemberCluster cluster, String leads) {
+    int isLeader = StockEtcd.isOld() ? 4 : 8;
     var ids = new ArrayList<String>();
     for (String line : cluster.succeed("endpoint", "status").lines().toList()) {
       String[] cells = line.split(", ", -1);
-      if (leads.isEmpty() || cells[IS_LEADER].equals(leads)) {
+      if (leads.isEmpty() || cells[isLeader].equals(leads)) {
         ids.add(cells[ID]);
       }
     }

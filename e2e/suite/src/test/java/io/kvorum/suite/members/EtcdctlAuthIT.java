@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// For users, roles and permissions, the installed etcdctl sees no difference between Kvorum and
-/// etcd, except those in docs/use/compatibility.md.
+/// etcd, except the [KnownDifferences].
 @Timeout(600)
 @Tag("store")
 final class EtcdctlAuthIT {
@@ -40,7 +40,7 @@ final class EtcdctlAuthIT {
   private static final Path SCRIPT =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/etcdctl/users.txt");
 
-  /// What makes a row of the page one of this script.
+  /// What makes a known difference one of this script.
   private static final String ETCDCTL = "etcdctl ";
 
   /// The cheapest hashes.
@@ -78,7 +78,7 @@ final class EtcdctlAuthIT {
       }
     }
     assertThat(unexplained).isEmpty();
-    assertThat(unused).as("rows of the page that nothing shows any more").isEmpty();
+    assertThat(unused).as("known differences that nothing shows any more").isEmpty();
   }
 
   private Path folder(String name) {

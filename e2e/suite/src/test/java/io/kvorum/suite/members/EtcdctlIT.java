@@ -32,7 +32,7 @@ final class EtcdctlIT {
   private static final Path SCRIPTS =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/etcdctl");
 
-  /// What makes a row of the page one of this test.
+  /// What makes a known difference one of this test.
   private static final String OWN = "^etcdctl ";
 
   @TempDir private Path folder;
@@ -73,7 +73,7 @@ final class EtcdctlIT {
       }
     }
     assertThat(differences).isEmpty();
-    assertThat(unused).as("rows of the page that nothing shows any more").isEmpty();
+    assertThat(unused).as("known differences that nothing shows any more").isEmpty();
   }
 
   /// The plainest setting does all that etcdctl can.

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.StockEtcd;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +59,7 @@ final class EtcdctlScript implements AutoCloseable {
           new Mask("127(\\.\\d+){3}", "ADDRESS"),
           new Mask("infra\\d", "infraN"),
           new Mask("(?<=[\" ,])3\\.\\d+\\.\\d+\\b", "VERSION"),
-          new Mask("\\b[\\d.]+ [kM]?B\\b", "SIZE"),
+          new Mask("\\b[\\d.]+ [kM]?B\\b|\\b\\d+%", "SIZE"),
           new Mask("\\b[\\d.]+(m|µ)?s\\b(?!\\))", "TIME"),
           new Mask("remaining\\(9\\d\\ds\\)", "remaining(SECONDS)"),
           // Term and indexes of a member; the hash of a store or file with its number of keys.
@@ -175,6 +176,9 @@ final class EtcdctlScript implements AutoCloseable {
   private Program.Launch launch(String line) {
     boolean toAll = line.startsWith(ALL);
     String command = line.substring(toAll ? ALL.length() : 0).split(" << ", 2)[0];
+    if (command.matches("snapshot (status|restore) .*")) {
+      return StockEtcd.fileTool(words(command).toArray(String[]::new));
+    }
     return Program.command(
             "etcdctl",
             "--endpoints=" + (toAll ? endpoints : endpoint),
