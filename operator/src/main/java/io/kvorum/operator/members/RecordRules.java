@@ -91,8 +91,12 @@ public final class RecordRules {
     String id = old.memberId() == null && listed != null ? listed.entry().id() : old.memberId();
     String volume = old.volumeUid() == null ? volumeUid(member) : old.volumeUid();
     if (!s.listKnown()) {
+      StoreMemberRecord.Outage outage = old.outage();
+      if (outage != null && !member.seesLeader() && !s.hibernates()) {
+        outage = outage.pause(s.observed().now());
+      }
       return new StoreMemberRecord(
-          old.phase(), old.peerUrl(), id, volume, old.node(), old.outage(), old.reason());
+          old.phase(), old.peerUrl(), id, volume, old.node(), outage, old.reason());
     }
     if (listed == null) {
       MemberPhase phase = id == null ? MemberPhase.JOINING : MemberPhase.REMOVED;

@@ -57,5 +57,16 @@ public record StoreMemberRecord(
           ? before
           : new Outage(before.since, now, drained);
     }
+
+    /// Keeps the outage through one observation without a quorum. That time does not count, apart
+    /// from its first minute or so. If it restarted the outage, a quorum that comes and goes would
+    /// keep a useless voter for ever.
+    public Outage pause(Instant now) {
+      Duration gap = Duration.between(seen, now);
+      Duration shift = gap.minus(UPDATE_INTERVAL);
+      return shift.compareTo(UPDATE_INTERVAL.dividedBy(2)) < 0 || gap.compareTo(LONGEST_PAUSE) > 0
+          ? this
+          : new Outage(since.plus(shift), seen.plus(shift), drained);
+    }
   }
 }
