@@ -184,6 +184,9 @@ final class RocksReader implements KvStore.Snapshot {
   ///
   /// A cursor of a snapshot that keeps stepping becomes a scan: it reads the files in large pieces
   /// and adds nothing to the cache. A seek ends the scan, because it would waste such a piece.
+  ///
+  /// An iterator keeps the files that it began with on the disk. A slow walk beside writes would so
+  /// double the store, and therefore moves to the new files after each merge.
   private static final class RocksCursor implements KvStore.Cursor {
     /// More than a count takes, see `KeyCounts`.
     private static final int STEPS_BEFORE_SCAN = 1_100;
@@ -198,6 +201,9 @@ final class RocksReader implements KvStore.Snapshot {
     private final boolean fillsCache;
     private RocksIterator iterator;
     private boolean isScan;
+
+    /// The store's count of merges when the iterator was made.
+    private long merges;
 
     /// The steps since the last seek.
     private long steps;
@@ -218,6 +224,7 @@ final class RocksReader implements KvStore.Snapshot {
       if (bound != null) {
         options.setIterateUpperBound(bound);
       }
+      merges = reading.store.merges();
       iterator = reading.store.db().newIterator(reading.store.family(space), options);
     }
 
@@ -229,9 +236,9 @@ final class RocksReader implements KvStore.Snapshot {
       if (!started) {
         return seek(from);
       }
-      if (++steps == STEPS_BEFORE_SCAN && reading.snapshot != null) {
+      if ((++steps == STEPS_BEFORE_SCAN || hasOldFiles()) && reading.snapshot != null) {
         byte[] current = iterator.key();
-        reopen(true);
+        reopen(steps >= STEPS_BEFORE_SCAN);
         iterator.seek(current);
         if (!isOnRow()) {
           throw Invariant.unreachable("a snapshot keeps its rows");
@@ -245,17 +252,22 @@ final class RocksReader implements KvStore.Snapshot {
     public boolean seek(byte[] key) {
       started = true;
       steps = 0;
-      if (isScan) {
+      if (isScan || (hasOldFiles() && reading.snapshot != null)) {
         reopen(false);
       }
       iterator.seek(Arrays.compareUnsigned(key, from) < 0 ? from : key);
       return isOnRow();
     }
 
+    private boolean hasOldFiles() {
+      return merges != reading.store.merges();
+    }
+
     private void reopen(boolean asScan) {
       isScan = asScan;
       iterator.close();
       options.setFillCache(fillsCache && !asScan).setReadaheadSize(asScan ? SCAN_READ_BYTES : 0);
+      merges = reading.store.merges();
       iterator = reading.store.db().newIterator(reading.store.family(space), options);
     }
 

@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.WouldWaitException;
+import io.kvorum.node.core.raft.Snapshot;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -314,6 +315,11 @@ public final class RocksStore implements KvStore {
     return events.fileBytes + events.unflushedBytes();
   }
 
+  /// How many merges have ended. Each leaves files that only open iterators still use.
+  long merges() {
+    return events.merges.get();
+  }
+
   /// Starts no merge that needs more disk space than this. It would take the space of a flush.
   public void limitMerges(long bytes) {
     users.enter();
@@ -470,6 +476,7 @@ public final class RocksStore implements KvStore {
     private volatile long flushed;
     private final AtomicBoolean filesChanged = new AtomicBoolean(true);
     private volatile long fileBytes;
+    private final AtomicLong merges = new AtomicLong();
 
     private final LongConsumer beforeWriting;
 
@@ -510,6 +517,7 @@ public final class RocksStore implements KvStore {
 
     @Override
     public void onCompactionCompleted(RocksDB db, CompactionJobInfo info) {
+      merges.incrementAndGet();
       filesChanged.set(true);
     }
   }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +64,33 @@ final class RocksStoreTest {
           .containsExactly(big, null, new byte[0]);
     }
     store.close();
+  }
+
+  @Test
+  void slowWalk_keepsNoMergedFilesOnTheDisk() {
+    try (RocksStore store = open()) {
+      List.of("a", "b", "c", "d").forEach(key -> put(store, key, key));
+      store.defragment();
+      try (KvStore.Snapshot snapshot = store.snapshot();
+          KvStore.Cursor cursor = snapshot.cursor(Space.LIVE, bytes("a"), null)) {
+        assertThat(cursor.next()).isTrue();
+        int files = tableFiles();
+
+        put(store, "b", "newer");
+        store.defragment();
+        assertThat(tableFiles()).isGreaterThan(files);
+        assertThat(cursor.next()).isTrue();
+
+        assertThat(cursor.value()).isEqualTo(bytes("b"));
+        Await.until("the old file is gone", Duration.ofMinutes(1), () -> tableFiles() == files);
+      }
+    }
+  }
+
+  private int tableFiles() {
+    return Objects.requireNonNull(
+            folder.resolve("db").toFile().list((_, name) -> name.endsWith(".sst")))
+        .length;
   }
 
   @Test
