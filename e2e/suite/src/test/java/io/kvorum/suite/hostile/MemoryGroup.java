@@ -47,6 +47,12 @@ final class MemoryGroup implements AutoCloseable {
         .environment("KVORUM_BUILD", "skip");
   }
 
+  /// What a program takes. Pages of files do not count: the kernel takes them back.
+  static long takenMegabytes(Program program) throws IOException {
+    String status = Files.readString(Path.of("/proc/" + program.pid() + "/status"));
+    return Long.parseLong(status.replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1")) >> 10;
+  }
+
   @Override
   public String toString() {
     return megabytes + " MB" + (folder.isPresent() ? " in a control group" : " as the JVM is told");

@@ -15,7 +15,6 @@ import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.hostile.RawHttp2Connection;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -131,9 +130,7 @@ final class MemoryLimitIT {
     assertThat(member.program().errors())
         .as(when)
         .doesNotContain("MemoryError", "\"level\":\"error\"", "Exception");
-    // Pages of files do not count: the kernel takes them back when it needs room.
-    String status = Files.readString(Path.of("/proc/" + member.program().pid() + "/status"));
-    long taken = Long.parseLong(status.replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1")) >> 10;
+    long taken = MemoryGroup.takenMegabytes(member.program());
     System.out.printf("%s: %d MB%n", when, taken);
     assertThat(taken).as(when).isLessThan(megabytes);
   }

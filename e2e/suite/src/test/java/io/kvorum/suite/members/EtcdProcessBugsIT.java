@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCallStreamObserver;
-import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
@@ -23,14 +21,10 @@ import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,7 +40,7 @@ final class EtcdProcessBugsIT {
   private static final long LEASE = 7;
   private static final int LEASE_SECONDS = 5;
   private static final int ROUNDS = Effort.choose(1, 4);
-  private static final int LARGE_KEYS = 100;
+  private static final int LARGE_KEYS = 130;
   private static final int LARGE_VALUE_BYTES = 900_000;
 
   @TempDir private Path folder;
@@ -187,8 +181,8 @@ final class EtcdProcessBugsIT {
   }
 
   /// etcd builds an answer in memory whatever its size, and for every client that asks and does not
-  /// read. Here answers share a quarter of the heap: what does not fit is refused and says how to
-  /// read instead, and the member goes on.
+  /// read. Here an answer that can never fit is refused, and says how to read instead. `OverloadIT`
+  /// has the clients that do not read.
   @Test
   void answersLargerThanMemory_areRefused_andStreamed() throws Exception {
     try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).withSmallHeaps().start();
@@ -206,22 +200,7 @@ final class EtcdProcessBugsIT {
       }
       assertThat(streamed).isEqualTo(LARGE_KEYS);
       assertThat(kv.range(range(40)).getKvsCount()).isEqualTo(40);
-      var unread = new ArrayList<Unread>();
-      BlockingQueue<Status> ends = new LinkedBlockingQueue<>();
-      for (int i = 0; i < 100; i++) {
-        unread.add(new Unread(ends));
-        KVGrpc.newStub(client.channel())
-            .withMaxInboundMessageSize(1 << 30)
-            .range(range(20), unread.getLast());
-      }
-      Status first = ends.poll(BOUND.toSeconds(), TimeUnit.SECONDS);
-      assertThat(first).isNotNull();
-      assertThat(first.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-      assertThat(first.getDescription()).isEqualTo("etcdserver: too many requests");
-      assertThat(client.put("small", "one")).isPositive();
-      unread.forEach(Unread::cancel);
-      Await.until(
-          "who has left gives room back", BOUND, () -> kv.range(range(40)).getKvsCount() == 40);
+
       cluster.assertNoCrash();
     }
   }
@@ -240,38 +219,5 @@ final class EtcdProcessBugsIT {
         .setRangeEnd(bytes("large0"))
         .setLimit(limit)
         .build();
-  }
-
-  /// A call whose answer is not read.
-  private static final class Unread implements ClientResponseObserver<RangeRequest, RangeResponse> {
-    private final BlockingQueue<Status> ends;
-    private @Nullable ClientCallStreamObserver<RangeRequest> call;
-
-    Unread(BlockingQueue<Status> ends) {
-      this.ends = ends;
-    }
-
-    @Override
-    public void beforeStart(ClientCallStreamObserver<RangeRequest> stream) {
-      call = stream;
-      stream.disableAutoRequestWithInitial(0);
-    }
-
-    @Override
-    public void onNext(RangeResponse response) {}
-
-    @Override
-    public void onError(Throwable failure) {
-      ends.add(Status.fromThrowable(failure));
-    }
-
-    @Override
-    public void onCompleted() {}
-
-    void cancel() {
-      if (call != null) {
-        call.cancel("not wanted any more", null);
-      }
-    }
   }
 }

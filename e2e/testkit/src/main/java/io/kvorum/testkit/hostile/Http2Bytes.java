@@ -50,6 +50,13 @@ public final class Http2Bytes {
         SETTINGS, 0, 0, ByteBuffer.allocate(6).putShort(INITIAL_WINDOW_SIZE).putInt(bytes).array());
   }
 
+  /// Opens all windows wide, so that only the socket slows the server down.
+  public Http2Bytes wideWindows() {
+    int bytes = Integer.MAX_VALUE - (1 << 16);
+    return initialWindow(bytes)
+        .frame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(4).putInt(bytes).array());
+  }
+
   /// The headers of a gRPC call.
   public Http2Bytes call(int stream, String method, List<String> moreHeaders) {
     var block = new ByteArrayOutputStream();

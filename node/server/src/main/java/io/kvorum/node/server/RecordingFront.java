@@ -3,6 +3,7 @@ package io.kvorum.node.server;
 import io.grpc.ServerServiceDefinition;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.process.SystemdNotify;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.front.ClientFront;
@@ -49,7 +50,7 @@ final class RecordingFront implements ClientFront {
   }
 
   @Override
-  public boolean isShortOfMemory() {
-    return front.isShortOfMemory();
+  public ClientMemory memory() {
+    return front.memory();
   }
 }

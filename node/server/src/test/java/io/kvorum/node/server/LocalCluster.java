@@ -17,6 +17,7 @@ import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
@@ -351,6 +352,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /// A plain gRPC server.
   private static final class TestFront implements ClientFront {
+    private final ClientMemory memory = ClientMemory.ofHeap(0);
     private final InetSocketAddress address;
     private volatile @Nullable Server server;
     private volatile List<ServerServiceDefinition> services = List.of();
@@ -372,8 +374,8 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     @Override
-    public boolean isShortOfMemory() {
-      return false;
+    public ClientMemory memory() {
+      return memory;
     }
 
     @Override

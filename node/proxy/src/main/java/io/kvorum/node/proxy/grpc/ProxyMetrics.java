@@ -8,6 +8,7 @@ import io.kvorum.node.runtime.metrics.ProcessMetrics;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 
@@ -88,7 +89,7 @@ public final class ProxyMetrics implements MetricsText {
   }
 
   @Override
-  public HttpAnswer scrape() {
+  public CompletableFuture<HttpAnswer> scrape() {
     return page.scrape();
   }
 }

@@ -53,8 +53,7 @@ final class ProxyPages implements HttpPages {
       case "/health" -> onlyGet(call, this::health);
       case "/proxy/health" -> onlyGet(call, this::proxyHealth);
       case "/metrics", "/version" -> onlyGet(call, () -> members.fetch(call.path()));
-      case "/proxy/metrics" ->
-          onlyGet(call, () -> CompletableFuture.completedFuture(metrics.scrape()));
+      case "/proxy/metrics" -> onlyGet(call, metrics::scrape);
       case String _ -> CompletableFuture.completedFuture(HttpAnswer.notFound());
     };
   }

@@ -112,4 +112,16 @@ public record HttpCall(
     List<String> values = parameters(name);
     return values.isEmpty() ? "" : values.getFirst();
   }
+
+  /// The length of the body if the client has named one below the limit, and otherwise the limit.
+  public int maxBodyBytes(int limit) {
+    try {
+      int named = Integer.parseInt(header("content-length"));
+      return named > 0 && header("transfer-encoding").isEmpty() && header("upgrade").isEmpty()
+          ? Math.min(named, limit)
+          : limit;
+    } catch (NumberFormatException _) {
+      return limit;
+    }
+  }
 }

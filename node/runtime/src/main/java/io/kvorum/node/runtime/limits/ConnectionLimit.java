@@ -23,7 +23,7 @@ public final class ConnectionLimit {
   /// The memory of an idle TLS connection.
   private static final long CONNECTION_BYTES = 32 << 10;
 
-  private final ConnectionMemory memory;
+  private final ClientMemory memory;
   private final String whose;
   private final int most;
   private final AtomicInteger open = new AtomicInteger();
@@ -32,7 +32,7 @@ public final class ConnectionLimit {
 
   /// @param whose the kind of callers, for the log
   /// @param files how many connections the open-file limit allows
-  public ConnectionLimit(String whose, int files, ConnectionMemory memory) {
+  public ConnectionLimit(String whose, int files, ClientMemory memory) {
     this.whose = whose;
     this.most = (int) Math.min(files, Runtime.getRuntime().maxMemory() / CONNECTION_BYTES);
     this.memory = memory;

@@ -1,117 +1,237 @@
 package io.kvorum.node.runtime.limits;
 
-import io.kvorum.node.runtime.logging.RateLimitedLog;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufHolder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.AttributeKey;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.Map;
-import org.slf4j.LoggerFactory;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
-/// Tracks the memory held for connections: streams, incomplete or unanswered requests, and unread
-/// responses. Each of these is bounded, but their number is not. If the total exceeds the capacity,
-/// the connection that holds the most is closed.
-public final class ConnectionMemory {
+/// One connection's part of [ClientMemory]. Its figures change on the connection's event loop. As a
+/// handler in the pipeline, it counts what is written until the socket has taken it.
+public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
+  /// How a gRPC server finds the connection of a call, and how the call's handler does.
+  public static final Attributes.Key<ConnectionMemory> OF_TRANSPORT =
+      Attributes.Key.create("memory");
 
-  private static final AttributeKey<Account> ACCOUNT =
-      AttributeKey.valueOf(ConnectionMemory.class, "account");
+  public static final Context.Key<ConnectionMemory> OF_CALL = Context.key("memory");
+
+  static final AttributeKey<ConnectionMemory> OF_CHANNEL =
+      AttributeKey.valueOf(ConnectionMemory.class, "memory");
 
   /// Smaller changes are not reported, so that most requests avoid the shared lock.
   private static final long STEP_BYTES = 16 << 10;
 
-  private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("front"));
-  private final long capacity;
+  /// Longer writes are split, so that a slow client's progress shows.
+  private static final int SLICE_BYTES = 128 << 10;
 
-  /// The last report of each connection. Invariant: their sum is `total`.
-  private final Map<Account, Long> reports = new HashMap<>();
+  private static final long RETRY_MILLIS = 10;
+  private static final long KEPT_BYTES_PER_MILLI = 64 << 10;
 
-  private long total;
+  final ClientMemory memory;
+  private final @Nullable Channel channel;
 
-  /// @param capacity the limit for all connections, in bytes
-  public ConnectionMemory(long capacity) {
-    this.capacity = capacity;
+  private long kept;
+  private long unsent;
+
+  /// The same at the last report.
+  private long lastKept;
+
+  private long lastUnsent;
+
+  /// Reserved for requests that have not arrived completely.
+  private long awaited;
+
+  /// The reservations of requests that have arrived, and whose streams are open.
+  private int arrivedRequests;
+
+  private long movedBytes;
+
+  /// Whether it is the client's turn to move bytes, and when it last moved a tenth of them.
+  private volatile boolean isClientsTurn;
+
+  private volatile long movedNanos;
+
+  /// Guarded by the account's lock.
+  long reserved;
+
+  long reportedKept;
+  volatile long reportedUnsent;
+  boolean isGone;
+
+  /// @param channel null for callers in this process
+  ConnectionMemory(ClientMemory memory, @Nullable Channel channel) {
+    this.memory = memory;
+    this.channel = channel;
   }
 
-  /// Starts tracking a newly accepted connection.
-  public void open(Channel connection) {
-    var account = new Account(connection);
-    connection.attr(ACCOUNT).set(account);
-    synchronized (this) {
-      reports.put(account, 0L);
-    }
-    connection.closeFuture().addListener(_ -> forget(account));
+  /// Returns the memory of a connection that a [ConnectionLimit] has accepted.
+  public static ConnectionMemory of(Channel connection) {
+    return connection.attr(OF_CHANNEL).get();
   }
 
-  /// Returns the account of a connection that a [ConnectionLimit] has accepted.
-  public static Account of(Channel connection) {
-    return connection.attr(ACCOUNT).get();
+  /// Returns an empty reservation. Thread-safe.
+  public Reservation reservation() {
+    return new Reservation(this);
   }
 
-  /// Whether memory is short, so that writers should pause if they can.
-  public synchronized boolean isShort() {
-    return total > capacity / 2;
+  /// Whether even small writes should wait: memory is short, and this connection has a backlog.
+  /// Thread-safe.
+  public boolean isCongested() {
+    return memory.isFull() && reportedUnsent > ClientMemory.FREE_BYTES;
   }
 
-  private synchronized void forget(Account account) {
-    Long bytes = reports.remove(account);
-    total -= bytes == null ? 0 : bytes;
+  public ByteBufAllocator allocator() {
+    return channel == null ? ByteBufAllocator.DEFAULT : channel.alloc();
   }
 
-  private synchronized void report(Account account, long bytes) {
-    Long before = reports.replace(account, bytes);
-    total += before == null ? 0 : bytes - before;
-    while (total > capacity) {
-      var largest = Collections.max(reports.entrySet(), Map.Entry.comparingByValue());
-      Channel connection = largest.getKey().connection;
-      log.warn(
-          ("closing the connection of %s: its streams, requests and unread responses"
-                  + " use %d KiB of the %d MiB that all connections share; fix that client or"
-                  + " raise the memory limit")
-              .formatted(connection.remoteAddress(), largest.getValue() >> 10, capacity >> 20));
-      forget(largest.getKey());
-      // Bypass the handlers, which would wait for the streams to end.
-      connection.eventLoop().execute(() -> connection.unsafe().close(connection.voidPromise()));
+  /// Counts memory that needs no reservation. A negative number releases it.
+  public void keep(long bytes) {
+    kept += bytes;
+    changed();
+  }
+
+  /// Counts reserved memory that the client has yet to fill. A negative number ends that.
+  void expect(long bytes) {
+    awaited += bytes;
+    changed();
+  }
+
+  /// Counts a request that keeps its reservation until it is answered. -1 ends that.
+  void countArrived(int requests) {
+    arrivedRequests += requests;
+    changed();
+  }
+
+  /// Notes that the client has sent or taken bytes.
+  void moved(long bytes) {
+    movedBytes += bytes;
+    if (isClientsTurn && movedBytes >= (unsent + awaited) / 10) {
+      movedBytes = 0;
+      movedNanos = memory.now();
     }
   }
 
-  /// The memory held for one connection. Confined to its event loop. As the last handler of a
-  /// pipeline it also counts outgoing messages.
-  public final class Account extends ChannelOutboundHandlerAdapter {
-
-    private final Channel connection;
-    private long held;
-    private long reported;
-
-    private Account(Channel connection) {
-      this.connection = connection;
+  private void changed() {
+    // A short response that is not taken keeps its request's memory.
+    if (isClientsTurn != (unsent + awaited >= STEP_BYTES || (unsent > 0 && arrivedRequests > 0))) {
+      movedBytes = 0;
+      movedNanos = memory.now();
+      isClientsTurn = !isClientsTurn;
     }
-
-    /// Adds bytes to the account; a negative number releases them.
-    public void add(long bytes) {
-      held += bytes;
-      if (Math.abs(held - reported) >= STEP_BYTES) {
-        reported = held;
-        report(this, held);
-      }
+    if (Math.abs(kept - lastKept) >= STEP_BYTES
+        || Math.abs(unsent - lastUnsent) >= STEP_BYTES
+        || (unsent == 0 && lastUnsent > 0)) {
+      lastKept = kept;
+      lastUnsent = unsent;
+      memory.report(this, kept, unsent);
     }
+  }
 
-    /// Charges bytes until their write completes.
-    public void addUntil(ChannelPromise written, long bytes) {
-      add(bytes);
-      var _ = written.addListener(_ -> add(-bytes));
+  /// Writes a buffer in slices, and counts it until the last one is written.
+  ///
+  /// @param writer writes one slice; the promise that it is given with the last is `written`
+  public void write(
+      ByteBuf bytes, ChannelPromise written, BiConsumer<ByteBuf, ChannelPromise> writer) {
+    countUntil(written, bytes.capacity(), (bytes.readableBytes() - 1) % SLICE_BYTES + 1);
+    while (bytes.readableBytes() > SLICE_BYTES) {
+      // If a slice fails, the last one fails too.
+      writer.accept(
+          bytes.readRetainedSlice(SLICE_BYTES),
+          written.channel().newPromise().addListener(_ -> moved(SLICE_BYTES)));
     }
+    writer.accept(bytes, written);
+  }
 
-    @Override
-    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-      ChannelPromise written = promise.unvoid();
-      if (message instanceof ByteBufHolder data) {
-        addUntil(written, data.content().capacity());
-      }
-      var _ = ctx.write(message, written);
+  private void countUntil(ChannelPromise written, long bytes, long movedAtLast) {
+    unsent += bytes;
+    changed();
+    var _ =
+        written.addListener(_ -> {
+          moved(movedAtLast);
+          unsent -= bytes;
+          changed();
+        });
+  }
+
+  @Override
+  public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+    ChannelPromise written = promise.unvoid();
+    if (message instanceof ByteBuf bytes) {
+      write(
+          bytes,
+          written,
+          (slice, done) -> {
+            var _ = ctx.write(slice, done);
+          });
+      return;
     }
+    if (message instanceof ByteBufHolder frame) {
+      countUntil(written, frame.content().capacity(), frame.content().capacity());
+    }
+    var _ = ctx.write(message, written);
+  }
+
+  /// Runs a task on the connection's event loop, after the writes that are queued there.
+  void execute(Runnable task) {
+    try {
+      (channel == null ? ImmediateEventExecutor.INSTANCE : channel.eventLoop()).execute(task);
+    } catch (RejectedExecutionException _) {
+      // The process is ending.
+    }
+  }
+
+  /// Runs a task on the connection's event loop after a delay.
+  Future<?> schedule(Runnable task, long millis) {
+    return (channel == null ? GlobalEventExecutor.INSTANCE : channel.eventLoop())
+        .schedule(task, millis, TimeUnit.MILLISECONDS);
+  }
+
+  /// Runs another attempt at a request that has met a full queue. The more requests the connection
+  /// has open, the later that is, so that each connection makes about as many attempts.
+  public void retry(Runnable attempt) {
+    execute(() -> {
+      var _ = schedule(attempt, RETRY_MILLIS + kept / KEPT_BYTES_PER_MILLI);
+    });
+  }
+
+  // ---- For the account, under its lock
+
+  long inTransit() {
+    return reserved + reportedUnsent;
+  }
+
+  long stalledNanos(long now) {
+    return isClientsTurn ? now - movedNanos : 0;
+  }
+
+  /// How much closing this connection would help. What a client is taking leaves by itself.
+  double weight(long now) {
+    return reportedKept
+        + reportedUnsent
+            * Math.clamp(10.0 * stalledNanos(now) / ClientMemory.STALL_NANOS, 0.01, 10);
+  }
+
+  /// Bypasses the handlers, which would wait for the streams to end.
+  void close() {
+    Channel open = Objects.requireNonNull(channel);
+    execute(() -> open.unsafe().close(open.voidPromise()));
+  }
+
+  @Override
+  public String toString() {
+    return channel == null ? "this process" : String.valueOf(channel.remoteAddress());
   }
 }

@@ -1,10 +1,11 @@
 package io.kvorum.node.runtime.metrics;
 
 import io.kvorum.node.runtime.http.HttpAnswer;
+import java.util.concurrent.CompletableFuture;
 
 /// Renders the current metrics.
 public interface MetricsText {
 
   /// Returns the `/metrics` page. It is always in the text format, which every scraper accepts.
-  HttpAnswer scrape();
+  CompletableFuture<HttpAnswer> scrape();
 }

@@ -15,6 +15,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.ssl.SslContext;
@@ -44,6 +45,9 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   private static final int OPEN_STREAM_BYTES = 6 * 1024;
 
   private static final int HEADER_BYTES = 64;
+
+  /// The flow-control window of a whole connection, however small that of its streams is.
+  private static final int CONNECTION_WINDOW_BYTES = 1 << 20;
 
   private final Function<EventExecutor, LoopRounds> rounds;
   private final Http2Connection connection;
@@ -94,8 +98,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   /// @param plain whether plaintext is also accepted
   public static ServerCredentials credentials(
       @Nullable SslContext tls, boolean plain, int maxMessageBytes) {
-    // Peer requests are never rejected for memory. The port's connection budget bounds them.
-    var endless = new RequestMemory(Long.MAX_VALUE);
+
     ProtocolNegotiator usual =
         tls == null
             ? InternalProtocolNegotiators.serverPlaintext()
@@ -109,7 +112,8 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
           @Override
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
-            MessageLengths.install(handler, maxMessageBytes, endless);
+            // Members never wait for memory. The port has an account of its own.
+            MessageLengths.install(handler, maxMessageBytes, false);
             // Heartbeats must not queue behind clients.
             install(handler, LoopRounds::new);
             return tls != null && plain
@@ -138,10 +142,10 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       throws Http2Exception {
     Http2Stream stream = connection.stream(streamId);
     if (stream != null && stream.getProperty(refund) == null) {
-      ConnectionMemory.Account account = ConnectionMemory.of(ctx.channel());
+      ConnectionMemory account = ConnectionMemory.of(ctx.channel());
       long bytes = OPEN_STREAM_BYTES + bytesOf(headers);
-      account.add(bytes);
-      stream.<Runnable>setProperty(refund, () -> account.add(-bytes));
+      account.keep(bytes);
+      stream.<Runnable>setProperty(refund, () -> account.keep(-bytes));
     }
     super.onHeadersRead(
         ctx, streamId, headers, streamDependency, weight, exclusive, padding, endStream);
@@ -170,6 +174,10 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
           .addBefore(
               ctx.name(), null, new TimeSlices(System::nanoTime, rounds.apply(ctx.executor())));
       ctx.pipeline().addLast(ConnectionMemory.of(ctx.channel()));
+      Http2LocalFlowController windows = connection.local().flowController();
+      Http2Stream all = connection.connectionStream();
+      windows.incrementWindowSize(
+          all, Math.max(0, CONNECTION_WINDOW_BYTES - windows.initialWindowSize(all)));
     }
     long now = System.nanoTime();
     if (now - windowNanos > WINDOW_SECONDS * 1_000_000_000L) {

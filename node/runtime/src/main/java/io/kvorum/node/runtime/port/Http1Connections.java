@@ -35,6 +35,7 @@ final class Http1Connections {
     String last = ctx.name();
     for (var next :
         new ChannelHandler[] {
+          ConnectionMemory.of(ctx.channel()),
           new ReadsUntilEof(),
           deadline,
           new HttpServerCodec(
@@ -45,7 +46,6 @@ final class Http1Connections {
                   .setStrictLineParsing(false)
                   .setHeadersFactory(StrictFraming.FACTORY)),
           new FlowControlHandler(),
-          ConnectionMemory.of(ctx.channel()),
           new Http1Handler(pages, deadline, LoopRounds.ofClients(ctx.executor()))
         }) {
       pipeline.addAfter(last, null, next);

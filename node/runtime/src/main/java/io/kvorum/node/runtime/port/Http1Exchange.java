@@ -5,6 +5,8 @@ import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -49,6 +51,7 @@ final class Http1Exchange implements HttpReply {
   private long unwantedBytes;
   private @Nullable HttpRequestHandler bodyHandler;
   private @Nullable Supplier<CompletableFuture<HttpAnswer>> page;
+  private final Reservation pageMemory;
   private boolean received;
   private boolean reading;
   private boolean continued;
@@ -60,6 +63,7 @@ final class Http1Exchange implements HttpReply {
       Http1Handler handler, ChannelHandlerContext ctx, HttpRequest request, boolean keepAlive) {
     this.handler = handler;
     this.ctx = ctx;
+    this.pageMemory = memory().reservation();
     this.keepAlive = keepAlive;
     this.head = request.method().equals(HttpMethod.HEAD);
     this.version =
@@ -167,18 +171,7 @@ final class Http1Exchange implements HttpReply {
     if (page == null) {
       return;
     }
-    var _ =
-        page.get()
-            .whenComplete((answer, failure) ->
-                onLoop(() -> answer(failure == null ? answer : HttpAnswer.failed())));
-  }
-
-  private void onLoop(Runnable task) {
-    if (loop().inEventLoop()) {
-      task.run();
-    } else {
-      loop().execute(task);
-    }
+    answerPage(page, pageMemory);
   }
 
   void drain() {
@@ -190,6 +183,7 @@ final class Http1Exchange implements HttpReply {
   }
 
   void gone() {
+    pageMemory.close();
     if (bodyHandler != null && !answered) {
       bodyHandler.gone();
     }
@@ -198,6 +192,11 @@ final class Http1Exchange implements HttpReply {
   @Override
   public EventExecutor loop() {
     return ctx.executor();
+  }
+
+  @Override
+  public ConnectionMemory memory() {
+    return ConnectionMemory.of(ctx.channel());
   }
 
   @Override
@@ -268,8 +267,8 @@ final class Http1Exchange implements HttpReply {
   }
 
   @Override
-  public void write(ByteString piece, Runnable written) {
-    ctx.writeAndFlush(new DefaultHttpContent(wrapped(piece)))
+  public void write(ByteBuf piece, Runnable written) {
+    ctx.writeAndFlush(new DefaultHttpContent(piece))
         .addListener((ChannelFutureListener) _ -> written.run());
   }
 

@@ -137,7 +137,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     awaiting = false;
     if (rounds.isRoundOver()) {
       queued = true;
-      rounds.enqueue(() -> takeQueuedTurn(ctx, message));
+      rounds.enqueue(this, () -> takeQueuedTurn(ctx, message));
     } else {
       rounds.runCharged(() -> dispatch(ctx, message));
     }

@@ -1,14 +1,15 @@
 package io.kvorum.node.runtime.port;
 
-import com.google.protobuf.ByteString;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -32,6 +33,9 @@ final class Http2Exchange implements HttpReply {
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
   private static final AsciiString CONTENT_LENGTH = AsciiString.of("content-length");
 
+  /// The memory of a waiting frame beyond its bytes.
+  private static final int PIECE_BYTES = 32;
+
   private final ChannelHandlerContext ctx;
   private final GrpcHttp2ConnectionHandler handler;
   private final OpenExchanges exchanges;
@@ -45,6 +49,7 @@ final class Http2Exchange implements HttpReply {
   /// Data frames that the handler has not read yet. The flow-control window bounds them.
   private final ArrayDeque<byte[]> waiting = new ArrayDeque<>();
 
+  private final Reservation pageMemory;
   private boolean wanted;
   private boolean handing;
   private boolean ended;
@@ -58,6 +63,7 @@ final class Http2Exchange implements HttpReply {
       int streamId,
       boolean head) {
     this.ctx = ctx;
+    this.pageMemory = memory().reservation();
     this.handler = handler;
     this.exchanges = exchanges;
     this.streamId = streamId;
@@ -91,6 +97,7 @@ final class Http2Exchange implements HttpReply {
     boolean kept = bodyHandler != null && !answered && bytes > 0;
     if (kept) {
       waiting.add(ByteBufUtil.getBytes(data));
+      memory().keep(PIECE_BYTES + bytes);
     }
     if (last) {
       ended();
@@ -108,7 +115,7 @@ final class Http2Exchange implements HttpReply {
     }
     Supplier<CompletableFuture<HttpAnswer>> source = page;
     if (source != null) {
-      LoopRounds.ofClients(loop()).take(() -> answerPage(source));
+      LoopRounds.ofClients(loop()).take(memory(), () -> answerPage(source));
     } else {
       handOnInTurn();
     }
@@ -116,11 +123,7 @@ final class Http2Exchange implements HttpReply {
 
   private void answerPage(Supplier<CompletableFuture<HttpAnswer>> source) {
     if (stream() != null) {
-      var _ =
-          source
-              .get()
-              .whenComplete((answer, failure) ->
-                  loop().execute(() -> answer(failure == null ? answer : HttpAnswer.failed())));
+      answerPage(source, pageMemory);
     }
   }
 
@@ -128,7 +131,7 @@ final class Http2Exchange implements HttpReply {
   /// hundreds of costly requests.
   private void handOnInTurn() {
     if (wanted && (ended || !waiting.isEmpty())) {
-      LoopRounds.ofClients(loop()).take(this::handOn);
+      LoopRounds.ofClients(loop()).take(memory(), this::handOn);
     }
   }
 
@@ -141,7 +144,7 @@ final class Http2Exchange implements HttpReply {
     handing = true;
     while (!answered && !waiting.isEmpty() && wanted) {
       wanted = false;
-      byte[] piece = waiting.remove();
+      byte[] piece = nextPiece();
       acknowledge(piece.length);
       listener.piece(piece);
     }
@@ -151,6 +154,12 @@ final class Http2Exchange implements HttpReply {
       listener.bodyEnded();
     }
     handing = false;
+  }
+
+  private byte[] nextPiece() {
+    byte[] piece = waiting.remove();
+    memory().keep(-PIECE_BYTES - piece.length);
+    return piece;
   }
 
   private void acknowledge(int bytes) {
@@ -178,8 +187,11 @@ final class Http2Exchange implements HttpReply {
 
   /// The stream is closed.
   void gone() {
+    pageMemory.close();
     exchanges.remove(this);
-    waiting.clear();
+    while (!waiting.isEmpty()) {
+      var _ = nextPiece();
+    }
     cancelDeadline();
     if (bodyHandler != null && !answered) {
       answered = true;
@@ -190,6 +202,11 @@ final class Http2Exchange implements HttpReply {
   @Override
   public EventExecutor loop() {
     return ctx.executor();
+  }
+
+  @Override
+  public ConnectionMemory memory() {
+    return ConnectionMemory.of(ctx.channel());
   }
 
   @Override
@@ -228,7 +245,7 @@ final class Http2Exchange implements HttpReply {
     answered();
     var _ = handler.encoder().writeHeaders(ctx, streamId, headers, 0, bodyless, ctx.newPromise());
     if (!bodyless) {
-      var _ = writeData(answer.body(), true);
+      var _ = writeData(Http1Exchange.wrapped(answer.body()), true);
     }
     sent();
   }
@@ -259,8 +276,10 @@ final class Http2Exchange implements HttpReply {
   }
 
   @Override
-  public void write(ByteString piece, Runnable written) {
-    if (stream() != null) {
+  public void write(ByteBuf piece, Runnable written) {
+    if (stream() == null) {
+      piece.release();
+    } else {
       writeData(piece, false).addListener(_ -> written.run());
       ctx.channel().flush();
     }
@@ -270,7 +289,7 @@ final class Http2Exchange implements HttpReply {
   public void end() {
     if (!answered && stream() != null) {
       answered();
-      var _ = writeData(ByteString.EMPTY, true);
+      var _ = writeData(Unpooled.EMPTY_BUFFER, true);
       sent();
     }
   }
@@ -283,11 +302,18 @@ final class Http2Exchange implements HttpReply {
     }
   }
 
-  private ChannelPromise writeData(ByteString data, boolean last) {
+  private ChannelPromise writeData(ByteBuf data, boolean last) {
     ChannelPromise promise = ctx.newPromise();
-    ConnectionMemory.of(ctx.channel()).addUntil(promise, data.size());
-    var _ =
-        handler.encoder().writeData(ctx, streamId, Http1Exchange.wrapped(data), 0, last, promise);
+    memory()
+        .write(
+            data,
+            promise,
+            (slice, written) -> {
+              var _ =
+                  handler
+                      .encoder()
+                      .writeData(ctx, streamId, slice, 0, last && written.equals(promise), written);
+            });
     return promise;
   }
 
@@ -297,7 +323,7 @@ final class Http2Exchange implements HttpReply {
     exchanges.remove(this);
     cancelDeadline();
     while (!waiting.isEmpty()) {
-      acknowledge(waiting.remove().length);
+      acknowledge(nextPiece().length);
     }
   }
 

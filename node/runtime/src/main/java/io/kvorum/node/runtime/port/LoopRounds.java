@@ -1,8 +1,8 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.runtime.limits.FairQueue;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
-import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
 /// Limits how long connections together keep an event loop from its timers and its other sockets.
@@ -10,7 +10,8 @@ import java.util.concurrent.TimeUnit;
 /// [TimeSlices] cannot cut a request in two, and parsing a large one takes a tenth of a second or
 /// more. A few of them in a row would delay Raft's heartbeats until another member is elected. So
 /// connections take their turns in rounds. When a round's time is used up, the others queue for the
-/// next one, and the loop does its other work in between.
+/// next one, and the loop does its other work in between. In that queue each connection gets an
+/// equal share of the time, so cheap turns overtake a flood of costly ones.
 ///
 /// It belongs to its event loop.
 public final class LoopRounds {
@@ -22,9 +23,20 @@ public final class LoopRounds {
   private static final FastThreadLocal<LoopRounds> OF_RESPONSES = new FastThreadLocal<>();
 
   private final EventExecutor loop;
-  private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+  private final FairQueue<Turn> queue = new FairQueue<>(_ -> 1);
   private long spentNanos;
   private boolean scheduled;
+
+  /// A class, because two turns with the same work are not equal.
+  private static final class Turn {
+    final Object owner;
+    final Runnable work;
+
+    Turn(Object owner, Runnable work) {
+      this.owner = owner;
+      this.work = work;
+    }
+  }
 
   LoopRounds(EventExecutor loop) {
     this.loop = loop;
@@ -49,9 +61,11 @@ public final class LoopRounds {
   }
 
   /// Runs a turn and counts its length: now, or in a later round if this one is over.
-  public void take(Runnable turn) {
+  ///
+  /// @param owner whose share of the time it uses
+  public void take(Object owner, Runnable turn) {
     if (isRoundOver()) {
-      enqueue(() -> runCharged(turn));
+      enqueue(owner, () -> runCharged(turn));
     } else {
       runCharged(turn);
     }
@@ -78,13 +92,13 @@ public final class LoopRounds {
   }
 
   /// Queues a turn for a later round.
-  void enqueue(Runnable turn) {
-    queue.add(turn);
+  void enqueue(Object owner, Runnable turn) {
+    queue.add(owner, new Turn(owner, turn));
     scheduleRound();
   }
 
   private void scheduleRound() {
-    if (!scheduled && !queue.isEmpty()) {
+    if (!scheduled && queue.size() > 0) {
       scheduled = true;
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
       var _ = loop.schedule(this::runRound, 0, TimeUnit.NANOSECONDS);
@@ -96,7 +110,10 @@ public final class LoopRounds {
     spentNanos = 0;
     try {
       for (int left = queue.size(); left > 0 && !isRoundOver(); left--) {
-        queue.remove().run();
+        Turn turn = queue.remove();
+        long before = spentNanos;
+        turn.work.run();
+        queue.spent(turn.owner, spentNanos - before);
       }
     } finally {
       scheduleRound();

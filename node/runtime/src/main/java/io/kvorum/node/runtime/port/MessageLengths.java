@@ -3,9 +3,10 @@ package io.kvorum.node.runtime.port;
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -15,14 +16,14 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the length prefix of each gRPC message and fails the stream early if the message is too
-/// large or no memory is free. The error is etcd's, not grpc-java's. Received bytes are charged to
-/// the connection.
+/// Reads the length prefix of each gRPC message. It fails the stream early if the message is too
+/// large, with etcd's error. It holds a message back while that waits for memory: gRPC then opens
+/// no window for the rest of it.
 final class MessageLengths extends Http2FrameListenerDecorator {
 
   /// The gRPC message prefix: a compression flag and a four-byte length.
@@ -31,23 +32,16 @@ final class MessageLengths extends Http2FrameListenerDecorator {
   /// gRPC's memory overhead per frame.
   private static final int FRAME_BYTES = 128;
 
-  /// A reservation expires after this time, because the sender may never send the rest.
-  private static final long RESERVED_SECONDS = 10;
-
   private final GrpcHttp2ConnectionHandler handler;
   private final int maxMessageBytes;
-  private final RequestMemory memory;
+  private final boolean mayWait;
   private final Http2Connection.PropertyKey places;
 
-  /// The memory reserved by all streams of this connection.
-  private long reservedByConnection;
-
-  private MessageLengths(
-      GrpcHttp2ConnectionHandler handler, int maxMessageBytes, RequestMemory memory) {
+  private MessageLengths(GrpcHttp2ConnectionHandler handler, int maxMessageBytes, boolean mayWait) {
     super(handler.decoder().frameListener());
     this.handler = handler;
     this.maxMessageBytes = maxMessageBytes;
-    this.memory = memory;
+    this.mayWait = mayWait;
     this.places = handler.connection().newKey();
     handler
         .connection()
@@ -57,20 +51,22 @@ final class MessageLengths extends Http2FrameListenerDecorator {
               public void onStreamClosed(Http2Stream stream) {
                 Place place = stream.getProperty(places);
                 if (place != null) {
-                  place.giveMemory();
-                  place.charge(0);
+                  place.close();
                 }
               }
             });
   }
 
-  static void install(
-      GrpcHttp2ConnectionHandler handler, int maxMessageBytes, RequestMemory memory) {
-    handler.decoder().frameListener(new MessageLengths(handler, maxMessageBytes, memory));
+  /// @param mayWait false if messages are only counted, and never wait
+  static void install(GrpcHttp2ConnectionHandler handler, int maxMessageBytes, boolean mayWait) {
+    handler.decoder().frameListener(new MessageLengths(handler, maxMessageBytes, mayWait));
   }
 
   /// A stream's position in its sequence of messages.
   private final class Place {
+    private final ChannelHandlerContext ctx;
+    private final Http2Stream stream;
+    private final Upload upload;
     private int headBytes;
 
     /// The unsigned length, from the prefix bytes read so far.
@@ -79,73 +75,124 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     /// The remaining bytes of the message body.
     private long bodyBytes;
 
-    /// The memory reserved for the last large message, until the next one or the end of the stream.
-    private long taken;
+    /// What gRPC has not seen because a message waits. The stream's window bounds it.
+    private @Nullable ByteBuf held;
 
-    private @Nullable Future<?> reservation;
+    private boolean hasEnded;
 
-    /// The memory of the received part of the last message.
-    private long arrived;
+    /// The received bytes that no call has asked for yet.
+    private long unconsumed;
 
-    private long charged;
-    private final Channel channel;
-
-    Place(Channel channel) {
-      this.channel = channel;
+    Place(ChannelHandlerContext ctx, Http2Stream stream) {
+      this.ctx = ctx;
+      this.stream = stream;
+      this.upload = new Upload(ConnectionMemory.of(ctx.channel()));
     }
 
-    void charge(long bytes) {
-      ConnectionMemory.of(channel).add(bytes - charged);
-      charged = bytes;
-    }
-
-    /// Scans received data. Returns why the stream must fail, or null.
-    @Nullable String refusal(ByteBuf data) {
+    /// Takes a frame's data, and returns how much of it is consumed already.
+    int receive(ByteBuf data, boolean last) throws Http2Exception {
+      hasEnded = last;
+      countUnconsumed(handler.decoder().flowController().unconsumedBytes(stream));
+      if (held != null) {
+        held.writeBytes(data, data.readerIndex(), data.readableBytes());
+        return 0;
+      }
       int at = data.readerIndex();
       while (at < data.writerIndex()) {
         if (bodyBytes > 0) {
           int some = (int) Math.min(bodyBytes, data.writerIndex() - at);
-          bodyBytes -= some;
-          arrived += FRAME_BYTES + some;
           at += some;
+          arrived(some);
           continue;
         }
         int next = data.getUnsignedByte(at++);
         length = headBytes == 0 ? 0 : length << Byte.SIZE | next;
         if (++headBytes == HEAD_BYTES) {
           if (length > maxMessageBytes) {
-            return "grpc: received message larger than max (%d vs. %d)"
-                .formatted(length, maxMessageBytes);
+            int read = data.readableBytes();
+            refuse(
+                ctx,
+                stream,
+                "grpc: received message larger than max (%d vs. %d)"
+                    .formatted(length, maxMessageBytes));
+            return read;
           }
-          if (length > RequestMemory.FREE_BYTES && !maybeTakeMemory()) {
-            return ApiError.TOO_MANY_REQUESTS.text();
+          if (!maybeBegin()) {
+            held = Unpooled.buffer().writeBytes(data, at, data.writerIndex() - at);
+            return passOn(data.slice(data.readerIndex(), at - data.readerIndex()), false);
           }
-          headBytes = 0;
-          bodyBytes = length;
-          arrived = 0;
         }
       }
-      return null;
+      return passOn(data, last);
     }
 
-    private boolean maybeTakeMemory() {
-      giveMemory();
-      if (!memory.maybeTake(length, reservedByConnection)) {
+    private int passOn(ByteBuf data, boolean last) throws Http2Exception {
+      return listener.onDataRead(ctx, stream.id(), data, 0, last);
+    }
+
+    private boolean maybeBegin() throws Http2Exception {
+      upload.release();
+      headBytes = 0;
+      bodyBytes = length;
+      if (mayWait && !upload.mayRead(length, this::goOn, this::giveUp)) {
         return false;
       }
-      taken = length;
-      reservedByConnection += taken;
-      reservation =
-          channel.eventLoop().schedule(this::giveMemory, RESERVED_SECONDS, TimeUnit.SECONDS);
+      widenWindow();
       return true;
     }
 
-    void giveMemory() {
-      if (reservation != null) {
-        reservation.cancel(false);
-        reservation = null;
-        memory.give(taken);
-        reservedByConnection -= taken;
+    /// Lets the rest of a long message come without further round trips. The next one begins with a
+    /// small window again.
+    private void widenWindow() throws Http2Exception {
+      Http2LocalFlowController windows = handler.decoder().flowController();
+      int more =
+          (int) Math.max(length, windows.initialWindowSize()) - windows.initialWindowSize(stream);
+      if (more != 0) {
+        windows.incrementWindowSize(stream, more);
+      }
+    }
+
+    private void arrived(int bytes) {
+      bodyBytes -= bytes;
+      upload.arrived(FRAME_BYTES + bytes);
+      if (bodyBytes == 0) {
+        upload.completed();
+      }
+    }
+
+    private void goOn() {
+      ByteBuf data = Objects.requireNonNull(held);
+      held = null;
+      try {
+        widenWindow();
+        var _ = receive(data, hasEnded);
+        ctx.flush();
+      } catch (Http2Exception e) {
+        handler.onError(ctx, false, e);
+      } finally {
+        data.release();
+      }
+    }
+
+    private void giveUp() {
+      try {
+        refuse(ctx, stream, ApiError.TOO_MANY_REQUESTS.text());
+      } catch (Http2Exception e) {
+        handler.onError(ctx, false, e);
+      }
+    }
+
+    private void countUnconsumed(long bytes) {
+      ConnectionMemory.of(ctx.channel()).keep(bytes - unconsumed);
+      unconsumed = bytes;
+    }
+
+    void close() {
+      upload.release();
+      countUnconsumed(0);
+      if (held != null) {
+        held.release();
+        held = null;
       }
     }
   }
@@ -158,26 +205,12 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     if (stream == null) {
       return super.onDataRead(ctx, streamId, data, padding, endOfStream);
     }
-    Place place = place(ctx, stream);
-    String refusal = place.refusal(data);
-    if (refusal != null) {
-      int read = data.readableBytes() + padding;
-      refuse(ctx, stream, refusal);
-      return read;
-    }
-    // Complete messages also use memory until the call requests them.
-    place.charge(
-        Math.max(place.arrived, handler.decoder().flowController().unconsumedBytes(stream)));
-    return super.onDataRead(ctx, streamId, data, padding, endOfStream);
-  }
-
-  private Place place(ChannelHandlerContext ctx, Http2Stream stream) {
     Place place = stream.getProperty(places);
     if (place == null) {
-      place = new Place(ctx.channel());
+      place = new Place(ctx, stream);
       stream.setProperty(places, place);
     }
-    return place;
+    return padding + place.receive(data, endOfStream);
   }
 
   private void refuse(ChannelHandlerContext ctx, Http2Stream stream, String why)

@@ -11,6 +11,7 @@ import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.tls.ServerTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
@@ -53,6 +54,9 @@ final class PortProtocols {
   /// The first byte of a TLS connection. No HTTP request starts with it.
   static final int TLS_HANDSHAKE = 22;
 
+  /// The buffers and keys of a TLS connection.
+  private static final int TLS_BYTES = 16 << 10;
+
   private final @Nullable HttpPages pages;
   private final Http1Connections http1;
   private final OpenConnections open;
@@ -62,14 +66,14 @@ final class PortProtocols {
   private final boolean plain;
   private final ClientTimeouts timeouts;
   private final int maxMessageBytes;
-  private final RequestMemory memory;
+
   private final AtomicInteger undecided = new AtomicInteger();
 
   /// @param pages null for a gRPC-only port
   /// @param tls null for plaintext only
   /// @param plain whether plaintext is also accepted
   /// @param maxMessageBytes the size limit of a gRPC request
-  /// @param memory the request budget, shared with other ports
+
   PortProtocols(
       @Nullable HttpPages pages,
       OpenConnections open,
@@ -78,11 +82,10 @@ final class PortProtocols {
       HandshakeSteps handshakes,
       boolean plain,
       ClientTimeouts timeouts,
-      int maxMessageBytes,
-      RequestMemory memory) {
+      int maxMessageBytes) {
     this.timeouts = timeouts;
     this.maxMessageBytes = maxMessageBytes;
-    this.memory = memory;
+
     this.pages = pages;
     this.http1 = new Http1Connections(timeouts);
     this.open = open;
@@ -105,7 +108,7 @@ final class PortProtocols {
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
-      MessageLengths.install(grpcHandler, maxMessageBytes, memory);
+      MessageLengths.install(grpcHandler, maxMessageBytes, true);
       if (pages != null) {
         Http2Pages.install(grpcHandler, pages, exchanges);
       }
@@ -149,6 +152,7 @@ final class PortProtocols {
       if (secure && tls != null) {
         sslHandler = handshakes.addBefore(ctx, tls.context());
         sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
+        ConnectionMemory.of(ctx.channel()).keep(TLS_BYTES);
         ctx.pipeline().addBefore(ctx.name(), null, new WriteSlices());
       }
     }
@@ -231,6 +235,7 @@ final class PortProtocols {
       }
       Attributes.Builder attributes =
           Attributes.newBuilder()
+              .set(ConnectionMemory.OF_TRANSPORT, ConnectionMemory.of(ctx.channel()))
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
               .set(

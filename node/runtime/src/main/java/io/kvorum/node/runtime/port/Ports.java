@@ -6,8 +6,8 @@ import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionLimit;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.OpenFiles;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.NoCompression;
@@ -37,9 +37,13 @@ public final class Ports {
   /// The limit for all headers of a call. It is enough for tokens and tracing.
   private static final int MAX_METADATA_BYTES = 16 * 1024;
 
-  /// The flow-control window of a stream. It is fixed, because auto-tuning costs a ping per
-  /// message.
-  private static final int FLOW_WINDOW_BYTES = 1024 * 1024;
+  /// The flow-control window of a stream: what a client can send before its request has memory. It
+  /// is fixed, because auto-tuning costs a ping per message.
+  private static final int FLOW_WINDOW_BYTES = 65_535;
+
+  /// The unsent bytes that the kernel takes for one connection. They count against a Pod's memory,
+  /// and it would take megabytes for a client that does not read.
+  private static final long MAX_KERNEL_BYTES = 256 << 10;
 
   /// The accept backlog, which Linux lowers to `net.core.somaxconn`. All clients connect at once
   /// after a restart, and one that finds no room tries again only after a second.
@@ -56,8 +60,7 @@ public final class Ports {
   private final @Nullable ServerTls tls;
   private final Limits limits;
   private final ClientTimeouts timeouts;
-  private final RequestMemory memory;
-  private final ConnectionMemory held;
+  private final ClientMemory memory;
   private final ConnectionLimit connections;
   private final OpenConnections clients = new OpenConnections();
   private final OpenExchanges exchanges = new OpenExchanges();
@@ -95,10 +98,8 @@ public final class Ports {
     this.tls = tls;
     this.limits = limits;
     this.timeouts = timeouts;
-    this.memory = RequestMemory.ofHeap(limits.maxMessageBytes());
-    long capacity = Math.max(Runtime.getRuntime().maxMemory() / 2, 2L * limits.maxMessageBytes());
-    this.held = new ConnectionMemory(capacity);
-    this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), held);
+    this.memory = ClientMemory.ofHeap(limits.maxMessageBytes());
+    this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), memory);
   }
 
   /// Opens a port.
@@ -117,8 +118,7 @@ public final class Ports {
             new HandshakeSteps(handshakeThreads),
             listener.plain(),
             timeouts,
-            limits.maxMessageBytes(),
-            memory);
+            limits.maxMessageBytes());
     EventLoops.Place place = loops.place(listener.address());
     ServerChannel listening = early.take(listener);
     ChannelFactory<ServerChannel> sockets =
@@ -152,6 +152,9 @@ public final class Ports {
       // gRPC sets this on every socket, and Netty would warn for each unix connection.
       builder.withChildOption(ChannelOption.SO_KEEPALIVE, null);
     }
+    if (place.channel() == EpollServerSocketChannel.class) {
+      builder.withChildOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_KERNEL_BYTES);
+    }
     if (limits.reusePort() && place.channel() == EpollServerSocketChannel.class) {
       builder.withOption(EpollChannelOption.SO_REUSEPORT, true);
     }
@@ -164,8 +167,9 @@ public final class Ports {
     servers.add(server);
   }
 
-  public boolean isShortOfMemory() {
-    return held.isShort();
+  /// The memory for the clients of all these ports.
+  public ClientMemory memory() {
+    return memory;
   }
 
   private static long nanos(Duration duration) {

@@ -74,7 +74,7 @@ final class TimeSlices extends ChannelDuplexHandler {
   private void rest(ChannelHandlerContext ctx) {
     resting = true;
     ctx.channel().config().setAutoRead(false);
-    rounds.enqueue(() -> goOn(ctx));
+    rounds.enqueue(this, () -> goOn(ctx));
   }
 
   private void goOn(ChannelHandlerContext ctx) {

@@ -1,10 +1,11 @@
 package io.kvorum.node.runtime.port;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
@@ -125,6 +126,11 @@ final class WebSocketExchange implements HttpReply {
   }
 
   @Override
+  public ConnectionMemory memory() {
+    return ConnectionMemory.of(ctx.channel());
+  }
+
+  @Override
   public void readMore() {
     handler.read(ctx);
   }
@@ -136,7 +142,7 @@ final class WebSocketExchange implements HttpReply {
 
   @Override
   public void answer(HttpAnswer answer) {
-    write(answer.body(), () -> {});
+    write(Http1Exchange.wrapped(answer.body()), () -> {});
     end();
   }
 
@@ -146,11 +152,11 @@ final class WebSocketExchange implements HttpReply {
   }
 
   @Override
-  public void write(ByteString line, Runnable written) {
-    boolean whole = !line.isEmpty() && line.byteAt(line.size() - 1) == '\n';
-    ByteString text = whole ? line.substring(0, line.size() - 1) : line;
-    ctx.writeAndFlush(new TextWebSocketFrame(Http1Exchange.wrapped(text)))
-        .addListener(_ -> written.run());
+  public void write(ByteBuf line, Runnable written) {
+    if (line.isReadable() && line.getByte(line.writerIndex() - 1) == '\n') {
+      line.writerIndex(line.writerIndex() - 1);
+    }
+    ctx.writeAndFlush(new TextWebSocketFrame(line)).addListener(_ -> written.run());
   }
 
   @Override

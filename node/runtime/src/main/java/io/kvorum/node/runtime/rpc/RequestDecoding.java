@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.rpc;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.SecurityLevel;
@@ -10,12 +11,13 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /// Wraps services so that a malformed request fails with etcd's error. grpc-java would treat it as
-/// a server bug and log a stack trace each time.
+/// a server bug and log a stack trace each time. It also tells a handler its connection.
 public final class RequestDecoding {
 
   private RequestDecoding() {}
@@ -37,7 +39,9 @@ public final class RequestDecoding {
         outer,
         (call, headers) -> {
           var inner = new Call<>(call, own);
-          return new Listener<>(inner, handler.startCall(inner, headers));
+          ConnectionMemory connection = call.getAttributes().get(ConnectionMemory.OF_TRANSPORT);
+          Context context = Context.current().withValue(ConnectionMemory.OF_CALL, connection);
+          return new Listener<>(inner, Contexts.interceptCall(context, inner, headers, handler));
         });
   }
 

@@ -3,7 +3,7 @@ package io.kvorum.node.runtime.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -38,7 +38,7 @@ final class Http1HandlerTest {
               protected void initChannel(Channel connection) {
                 var first = new ChannelInboundHandlerAdapter();
                 connection.pipeline().addLast(first);
-                new ConnectionMemory(Long.MAX_VALUE).open(connection);
+                new ClientMemory(Long.MAX_VALUE).open(connection);
                 connections.install(
                     connection.pipeline().context(first),
                     _ -> {

@@ -7,6 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -64,6 +65,28 @@ final class TimeSlicesTest {
       assertThat(read).isEqualTo(served);
       loop.runScheduledPendingTasks();
     }
+  }
+
+  @Test
+  void cheapTurn_overtakesAFloodOfCostlyOnes() {
+    var served = new ArrayList<String>();
+    rounds.charge(LoopRounds.ROUND_NANOS);
+    for (int turn = 0; turn < 100; turn++) {
+      rounds.enqueue(
+          turn % 10,
+          () -> {
+            rounds.charge(LoopRounds.ROUND_NANOS);
+            served.add("costly");
+          });
+    }
+    while (served.size() < 25) {
+      loop.runScheduledPendingTasks();
+    }
+
+    rounds.take("polite", () -> served.add("cheap"));
+    loop.runScheduledPendingTasks();
+
+    assertThat(served.indexOf("cheap")).isEqualTo(25);
   }
 
   @Test

@@ -57,7 +57,7 @@ public final class Admission {
 
   /// Proposes a command that needs no identity.
   public void admit(Command command, UnaryCall<?> call) {
-    space.whenRoomFor(command, call, () -> submit(command, call));
+    call.submit(() -> space.whenRoomFor(command, call, () -> submit(command, call)));
   }
 
   private void submit(Command command, UnaryCall<?> call) {

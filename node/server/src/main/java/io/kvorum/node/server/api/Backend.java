@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
@@ -49,8 +50,8 @@ public interface Backend {
 
   PageCounts pageCounts();
 
-  /// The memory budget for responses that are being read or sent.
-  ResponseMemory responseMemory();
+  /// The memory for everything that is held for clients.
+  ClientMemory memory();
 
   /// Submits a request to the Raft stage. The request always gets an answer.
   void submit(Request request);
@@ -61,15 +62,11 @@ public interface Backend {
   /// Proposes an internal command that is valid only in the given term. No later leader accepts it.
   void propose(Command command, long onlyInTerm, PendingCall call);
 
-  /// Runs a read that may be slow or touch the disk outside the event loops.
-  ///
-  /// @return false if the queue is full
-  boolean offerSlowRead(Runnable read);
+  /// The threads for reads that may be slow.
+  Readers slowReaders();
 
-  /// Runs a small read that needs the disk outside the event loops. It waits behind no large one.
-  ///
-  /// @return false if the queue is full
-  boolean offerDiskRead(Runnable read);
+  /// The threads for small reads that need the disk. These wait behind no large one.
+  Readers diskReaders();
 
   /// The effective quota in bytes; [Long#MAX_VALUE] if there is none.
   long quotaBytes();

@@ -5,9 +5,11 @@ import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.read.KeyValueFormat;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The field `kvs` of a range response in protobuf's wire format, written while the rows are read.
 ///
@@ -74,5 +76,11 @@ final class EncodedKeyValues {
       out.write(chunk);
     }
     out.write(open, 0, used);
+  }
+
+  /// The bytes, in pieces of whole key-values.
+  Stream<ByteBuffer> chunks() {
+    return Stream.concat(
+        chunks.stream().map(ByteBuffer::wrap), Stream.of(ByteBuffer.wrap(open, 0, used)));
   }
 }

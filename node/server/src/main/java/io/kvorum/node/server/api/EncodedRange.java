@@ -5,6 +5,8 @@ import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.stream.Stream;
 
 /// A range response whose key-values are encoded already.
 public final class EncodedRange implements EncodedResponse {
@@ -33,9 +35,21 @@ public final class EncodedRange implements EncodedResponse {
   }
 
   @Override
+  public Stream<RangeResponse> parts() {
+    return Stream.of(
+            Stream.of(ByteBuffer.wrap(header)), kvs.chunks(), Stream.of(ByteBuffer.wrap(counts)))
+        .flatMap(bytes -> bytes)
+        .map(EncodedRange::parse);
+  }
+
+  /// Parses the whole response.
   public RangeResponse decode() {
+    return parse(EncodedMarshaller.bytesOf(this).asReadOnlyByteBuffer());
+  }
+
+  private static RangeResponse parse(ByteBuffer bytes) {
     try {
-      return RangeResponse.parseFrom(EncodedMarshaller.bytesOf(this));
+      return RangeResponse.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a range response was encoded wrongly", e);
     }

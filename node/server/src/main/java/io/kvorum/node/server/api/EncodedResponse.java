@@ -3,6 +3,7 @@ package io.kvorum.node.server.api;
 import com.google.protobuf.Message;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.stream.Stream;
 
 /// A response that is already in protobuf's wire format, wholly or in part. [EncodedMarshaller]
 /// copies it into gRPC's buffers.
@@ -12,6 +13,6 @@ public interface EncodedResponse {
 
   void writeTo(OutputStream out) throws IOException;
 
-  /// Parses the response, for callers that do not get it over gRPC.
-  Message decode();
+  /// Parses the response in parts, one at a time. Merged, they are the response.
+  Stream<? extends Message> parts();
 }

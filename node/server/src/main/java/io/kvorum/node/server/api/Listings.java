@@ -5,6 +5,8 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +39,7 @@ public final class Listings implements AutoCloseable {
   private static final long MAX_VIEW_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final PageCounts counts;
-  private final ResponseMemory memory;
+  private final ClientMemory memory;
   private final long maxPauseNanos;
 
   /// Reads ahead and ends idle listings. With one thread, guesses never take more than a core.
@@ -53,7 +55,7 @@ public final class Listings implements AutoCloseable {
   private boolean isExpiryScheduled;
   private boolean closed;
 
-  public Listings(PageCounts counts, ResponseMemory memory) {
+  public Listings(PageCounts counts, ClientMemory memory) {
     this(
         counts,
         memory,
@@ -63,10 +65,7 @@ public final class Listings implements AutoCloseable {
   }
 
   Listings(
-      PageCounts counts,
-      ResponseMemory memory,
-      Duration maxPause,
-      ScheduledExecutorService reader) {
+      PageCounts counts, ClientMemory memory, Duration maxPause, ScheduledExecutorService reader) {
     this.counts = counts;
     this.memory = memory;
     this.maxPauseNanos = maxPause.toNanos();
@@ -74,7 +73,7 @@ public final class Listings implements AutoCloseable {
   }
 
   /// Answers a range as the newest view would. It may wait, so it must not run on an event loop.
-  RangePage read(ReadView newest, RangeQuery asked, ResponseMemory.Share room) {
+  RangePage read(ReadView newest, RangeQuery asked, Reservation room) {
     if (!isPage(asked, newest)) {
       return RangePage.read(newest, asked, counts, room);
     }
@@ -95,12 +94,19 @@ public final class Listings implements AutoCloseable {
       RangePage page = ahead != null ? ahead : RangePage.read(view, query, counts, room);
       if (page.hasMore()) {
         RangeQuery next = query.withKey(page.kvs().lastKey().next());
-        pause(next, view, began, continued && memory.mayReadAhead(room.needed()));
+        pause(next, view, began, continued && mayReadAhead(room.needed()));
       }
       return page.outcome() instanceof Outcome.Ranged ranged
           ? new RangePage(new Outcome.Ranged(newest.revision(), ranged.result()), page.kvs())
           : page;
     }
+  }
+
+  /// Most of the memory stays for what clients have asked for.
+  private boolean mayReadAhead(long pageBytes) {
+    ClientMemory.Usage used = memory.usage();
+    return pageBytes <= memory.capacity() / 8
+        && used.reserved() + used.unsent() <= memory.capacity() / 4;
   }
 
   private static boolean isPage(RangeQuery query, ReadView newest) {
@@ -130,7 +136,9 @@ public final class Listings implements AutoCloseable {
       return;
     }
     Invariant.check(view.maybeRetain(), "a view is retained while it is read");
-    var listing = new Listing(next, view, beganNanos, memory.shareForReadingAhead());
+    var listing =
+        new Listing(
+            next, view, beganNanos, memory.current().reservation().upTo(memory.capacity() / 8));
     Listing dropped = add(listing, readAhead);
     if (dropped != null) {
       dropped.close();
@@ -175,7 +183,7 @@ public final class Listings implements AutoCloseable {
       listing = toRead.isEmpty() ? null : toRead.removeFirst();
       scheduleWork();
     }
-    if (listing != null && memory.mayReadAhead(0)) {
+    if (listing != null && mayReadAhead(0)) {
       listing.readAhead(counts);
     }
   }

@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.rpc.ApiError;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +56,7 @@ final class RangeCall extends ViewRead<EncodedRange> {
   }
 
   @Override
-  Outcome readSlowly(ReadView view, ResponseMemory.Share room) {
+  Outcome readSlowly(ReadView view, Reservation room) {
     return keep(listings.read(view, query, room));
   }
 

@@ -75,11 +75,11 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
       ServerCallStreamObserver<RangeStreamResponse> call) {
     var stream = new RangeStream(backend, query, call);
     call.setOnReadyHandler(stream::ready);
-    call.setOnCancelHandler(() -> {});
+    call.setOnCancelHandler(stream.memory::close);
     if (serializable || backend.readsAlone()) {
       stream.takeTurn();
     } else {
-      backend.submit(new Request.Read(stream));
+      stream.submit(() -> backend.submit(new Request.Read(stream)));
     }
   }
 
@@ -94,24 +94,33 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     }
   }
 
+  /// Has the next chunk read, once the connection has room and there is memory for it.
   private void takeTurn() {
-    if (!backend.offerSlowRead(this::read)) {
-      fail(ApiError.TOO_MANY_REQUESTS);
+    memory.reset();
+    if (!call.isReady()) {
+      idle.set(true);
+      // The call may have become ready before idle was set. No callback would follow then.
+      if (!call.isReady() || !idle.compareAndSet(true, false)) {
+        return;
+      }
     }
+    if (memory.maybeTake(MESSAGE_BYTES)) {
+      queueRead();
+    } else {
+      memory.await(MESSAGE_BYTES, this::queueRead, () -> fail(ApiError.TOO_MANY_REQUESTS));
+    }
+  }
+
+  private void queueRead() {
+    maybeQueue(backend.slowReaders(), 0, this::read);
   }
 
   /// Sends chunks while the connection has room.
   private void read() {
-    boolean more = true;
-    while (more && !call.isCancelled()) {
-      if (!call.isReady()) {
-        idle.set(true);
-        // The call may have become ready before idle was set. No callback would follow then.
-        if (!call.isReady() || !idle.compareAndSet(true, false)) {
-          return;
-        }
-      }
-      more = sendPiece();
+    if (!call.isCancelled() && sendPiece()) {
+      takeTurn();
+    } else {
+      memory.closeAfterWrite();
     }
   }
 

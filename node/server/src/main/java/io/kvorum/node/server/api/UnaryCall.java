@@ -5,18 +5,35 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.stage.PendingCall;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /// A pending unary call. It turns failures into errors; subclasses build the response.
 public abstract class UnaryCall<T> extends PendingCall {
   protected final Backend backend;
   private final StreamObserver<T> client;
 
+  /// The connection that the call came by.
+  protected final ConnectionMemory connection;
+
+  /// The memory for the response. It is released when the call ends.
+  protected final Reservation memory;
+
+  /// Submits the request, until that is answered.
+  private @Nullable Runnable attempt;
+
+  private long deadlineNanos;
+
   protected UnaryCall(Backend backend, StreamObserver<T> client) {
     this.backend = backend;
     this.client = client;
+    this.connection = backend.memory().current();
+    this.memory = connection.reservation();
   }
 
   /// Handles a successful answer. It responds, or ends the call with [#fail].
@@ -25,6 +42,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   @Override
   protected void answered(Answer answer) {
     switch (answer) {
+      case Answer.TooManyRequests _ -> retry();
       case Answer.Refused refused -> {
         refusals().increment();
         fail(ApiErrors.of(refused));
@@ -36,6 +54,24 @@ public abstract class UnaryCall<T> extends PendingCall {
           Answer.MembersChanged _,
           Answer.LeadershipMoved _ ->
           succeeded(answer);
+    }
+  }
+
+  /// Submits the request, and again for as long as it meets a full queue.
+  public void submit(Runnable submission) {
+    attempt = submission;
+    submission.run();
+  }
+
+  /// The request has met a full queue. It is refused only after [ClientMemory#MAX_WAIT].
+  public void retry() {
+    long now = System.nanoTime();
+    deadlineNanos = deadlineNanos == 0 ? now + ClientMemory.MAX_WAIT.toNanos() : deadlineNanos;
+    if (attempt != null && isOpen() && now - deadlineNanos < 0) {
+      connection.retry(attempt);
+    } else {
+      refusals().increment();
+      fail(ApiError.TOO_MANY_REQUESTS);
     }
   }
 
@@ -54,12 +90,25 @@ public abstract class UnaryCall<T> extends PendingCall {
       client.onNext(response);
       client.onCompleted();
     }
+    memory.closeAfterWrite();
   }
 
   public void fail(ApiError error) {
+    memory.close();
     if (isOpen()) {
       client.onError(error.exception());
     }
+  }
+
+  /// Queues a read for other threads, or else fails the call and returns false.
+  ///
+  /// @param requestBytes the size of the request, if it can be large
+  protected boolean maybeQueue(Readers readers, long requestBytes, Runnable read) {
+    boolean queued = readers.offer(connection, requestBytes, read);
+    if (!queued) {
+      fail(ApiError.TOO_MANY_REQUESTS);
+    }
+    return queued;
   }
 
   /// Whether the client is still waiting. A cancelled call gets no response and is not an error.

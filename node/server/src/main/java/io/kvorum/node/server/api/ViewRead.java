@@ -10,15 +10,16 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.netty.channel.EventLoop;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// A read that runs once the view is fresh enough. Its response is charged to [ResponseMemory].
+/// A read that runs once the view is fresh enough. Its response has a [Reservation]. If that cannot
+/// grow, the read waits for its turn and starts again.
 ///
 /// A small read is served on the call's event loop if its rows are in memory, and otherwise by the
 /// disk readers. One that may scan many rows, or turns out to have large values, goes to the slow
@@ -34,19 +35,14 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   private static final long MAX_BYTES_ON_EVENT_LOOP = 512 << 10;
 
   private final ClientIdentity caller;
-  private final ResponseMemory.Share memory;
-  private final boolean notifiedOnClose;
 
   /// When the request arrived.
   final long beganNanos = System.nanoTime();
 
   protected ViewRead(Backend backend, StreamObserver<T> client) {
     super(backend, client);
-    memory = backend.responseMemory().share();
-    notifiedOnClose = client instanceof ServerCallStreamObserver<T>;
+
     if (client instanceof ServerCallStreamObserver<T> call) {
-      // The first runs when the response is written, the second when the client cancels.
-      call.setOnCloseHandler(memory::close);
       call.setOnCancelHandler(memory::close);
     }
     caller =
@@ -69,7 +65,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   protected abstract Outcome read(ReadView view, ResponseBudget room);
 
   /// Reads on a slow reader, which may wait.
-  Outcome readSlowly(ReadView view, ResponseMemory.Share room) {
+  Outcome readSlowly(ReadView view, Reservation room) {
     return read(view, room);
   }
 
@@ -82,14 +78,14 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     if (serializable || backend.readsAlone()) {
       serveInTurn();
     } else {
-      backend.submit(new Request.Read(this));
+      submit(() -> backend.submit(new Request.Read(this)));
     }
   }
 
   /// One piece of a connection's input can hold a thousand requests for a large value.
   private void serveInTurn() {
     if (ThreadExecutorMap.currentExecutor() instanceof EventLoop loop) {
-      LoopRounds.ofClients(loop).take(this::serve);
+      LoopRounds.ofClients(loop).take(connection, this::serve);
     } else {
       serve();
     }
@@ -117,14 +113,14 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     boolean moved = false;
     try {
       if (!maybeServeSmall(onEventLoop ? view.cached() : view)) {
-        moved = maybeMove(backend::offerSlowRead, () -> serveSlowly(view));
+        moved = maybeQueue(backend.slowReaders(), requestBytes(), () -> serveSlowly(view));
       }
     } catch (WouldWaitException _) {
-      memory.reset();
-      moved = maybeMove(backend::offerDiskRead, () -> serveSmall(view, false));
+      memory.startAgain();
+      moved = maybeQueue(backend.diskReaders(), requestBytes(), () -> serveSmall(view, false));
     } finally {
       if (!moved) {
-        release(view);
+        view.close();
       }
     }
   }
@@ -136,20 +132,9 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     return rows <= MAX_ROWS_ON_EVENT_LOOP && maybeServe(view, maxBytes, false);
   }
 
-  /// Queues the read for other threads, or fails the call.
-  private boolean maybeMove(Predicate<Runnable> queue, Runnable read) {
-    boolean queued = backend.responseMemory().offer(queue, requestBytes(), read);
-    if (!queued) {
-      fail(ApiError.TOO_MANY_REQUESTS);
-    }
-    return queued;
-  }
-
   private void serveSlowly(ReadView view) {
-    try {
+    try (view) {
       boolean _ = maybeServe(view, Long.MAX_VALUE, true);
-    } finally {
-      release(view);
     }
   }
 
@@ -166,24 +151,20 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
       fail(refusal);
       return true;
     }
-    ResponseMemory.Share room = memory.upTo(maxBytes);
+    Reservation room = memory.upTo(maxBytes);
     Outcome outcome = slowly ? readSlowly(view, room) : read(view, room);
     if (memory.exceededLimit()) {
-      memory.reset();
+      memory.startAgain();
       return false;
     }
     switch (outcome) {
-      case Outcome.AnswerTooLarge _ -> fail(memory.refusal());
+      case Outcome.AnswerTooLarge _ when memory.isTooLarge() -> fail(ApiError.ANSWER_TOO_LARGE);
+      // A later view is as linearizable as this one.
+      case Outcome.AnswerTooLarge _ ->
+          memory.awaitMore(this::serveInTurn, () -> fail(ApiError.TOO_MANY_REQUESTS));
       case Outcome.Failure failure -> fail(ApiErrors.of(failure));
       case Outcome.Success success -> respond(response(success));
     }
     return true;
-  }
-
-  private void release(ReadView view) {
-    view.close();
-    if (!notifiedOnClose) {
-      memory.close();
-    }
   }
 }

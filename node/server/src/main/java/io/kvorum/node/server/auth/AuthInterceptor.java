@@ -158,14 +158,14 @@ final class AuthInterceptor implements ServerInterceptor {
     var listener = new Deferred<Q>();
     EventExecutor current = ThreadExecutorMap.currentExecutor();
     EventExecutor home = current == null ? ImmediateEventExecutor.INSTANCE : current;
-    waits.until(
-        index,
-        () ->
-            home.execute(() -> {
+    Runnable goOn =
+        Context.current()
+            .wrap(() -> {
               if (!call.isCancelled()) {
                 listener.goOn(admitted(call, headers, next, credentials));
               }
-            }));
+            });
+    waits.until(index, () -> home.execute(goOn));
     return listener;
   }
 

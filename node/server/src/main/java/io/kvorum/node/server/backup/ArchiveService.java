@@ -31,7 +31,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
 
   private final Backend backend;
   private final Admission admission;
-  private final Semaphore free = new Semaphore(BackupCall.MAX_STREAMS);
+  private final Semaphore free = new Semaphore(BackupCall.MAX_STREAMS, true);
 
   public ArchiveService(Backend backend, Admission admission) {
     this.backend = backend;

@@ -3,8 +3,12 @@ package io.kvorum.node.server.backup;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.runtime.limits.ClientMemory;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,28 +28,56 @@ final class BackupCall<T> {
   private static final int QUEUED_BYTES = 256 << 10;
 
   /// A client that reads nothing for this long is considered gone.
-  private static final long STALL_MILLIS = 300_000;
+  private static final long STALL_SECONDS = 300;
+
+  /// The same while other streams wait for its place.
+  private static final long BUSY_STALL_SECONDS = 2;
 
   private final ServerCallStreamObserver<T> call;
   private final Semaphore wakeUp = new Semaphore(0);
+
+  /// The thread that waits for a place.
+  private volatile @Nullable Thread waiter;
+
+  private BooleanSupplier othersWait = () -> false;
 
   /// Takes over a call. gRPC allows that only before the call's handler returns.
   BackupCall(ServerCallStreamObserver<T> call) {
     this.call = call;
     call.setOnReadyThreshold(QUEUED_BYTES);
     call.setOnReadyHandler(wakeUp::release);
-    call.setOnCancelHandler(wakeUp::release);
+    call.setOnCancelHandler(() -> {
+      wakeUp.release();
+      Optional.ofNullable(waiter).ifPresent(Thread::interrupt);
+    });
   }
 
-  /// Runs the writer on a new thread, then ends the call. The view is always closed.
+  /// Waits for a place, runs the writer on a new thread, then ends the call. The view is always
+  /// closed.
   ///
-  /// @param free has a permit for each stream that may still start
+  /// @param free has a permit for each stream that may still start, and is fair
   void start(Semaphore free, ReadView view, Runnable writer) {
-    if (free.tryAcquire()) {
-      Thread.ofPlatform().name("backup").daemon().start(() -> run(free, view, writer));
-    } else {
-      view.close();
-      fail(Status.RESOURCE_EXHAUSTED, "%d backups are already being sent".formatted(MAX_STREAMS));
+    othersWait = free::hasQueuedThreads;
+    Thread.ofVirtual()
+        .start(() -> {
+          if (awaitPlace(free)) {
+            Thread.ofPlatform().name("backup").daemon().start(() -> run(free, view, writer));
+          } else {
+            view.close();
+            fail(
+                Status.RESOURCE_EXHAUSTED,
+                "%d backups are already being sent".formatted(MAX_STREAMS));
+          }
+        });
+  }
+
+  private boolean awaitPlace(Semaphore free) {
+    waiter = Thread.currentThread();
+    try {
+      return !call.isCancelled()
+          && free.tryAcquire(ClientMemory.MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException _) {
+      return false;
     }
   }
 
@@ -72,12 +104,15 @@ final class BackupCall<T> {
 
   /// Waits until the client can take the message, and sends it. Only the writer calls this.
   void send(T message) {
+    long stalledSeconds = 0;
     while (!call.isReady()) {
       if (call.isCancelled()) {
         throw new ReaderGoneException("the client cancelled it");
       }
       try {
-        if (!wakeUp.tryAcquire(STALL_MILLIS, TimeUnit.MILLISECONDS)) {
+        if (!wakeUp.tryAcquire(1, TimeUnit.SECONDS)
+            && ++stalledSeconds
+                >= (othersWait.getAsBoolean() ? BUSY_STALL_SECONDS : STALL_SECONDS)) {
           throw new ReaderGoneException("the client stopped reading");
         }
       } catch (InterruptedException _) {

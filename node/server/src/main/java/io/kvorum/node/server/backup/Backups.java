@@ -30,7 +30,7 @@ public final class Backups {
 
   private final String apiVersion;
   private final DurationHistogram timings;
-  private final Semaphore free = new Semaphore(BackupCall.MAX_STREAMS);
+  private final Semaphore free = new Semaphore(BackupCall.MAX_STREAMS, true);
 
   /// @param timings records the duration of completed backups
   public Backups(String apiVersion, DurationHistogram timings) {

@@ -3,6 +3,7 @@ package io.kvorum.node.server.front;
 import io.grpc.ServerServiceDefinition;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
 import java.util.function.Predicate;
@@ -31,6 +32,6 @@ public interface ClientFront {
   /// Stops accepting connections, waits until the deadline for open calls, then closes.
   void close(long deadlineMillis);
 
-  /// Whether connections buffer so much that writers should pause if they can. Thread-safe.
-  boolean isShortOfMemory();
+  /// The memory for everything that is held for clients.
+  ClientMemory memory();
 }

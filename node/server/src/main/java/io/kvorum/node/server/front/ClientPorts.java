@@ -6,6 +6,7 @@ import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.port.ClientTimeouts;
 import io.kvorum.node.runtime.port.EarlySockets;
 import io.kvorum.node.runtime.port.EventLoops;
@@ -62,6 +63,7 @@ public final class ClientPorts implements ClientFront {
             tls,
             new Ports.Limits(maxMessageBytes(), config.calls(), config.listen().reusePort()),
             timeouts);
+    metrics.observe(ports.memory());
   }
 
   /// Lets clients connect while the member starts. A port that other processes may share stays
@@ -165,8 +167,8 @@ public final class ClientPorts implements ClientFront {
   }
 
   @Override
-  public boolean isShortOfMemory() {
-    return ports.isShortOfMemory();
+  public ClientMemory memory() {
+    return ports.memory();
   }
 
   private int maxMessageBytes() {

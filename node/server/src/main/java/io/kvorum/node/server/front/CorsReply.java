@@ -1,8 +1,9 @@
 package io.kvorum.node.server.front;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,11 @@ record CorsReply(HttpReply reply, List<Map.Entry<String, String>> headers) imple
   @Override
   public EventExecutor loop() {
     return reply.loop();
+  }
+
+  @Override
+  public ConnectionMemory memory() {
+    return reply.memory();
   }
 
   @Override
@@ -36,7 +42,7 @@ record CorsReply(HttpReply reply, List<Map.Entry<String, String>> headers) imple
   }
 
   @Override
-  public void write(ByteString piece, Runnable written) {
+  public void write(ByteBuf piece, Runnable written) {
     reply.write(piece, written);
   }
 

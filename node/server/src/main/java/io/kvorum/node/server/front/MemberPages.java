@@ -154,7 +154,7 @@ final class MemberPages implements HttpPages {
   private CompletableFuture<HttpAnswer> monitoring(HttpCall call) {
     String path = call.path();
     if (path.equals("/metrics")) {
-      return done(metrics.scrape());
+      return metrics.scrape();
     }
     if (!path.equals("/health") && !isUnder(path, "/livez") && !isUnder(path, "/readyz")) {
       return done(HttpAnswer.notFound());

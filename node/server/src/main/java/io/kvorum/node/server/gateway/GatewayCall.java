@@ -2,6 +2,7 @@ package io.kvorum.node.server.gateway;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Grpc;
@@ -15,13 +16,20 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
-import io.kvorum.node.runtime.http.UploadMemory;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.EncodedResponse;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.net.SocketAddress;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One gRPC call that arrived as an HTTP request.
@@ -44,8 +52,8 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   /// The call is not ready while this many bytes are queued for the client, as in grpc-java.
   private static final int READY_BYTES = 32 * 1024;
 
-  /// A JSON value up to this length is not charged to [UploadMemory].
-  private static final int FREE_BYTES = 64 * 1024;
+  /// A longer unary response is sent from its buffers, in chunks.
+  private static final int MAX_COPIED_BYTES = 64 * 1024;
 
   private final ServerMethodDefinition<Q, S> method;
   private final Request request;
@@ -75,27 +83,22 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   private boolean begun;
   private boolean closed;
   private @Nullable ByteString response;
-
-  private Reservation room = Reservation.NONE;
-
-  /// The callback that identifies this call in the queue of [UploadMemory].
-  private final Runnable granted;
-
-  /// The state of the call's reservation for a large body.
-  private enum Reservation {
-    NONE,
-    WAITING,
-    TAKEN
-  }
+  private final Upload upload;
 
   /// The parts of a request other than its body.
   ///
   /// @param remote the client's address
-  record Request(Metadata metadata, SocketAddress remote, String authority, GrpcTimeout timeout) {}
+  /// @param bodyBytes the most that one message can have
+  record Request(
+      Metadata metadata,
+      SocketAddress remote,
+      String authority,
+      GrpcTimeout timeout,
+      int bodyBytes) {}
 
   /// @param maxMessageBytes the limit of a message as protobuf
   /// @param maxBodyBytes the limit of a message as JSON
-  record Limits(int maxMessageBytes, int maxBodyBytes, UploadMemory room) {}
+  record Limits(int maxMessageBytes, int maxBodyBytes) {}
 
   GatewayCall(
       ServerMethodDefinition<Q, S> method,
@@ -107,10 +110,15 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     this.request = request;
     this.limits = limits;
     this.tracer = tracer;
-    this.context = tracer.filterContext(Context.ROOT).withCancellation();
+
     this.reply = reply;
     this.frames = new JsonFrames(limits.maxBodyBytes());
-    this.granted = () -> onLoop(this::memoryGranted);
+    this.upload = new Upload(reply.memory());
+    this.context =
+        tracer
+            .filterContext(Context.ROOT)
+            .withValue(ConnectionMemory.OF_CALL, reply.memory())
+            .withCancellation();
     this.prototype = prototype(method.getMethodDescriptor());
     this.deadline = deadline(request.timeout());
     reply.bodyWithin(BODY_MILLIS);
@@ -139,6 +147,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   @Override
   public void piece(byte[] bytes) {
+    upload.arrived(bytes.length);
     frames.add(bytes);
     deliver();
   }
@@ -173,7 +182,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
         if (isUnaryRequest()) {
           halfClose(handler);
         } else {
-          releaseMemory();
+          upload.release();
         }
       }
     } catch (MalformedBodyException malformed) {
@@ -206,6 +215,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
       }
       frame = new byte[] {'{', '}'};
     }
+    upload.completed();
     Message message = MessageReader.read(frame, prototype);
     if (message.getSerializedSize() > limits.maxMessageBytes()) {
       fail(tooLarge(message.getSerializedSize()));
@@ -227,30 +237,25 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   }
 
   private void readMore() {
-    if (frames.length() < FREE_BYTES || room == Reservation.TAKEN) {
+    if (frames.length() == 0) {
+      // Blanks between messages hold no memory.
+      upload.release();
+    }
+    if (frames.length() <= Reservation.SMALL_BYTES
+        || upload.mayRead(
+            request.bodyBytes(),
+            this::memoryGranted,
+            () -> fail(ApiError.TOO_MANY_REQUESTS.status()))) {
       reply.readMore();
-    } else if (room == Reservation.NONE) {
-      room = Reservation.WAITING;
+    } else {
       // The body timeout does not run while the call waits for memory.
       reply.bodyWithin(0);
-      limits.room().take(limits.maxBodyBytes(), granted);
     }
   }
 
   private void memoryGranted() {
-    if (room == Reservation.WAITING) {
-      room = Reservation.TAKEN;
-      reply.bodyWithin(BODY_MILLIS);
-      reply.readMore();
-    }
-  }
-
-  private void releaseMemory() {
-    boolean left = room == Reservation.WAITING && limits.room().leave(granted);
-    if (room != Reservation.NONE && !left) {
-      limits.room().give(limits.maxBodyBytes());
-    }
-    room = Reservation.NONE;
+    reply.bodyWithin(BODY_MILLIS);
+    reply.readMore();
   }
 
   /// Returns the handler's listener, starting the call if necessary.
@@ -288,7 +293,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   @Override
   public void drain() {
-    if (!halfClosed || !method.getMethodDescriptor().getType().serverSendsOneMessage()) {
+    if (!halfClosed || !isUnaryResponse()) {
       fail(Status.UNAVAILABLE.withDescription("etcdserver: server stopped"));
     }
   }
@@ -309,7 +314,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     cancelled = true;
     cancelDeadline();
     tracer.streamClosed(status);
-    releaseMemory();
+    upload.release();
     context.cancel(status.asRuntimeException());
     ServerCall.Listener<Q> handler = listener;
     if (handler != null) {
@@ -364,25 +369,32 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   @Override
   public void sendMessage(S given) {
-    Message message = given instanceof EncodedResponse encoded ? encoded.decode() : (Message) given;
-    ByteString text =
-        method.getMethodDescriptor().getType().serverSendsOneMessage()
-            ? MessageWriter.write(message)
-            : MessageWriter.writeResult(message);
-    pendingBytes.addAndGet(text.size());
+    ByteBuf text =
+        MessageWriter.write(
+            given instanceof EncodedResponse encoded ? encoded.parts() : Stream.of((Message) given),
+            !isUnaryResponse(),
+            reply.memory().allocator());
+    pendingBytes.addAndGet(text.readableBytes());
     onLoop(() -> send(text));
   }
 
-  private void send(ByteString text) {
+  private boolean isUnaryResponse() {
+    return method.getMethodDescriptor().getType().serverSendsOneMessage();
+  }
+
+  private void send(ByteBuf text) {
     if (closed) {
+      text.release();
       return;
     }
     tracer.outboundMessage(sent++);
-    if (method.getMethodDescriptor().getType().serverSendsOneMessage()) {
-      response = text;
+    int bytes = text.readableBytes();
+    if (isUnaryResponse() && bytes <= MAX_COPIED_BYTES) {
+      response = UnsafeByteOperations.unsafeWrap(ByteBufUtil.getBytes(text));
+      text.release();
     } else {
       begin();
-      reply.write(text, () -> written(text.size()));
+      reply.write(text, () -> written(bytes));
     }
   }
 
@@ -414,7 +426,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     cancelDeadline();
     GrpcMetrics.answered(context, status);
     tracer.streamClosed(status);
-    releaseMemory();
+    upload.release();
     if (!status.isOk()) {
       answerFailure(status);
     } else if (response != null) {
@@ -436,9 +448,9 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   private void answerFailure(Status status) {
     if (begun) {
-      reply.write(HttpErrors.line(status), () -> {});
+      reply.write(Unpooled.wrappedBuffer(HttpErrors.line(status).toByteArray()), () -> {});
       reply.end();
-    } else if (method.getMethodDescriptor().getType().serverSendsOneMessage()) {
+    } else if (isUnaryResponse()) {
       reply.answer(HttpErrors.answer(status));
     } else {
       reply.answer(

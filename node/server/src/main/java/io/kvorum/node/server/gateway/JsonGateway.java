@@ -9,7 +9,6 @@ import io.grpc.Status;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
-import io.kvorum.node.runtime.http.UploadMemory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,10 +22,6 @@ public final class JsonGateway {
 
   /// Headers with this prefix become metadata, with the prefix removed.
   private static final String METADATA_PREFIX = "grpc-metadata-";
-
-  /// Bodies in flight may use one part in this many of the heap. Each costs a few times its length
-  /// while it is read and proposed.
-  private static final int HEAP_SHARE = 16;
 
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
   private final GatewayCall.Limits limits;
@@ -45,8 +40,8 @@ public final class JsonGateway {
     this.tracers = tracers;
     // Base64 adds a third. The rest is for field names and whitespace.
     int maxBodyBytes = Math.toIntExact(Math.min(2L * maxMessageBytes, Integer.MAX_VALUE - 8));
-    long room = Math.max(Runtime.getRuntime().maxMemory() / HEAP_SHARE, maxBodyBytes);
-    this.limits = new GatewayCall.Limits(maxMessageBytes, maxBodyBytes, new UploadMemory(room));
+
+    this.limits = new GatewayCall.Limits(maxMessageBytes, maxBodyBytes);
   }
 
   /// Whether a path is the gateway's.
@@ -70,7 +65,12 @@ public final class JsonGateway {
           tracers.newServerStreamTracer(method.getMethodDescriptor().getFullMethodName(), metadata);
       return new GatewayCall<>(
           method,
-          new GatewayCall.Request(metadata, call.client().address(), call.header("host"), timeout),
+          new GatewayCall.Request(
+              metadata,
+              call.client().address(),
+              call.header("host"),
+              timeout,
+              call.maxBodyBytes(limits.maxBodyBytes())),
           limits,
           tracer,
           reply);

@@ -7,70 +7,91 @@ import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.json.JsonText;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Writes messages as JSON in etcd's format: proto field names, zero values omitted, 64-bit numbers
 /// as strings, enums by name, bytes in base64.
 final class MessageWriter {
 
-  private final ByteString.Output out = ByteString.newOutput();
+  /// A long text is written to buffers of this size, so that it is never copied to grow.
+  private static final int PIECE_BYTES = 256 << 10;
 
-  /// Writes the message without a wrapper.
-  static ByteString write(Message message) {
-    var writer = new MessageWriter();
-    writer.message(message);
-    return writer.out.toByteString();
+  private static final int SPARE_BYTES = 1 << 10;
+
+  private final ByteBufAllocator allocator;
+  private final List<ByteBuf> pieces = new ArrayList<>(1);
+  private ByteBuf out;
+
+  private MessageWriter(ByteBufAllocator allocator) {
+    this.allocator = allocator;
+    this.out = allocator.ioBuffer();
   }
 
-  /// The message as one line of a stream.
-  static ByteString writeResult(Message message) {
-    var writer = new MessageWriter();
-    writer.ascii("{\"result\":");
-    writer.message(message);
-    writer.ascii("}\n");
-    return writer.out.toByteString();
+  /// Writes the message that the parts make up. The caller releases the buffer.
+  ///
+  /// @param parts a field is in one of them, or is repeated in consecutive ones
+  /// @param isLine whether it is wrapped as one line of a stream
+  static ByteBuf write(
+      Stream<? extends Message> parts, boolean isLine, ByteBufAllocator allocator) {
+    var writer = new MessageWriter(allocator);
+    writer.ascii(isLine ? "{\"result\":" : "");
+    Fields fields = writer.new Fields();
+    parts.forEachOrdered(fields::add);
+    fields.end();
+    writer.ascii(isLine ? "}\n" : "");
+    writer.pieces.add(writer.out);
+    return Unpooled.wrappedBuffer(Integer.MAX_VALUE, writer.pieces.toArray(ByteBuf[]::new));
+  }
+
+  /// One JSON object.
+  private final class Fields {
+    private @Nullable FieldDescriptor last;
+
+    Fields() {
+      ascii("{");
+    }
+
+    void add(MessageOrBuilder part) {
+      part.getAllFields()
+          .forEach((field, value) -> {
+            for (Object each : field.isRepeated() ? (List<?>) value : List.of(value)) {
+              if (field.equals(last)) {
+                ascii(",");
+              } else {
+                ascii(last == null ? "\"" : last.isRepeated() ? "],\"" : ",\"");
+                ascii(field.getName());
+                ascii(field.isRepeated() ? "\":[" : "\":");
+                last = field;
+              }
+              value(field, each);
+            }
+          });
+    }
+
+    void end() {
+      ascii(last != null && last.isRepeated() ? "]}" : "}");
+    }
   }
 
   private void message(MessageOrBuilder message) {
-    out.write('{');
-    boolean first = true;
-    for (Map.Entry<FieldDescriptor, Object> entry : message.getAllFields().entrySet()) {
-      if (!first) {
-        out.write(',');
-      }
-      first = false;
-      FieldDescriptor field = entry.getKey();
-      out.write('"');
-      ascii(field.getName());
-      ascii("\":");
-      if (field.isRepeated()) {
-        array(field, (List<?>) entry.getValue());
-      } else {
-        value(field, entry.getValue());
-      }
-    }
-    out.write('}');
-  }
-
-  private void array(FieldDescriptor field, List<?> values) {
-    out.write('[');
-    for (int i = 0; i < values.size(); i++) {
-      if (i > 0) {
-        out.write(',');
-      }
-      value(field, values.get(i));
-    }
-    out.write(']');
+    var fields = new Fields();
+    fields.add(message);
+    fields.end();
   }
 
   private void value(FieldDescriptor field, Object value) {
     switch (field.getType()) {
       case MESSAGE -> message((Message) value);
-      case STRING -> write(JsonText.quote((String) value).getBytes(StandardCharsets.UTF_8));
+      case STRING -> out.writeCharSequence(JsonText.quote((String) value), StandardCharsets.UTF_8);
       case BYTES -> bytes((ByteString) value);
       case BOOL, INT32 -> ascii(value.toString());
       case UINT32 -> ascii(Integer.toUnsignedString((int) value));
@@ -84,15 +105,15 @@ final class MessageWriter {
 
   private void bytes(ByteString bytes) {
     ByteBuffer encoded = Base64.getEncoder().encode(bytes.asReadOnlyByteBuffer());
-    out.write('"');
-    out.write(encoded.array(), encoded.arrayOffset(), encoded.limit());
-    out.write('"');
+    ascii("\"");
+    write(encoded);
+    ascii("\"");
   }
 
   private void number(String digits) {
-    out.write('"');
+    ascii("\"");
     ascii(digits);
-    out.write('"');
+    ascii("\"");
   }
 
   /// An enum value that this version does not know is written as a number.
@@ -105,10 +126,19 @@ final class MessageWriter {
   }
 
   private void ascii(String text) {
-    write(text.getBytes(StandardCharsets.US_ASCII));
+    out.writeCharSequence(text, StandardCharsets.US_ASCII);
   }
 
-  private void write(byte[] bytes) {
-    out.write(bytes, 0, bytes.length);
+  /// Every key-value comes by here, and what follows it fits in the spare bytes of a piece.
+  private void write(ByteBuffer bytes) {
+    while (bytes.hasRemaining()) {
+      if (out.writerIndex() >= PIECE_BYTES - SPARE_BYTES) {
+        pieces.add(out);
+        out = allocator.ioBuffer(PIECE_BYTES);
+      }
+      int some = Math.min(bytes.remaining(), PIECE_BYTES - SPARE_BYTES - out.writerIndex());
+      out.writeBytes(bytes.array(), bytes.arrayOffset() + bytes.position(), some);
+      bytes.position(bytes.position() + some);
+    }
   }
 }

@@ -47,9 +47,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The Lease service: grant, revoke, keep-alive, time to live and list.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
-  /// Every member keeps all leases in memory, about 200 bytes each. Too many would crash all
+  /// Every member keeps all leases in memory, with this many bytes each. Too many would crash all
   /// members, and again after each restart.
-  private static final long MAX_LEASES = Runtime.getRuntime().maxMemory() / 1_024;
+  public static final long LEASE_BYTES = 160;
 
   private final Backend backend;
   private final Admission admission;
@@ -76,7 +76,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       client.onError(ApiError.LEASE_TTL_TOO_LARGE.exception());
       return;
     }
-    if (lessor.size() >= MAX_LEASES) {
+    if (lessor.size() * LEASE_BYTES >= backend.memory().capacity() / 2) {
       client.onError(ApiError.TOO_MANY_LEASES.exception());
       return;
     }
@@ -211,38 +211,32 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> client) {
-    if (!backend.accounts().enabled()) {
-      list(client);
-      return;
-    }
-    ClientIdentity caller = ClientIdentity.Credentials.current().caller();
-    ReadView view = backend.retainView();
-    // There may be any number of leases and attached keys.
-    boolean offered =
-        backend.offerSlowRead(() -> {
-          try (view) {
-            ApiError refusal =
-                caller.refusal(view.accounts(), access -> refusalOfList(access, view));
-            if (refusal == null) {
-              list(client);
-            } else {
-              client.onError(refusal.exception());
-            }
-          }
-        });
-    if (!offered) {
-      view.close();
-      client.onError(ApiError.TOO_MANY_REQUESTS.exception());
-    }
-  }
+    new ViewRead<>(backend, client) {
+      // There may be any number of leases and attached keys.
+      @Override
+      protected long maxRows(ReadView view) {
+        return view.accounts().enabled() ? Long.MAX_VALUE : lessor.size();
+      }
 
-  private void list(StreamObserver<LeaseLeasesResponse> client) {
-    var response = LeaseLeasesResponse.newBuilder().setHeader(ResponseHeaders.now(backend));
-    for (long id : lessor.ids()) {
-      response.addLeases(LeaseStatus.newBuilder().setID(id));
-    }
-    client.onNext(response.build());
-    client.onCompleted();
+      @Override
+      protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
+        return refusalOfList(access, view);
+      }
+
+      @Override
+      protected Outcome read(ReadView view, ResponseBudget room) {
+        return room.maybeTake(lessor.size() * LEASE_BYTES / 2)
+            ? new Outcome.Attached(view.revision(), List.of())
+            : new Outcome.AnswerTooLarge();
+      }
+
+      @Override
+      protected LeaseLeasesResponse response(Outcome.Success success) {
+        var response = LeaseLeasesResponse.newBuilder().setHeader(header(success.revision()));
+        lessor.ids().forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
+        return response.build();
+      }
+    }.start(true);
   }
 
   /// Listing leases requires read permission for every attached key.

@@ -273,17 +273,19 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
           protected void succeeded(Answer answer) {
             ReadView view = backend.retainView();
             boolean offered =
-                backend.offerSlowRead(() -> {
-                  try (view) {
-                    long began = System.nanoTime();
-                    Outcome outcome = view.hash(revision);
-                    timings.took(System.nanoTime() - began);
-                    finish(outcome);
-                  }
-                });
+                maybeQueue(
+                    backend.slowReaders(),
+                    0,
+                    () -> {
+                      try (view) {
+                        long began = System.nanoTime();
+                        Outcome outcome = view.hash(revision);
+                        timings.took(System.nanoTime() - began);
+                        finish(outcome);
+                      }
+                    });
             if (!offered) {
               view.close();
-              fail(ApiError.TOO_MANY_REQUESTS);
             }
           }
 

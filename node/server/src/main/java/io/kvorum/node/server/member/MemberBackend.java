@@ -16,10 +16,11 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.config.Retention;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.ResponseHeaders;
-import io.kvorum.node.server.api.ResponseMemory;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.space.MemberDisk;
@@ -34,8 +35,6 @@ import io.kvorum.node.storage.disk.DiskSpace;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -49,7 +48,6 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   private final MemberId self;
   private final MemberCounters counters = new MemberCounters();
   private final PageCounts pageCounts = new PageCounts();
-  private final ResponseMemory responseMemory = ResponseMemory.ofHeap();
 
   private volatile Leader leader = new Leader(0, 0);
   private volatile boolean readsAlone;
@@ -67,8 +65,9 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
       StateHolder stateHolder,
       MemberDisk disk,
       RequestIds ids,
-      Executor slowReaders,
-      Executor diskReaders,
+      ClientMemory memory,
+      Readers slowReaders,
+      Readers diskReaders,
       Supplier<Cluster> cluster,
       LongSupplier appliedIndex,
       MemberEvents events) {}
@@ -163,8 +162,8 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public ResponseMemory responseMemory() {
-    return responseMemory;
+  public ClientMemory memory() {
+    return parts.memory();
   }
 
   @Override
@@ -185,22 +184,13 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public boolean offerSlowRead(Runnable read) {
-    return offer(parts.slowReaders(), read);
+  public Readers slowReaders() {
+    return parts.slowReaders();
   }
 
   @Override
-  public boolean offerDiskRead(Runnable read) {
-    return offer(parts.diskReaders(), read);
-  }
-
-  private static boolean offer(Executor readers, Runnable read) {
-    try {
-      readers.execute(read);
-      return true;
-    } catch (RejectedExecutionException full) {
-      return false;
-    }
+  public Readers diskReaders() {
+    return parts.diskReaders();
   }
 
   @Override

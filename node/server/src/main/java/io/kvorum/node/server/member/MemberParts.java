@@ -25,6 +25,7 @@ import io.kvorum.node.core.replica.SnapshotOffer;
 import io.kvorum.node.core.replica.Stages;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.HeapGrowth;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.ClusterService;
@@ -32,6 +33,7 @@ import io.kvorum.node.server.api.KvService;
 import io.kvorum.node.server.api.Listings;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.PreconditionInterceptor;
+import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
@@ -76,9 +78,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -93,8 +92,6 @@ final class MemberParts {
 
   /// How many large ranges and hashes run at once. Each occupies a core.
   private static final int SLOW_READERS = 2;
-
-  private static final int MAX_WAITING_SLOW_READS = 1_000;
 
   /// How many small reads wait for the disk at once.
   private static final int DISK_READERS = 4;
@@ -129,8 +126,8 @@ final class MemberParts {
   private final LatestView views;
   private final MemberDisk disk;
   final MemberBackend backend;
-  private final ThreadPoolExecutor slowReaders;
-  private final ThreadPoolExecutor diskReaders;
+  private final Readers slowReaders;
+  private final Readers diskReaders;
   private final ExecutorService watchReader;
   final WatchHub hub;
   final Lessor lessor;
@@ -178,8 +175,9 @@ final class MemberParts {
     recovered = recover(config, stateHolder, reserve);
     disk = new MemberDisk(config.folders(), stateHolder, reserve);
     views = new LatestView(stateHolder.current().kv().view());
-    slowReaders = readers("slow-reader-", SLOW_READERS, MAX_WAITING_SLOW_READS);
-    diskReaders = readers("disk-reader-", DISK_READERS, MAX_PENDING_REQUESTS);
+    ClientMemory memory = front.memory();
+    slowReaders = new Readers("slow-reader-", SLOW_READERS, memory);
+    diskReaders = new Readers("disk-reader-", DISK_READERS, memory);
     watchReader =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("watch-reader").daemon().factory());
@@ -192,6 +190,7 @@ final class MemberParts {
                 stateHolder,
                 disk,
                 ids,
+                memory,
                 slowReaders,
                 diskReaders,
                 this::cluster,
@@ -203,12 +202,7 @@ final class MemberParts {
             backend,
             watchReader,
             backend.counters(),
-            new WatchHub.Settings(
-                timing.watchProgressInterval().toNanos(),
-                fragmentBytes,
-                heapBytes / 8,
-                heapBytes / 4,
-                front::isShortOfMemory),
+            new WatchHub.Settings(timing.watchProgressInterval().toNanos(), fragmentBytes, memory),
             failed);
     try (ReadView view = views.retain()) {
       authentication =
@@ -220,6 +214,7 @@ final class MemberParts {
               view,
               System.nanoTime());
     }
+    memory.count(() -> lessor.size() * LeaseService.LEASE_BYTES);
     snapshotSender =
         new SnapshotSender(stateHolder, config.folders().received(), backend.counters());
     departure = new Departure(config, this, front);
@@ -240,7 +235,7 @@ final class MemberParts {
             raftStage,
             backend.counters(),
             failed);
-    listings = new Listings(backend.pageCounts(), backend.responseMemory());
+    listings = new Listings(backend.pageCounts(), memory);
     hashes = new StateHashes(backend);
     comparison =
         new StateComparison(
@@ -295,7 +290,7 @@ final class MemberParts {
             raftStage,
             this::appliedIndex,
             () -> recovered.log().log().excessIndex(disk.maxLogBytes()),
-            HeapGrowth.ofProcess(backend.responseMemory()::taken),
+            HeapGrowth.ofProcess(() -> memory.usage().reserved()),
             failed);
     space =
         new SpaceGuard(
@@ -336,19 +331,6 @@ final class MemberParts {
     observers.add(v2.observer());
     observers.add(new Observers());
     return observers;
-  }
-
-  private static ThreadPoolExecutor readers(String name, int threads, int maxWaiting) {
-    var pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(maxWaiting),
-            Thread.ofPlatform().name(name, 0).daemon().factory());
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
   }
 
   /// Creates the replica, which reports to `events`.
@@ -530,8 +512,8 @@ final class MemberParts {
     apply.close();
     compaction.close();
     hub.close();
-    slowReaders.shutdownNow();
-    diskReaders.shutdownNow();
+    slowReaders.close();
+    diskReaders.close();
     listings.close();
     hashes.close();
     authentication.close();

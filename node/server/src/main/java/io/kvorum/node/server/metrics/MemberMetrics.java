@@ -4,6 +4,7 @@ import io.kvorum.node.runtime.config.FeatureGates;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.metrics.MetricsPage;
 import io.kvorum.node.runtime.metrics.MetricsText;
@@ -25,6 +26,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
@@ -96,6 +98,32 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     source.set(new Source.Running(status));
   }
 
+  /// Starts exporting what is held for clients.
+  public void observe(ClientMemory memory) {
+    GaugeWithCallback.builder()
+        .name("kvorum_client_memory_bytes")
+        .help("Memory held for clients, by its use, and the capacity for all uses.")
+        .labelNames("use")
+        .callback(callback -> {
+          ClientMemory.Usage usage = memory.usage();
+          callback.call((double) usage.reserved(), "reserved");
+          callback.call((double) usage.unsent(), "unsent");
+          callback.call((double) usage.kept(), "kept");
+          callback.call((double) memory.capacity(), "capacity");
+        })
+        .register(registry);
+    GaugeWithCallback.builder()
+        .name("kvorum_client_memory_waiting")
+        .help("Requests and streams that wait for memory.")
+        .callback(callback -> callback.call(memory.usage().waiting()))
+        .register(registry);
+    CounterWithCallback.builder()
+        .name("kvorum_client_memory_closed_connections_total")
+        .help("Connections that were closed to free their memory.")
+        .callback(callback -> callback.call((double) memory.usage().closed()))
+        .register(registry);
+  }
+
   /// The metrics that the gRPC server updates.
   public GrpcMetrics grpc() {
     return grpc;
@@ -129,7 +157,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   }
 
   @Override
-  public HttpAnswer scrape() {
+  public CompletableFuture<HttpAnswer> scrape() {
     return page.scrape();
   }
 

@@ -8,8 +8,8 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionLimit;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.OpenFiles;
 import io.kvorum.node.runtime.port.FrameLimits;
 import io.kvorum.node.runtime.rpc.NoCompression;
@@ -92,9 +92,9 @@ public final class PeerPort implements AutoCloseable {
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     this.config = config;
     this.maxRequestBytes = maxRequestBytes;
-    long held = Math.max(Runtime.getRuntime().maxMemory() / 4, 4L * maxRequestBytes);
+    long held = Math.max(Runtime.getRuntime().maxMemory() / 8, 4L * maxRequestBytes);
     this.connections =
-        new ConnectionLimit("members", OpenFiles.ofProcess().share(), new ConnectionMemory(held));
+        new ConnectionLimit("members", OpenFiles.ofProcess().share(), new ClientMemory(held));
   }
 
   /// One thread, shared with Raft.

@@ -111,7 +111,7 @@ public final class SpaceGuard implements Admission.Space {
       switch (gate.offer(new Write(call, proceed), cost)) {
         case PASSES -> proceed.run();
         case WAITS -> backend.counters().writesDelayed.increment();
-        case TOO_MANY -> call.fail(ApiError.TOO_MANY_REQUESTS);
+        case TOO_MANY -> call.retry();
       }
     }
   }

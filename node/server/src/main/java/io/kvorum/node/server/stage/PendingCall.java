@@ -37,6 +37,11 @@ public abstract class PendingCall implements Caller {
     if (answer == null) {
       throw Invariant.unreachable("a call completes after it is settled");
     }
-    answered(answer);
+    Answer settled = answer;
+    if (settled instanceof Answer.TooManyRequests) {
+      // It may be submitted again.
+      answer = null;
+    }
+    answered(settled);
   }
 }

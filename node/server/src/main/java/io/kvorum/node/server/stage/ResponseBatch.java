@@ -76,7 +76,8 @@ final class ResponseBatch implements Answers {
 
   private static void completeInTurns(EventExecutor home, List<PendingCall> calls) {
     if (home instanceof EventLoop) {
-      home.execute(() -> LoopRounds.ofResponses(home).take(() -> takeTurn(home, calls)));
+      home.execute(() ->
+          LoopRounds.ofResponses(home).take(ResponseBatch.class, () -> takeTurn(home, calls)));
     } else {
       home.execute(() -> takeTurn(home, calls));
     }

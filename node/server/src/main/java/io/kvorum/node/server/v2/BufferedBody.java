@@ -2,7 +2,9 @@ package io.kvorum.node.server.v2;
 
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
-import io.kvorum.node.runtime.http.UploadMemory;
+import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.limits.Upload;
+import io.kvorum.node.runtime.rpc.ApiError;
 import java.io.ByteArrayOutputStream;
 
 /// A request whose body is read completely before it is handled. A large body first waits for
@@ -12,30 +14,17 @@ abstract class BufferedBody implements HttpRequestHandler {
   /// The timeout for reading a body.
   private static final long BODY_MILLIS = 60_000;
 
-  /// A body up to this length is not charged to [UploadMemory].
-  private static final int FREE_BYTES = 64 * 1024;
-
   protected final HttpReply reply;
-  private final Limits limits;
-  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-  private final Runnable granted;
-  private Reservation room = Reservation.NONE;
+  private final int maxBytes;
+  private final Upload upload;
+  private ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private boolean over;
 
-  /// The state of the request's reservation for a large body.
-  private enum Reservation {
-    NONE,
-    WAITING,
-    TAKEN
-  }
-
-  /// @param maxBytes the size limit of one body
-  record Limits(int maxBytes, UploadMemory room) {}
-
-  protected BufferedBody(HttpReply reply, Limits limits) {
+  /// @param maxBytes the size limit of the body
+  protected BufferedBody(HttpReply reply, int maxBytes) {
     this.reply = reply;
-    this.limits = limits;
-    this.granted = () -> reply.loop().execute(this::memoryGranted);
+    this.maxBytes = maxBytes;
+    this.upload = new Upload(reply.memory());
   }
 
   /// Starts reading. Call it after construction.
@@ -63,56 +52,48 @@ abstract class BufferedBody implements HttpRequestHandler {
     if (over) {
       return;
     }
+    upload.arrived(piece.length);
     bytes.writeBytes(piece);
-    if (bytes.size() > limits.maxBytes()) {
-      over = true;
-      releaseMemory();
+    if (bytes.size() > maxBytes) {
+      end();
       tooLong();
-    } else if (bytes.size() > FREE_BYTES && room == Reservation.NONE) {
-      room = Reservation.WAITING;
-      reply.bodyWithin(0);
-      limits.room().take(limits.maxBytes(), granted);
-    } else {
+    } else if (bytes.size() <= Reservation.SMALL_BYTES
+        || upload.mayRead(maxBytes, this::read, this::giveUp)) {
       reply.readMore();
+    } else {
+      reply.bodyWithin(0);
     }
-  }
-
-  private void memoryGranted() {
-    if (room == Reservation.WAITING) {
-      room = Reservation.TAKEN;
-      read();
-    }
-  }
-
-  private void releaseMemory() {
-    if (room == Reservation.TAKEN
-        || (room == Reservation.WAITING && !limits.room().leave(granted))) {
-      limits.room().give(limits.maxBytes());
-    }
-    room = Reservation.NONE;
   }
 
   @Override
   public void bodyEnded() {
     if (!over) {
-      over = true;
-      releaseMemory();
+      byte[] body = bytes.toByteArray();
+      end();
       reply.bodyWithin(0);
-      whole(bytes.toByteArray());
+      whole(body);
     }
   }
 
   @Override
   public void gone() {
-    if (!over) {
-      over = true;
-      releaseMemory();
-    }
+    end();
     left();
   }
 
   @Override
   public void drain() {
     // The request ends within its timeout anyway.
+  }
+
+  private void giveUp() {
+    end();
+    reply.answer(V2Error.internal(ApiError.TOO_MANY_REQUESTS.text()).answer());
+  }
+
+  private void end() {
+    over = true;
+    bytes = new ByteArrayOutputStream(0);
+    upload.release();
   }
 }

@@ -4,7 +4,6 @@ import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
-import io.kvorum.node.runtime.http.UploadMemory;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.stage.StateObserver;
@@ -30,9 +29,6 @@ public final class V2Api implements HttpPages {
   private static final String MEMBER_METHODS = "GET,POST,DELETE,PUT";
   private static final String KEY_METHODS = "HEAD,GET,PUT,POST,DELETE";
 
-  /// Large bodies in flight may use one part in this many of the heap.
-  private static final int HEAP_SHARE = 32;
-
   /// Percent-encoding can triple the size of a value.
   private static final int FORM_FACTOR = 3;
 
@@ -46,7 +42,7 @@ public final class V2Api implements HttpPages {
   private final V2Watches watches;
   private final V2Counters counts = new V2Counters();
   private final V2KeysHandler.Parts keys;
-  private final BufferedBody.Limits limits;
+  private final int maxBodyBytes;
   private final V2Stats stats;
   private final V2Expiry expiry;
 
@@ -61,12 +57,11 @@ public final class V2Api implements HttpPages {
     this.backend = backend;
     this.members = members;
     watches = new V2Watches(backend, counts);
-    int maxBody =
+    maxBodyBytes =
         (int)
             Math.min((long) FORM_FACTOR * maxRequestBytes + FORM_OVERHEAD, Integer.MAX_VALUE - 8L);
-    long room = Math.max(Runtime.getRuntime().maxMemory() / HEAP_SHARE, maxBody);
-    limits = new BufferedBody.Limits(maxBody, new UploadMemory(room));
-    keys = new V2KeysHandler.Parts(backend, watches, counts, nanosNow, limits);
+
+    keys = new V2KeysHandler.Parts(backend, watches, counts, nanosNow, maxBodyBytes);
     stats = new V2Stats(backend, name, nanosNow);
     expiry = new V2Expiry(backend, nanosNow);
   }
@@ -110,7 +105,7 @@ public final class V2Api implements HttpPages {
       return null;
     }
     return reply -> {
-      var talk = new V2MembersHandler(backend, members, call, idIn(path), reply, limits);
+      var talk = new V2MembersHandler(backend, members, call, idIn(path), reply, maxBodyBytes);
       talk.read();
       return talk;
     };

@@ -82,7 +82,7 @@ final class V2Inbox implements V2Watches.Client {
     return event;
   }
 
-  private static long bytes(V2Event event) {
+  static long bytes(V2Event event) {
     return bytes(event.node()) + (event.previous() == null ? 0 : bytes(event.previous()));
   }
 

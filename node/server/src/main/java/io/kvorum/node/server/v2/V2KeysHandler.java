@@ -10,13 +10,16 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpReply;
+import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.server.api.ResponseMemory;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.status.LocalStatus;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +31,8 @@ import java.util.function.LongSupplier;
 /// Handles one request under `/v2/keys`. All but slow reads run on the connection's event loop.
 final class V2KeysHandler extends BufferedBody {
 
-  /// A streaming watch ends when this many events are queued for its client.
+  /// A streaming watch ends when this many events are queued for its client, or
+  /// [V2Inbox#MAX_BYTES].
   private static final int MAX_WAITING = 100;
 
   private static final String FORM = "application/x-www-form-urlencoded";
@@ -39,6 +43,10 @@ final class V2KeysHandler extends BufferedBody {
   private final V2Inbox inbox = new V2Inbox(this::inTurn, this::seen, this::lost);
   private final Queue<V2Event> waiting = new ArrayDeque<>();
   private KeysRequest.Watch watch = new KeysRequest.Watch("/", false, false, 0);
+
+  /// The memory of a response or an event, or of a change until it is applied.
+  private final Reservation memory = reply.memory().reservation();
+
   private boolean watching;
   private boolean begun;
   private boolean writing;
@@ -53,11 +61,11 @@ final class V2KeysHandler extends BufferedBody {
       V2Watches watches,
       V2Counters counts,
       LongSupplier nanosNow,
-      Limits limits) {}
+      int maxBodyBytes) {}
 
   /// @param path absolute and normalized
   V2KeysHandler(Parts parts, HttpCall call, String path, HttpReply reply) {
-    super(reply, parts.limits());
+    super(reply, call.maxBodyBytes(parts.maxBodyBytes()));
     this.parts = parts;
     this.call = call;
     this.path = path;
@@ -79,7 +87,11 @@ final class V2KeysHandler extends BufferedBody {
           (call.method().equals("PUT") || call.method().equals("POST"))
               && call.header("content-type").toLowerCase(Locale.ROOT).startsWith(FORM);
       var form = new Form(hasForm ? body : new byte[0], call.rawQuery());
-      perform(KeysRequest.of(call.method(), path, form, parts.nanosNow().getAsLong()));
+      KeysRequest request = KeysRequest.of(call.method(), path, form, parts.nanosNow().getAsLong());
+      if (request instanceof KeysRequest.Change) {
+        memory.add(Upload.COPIES * (long) body.length);
+      }
+      perform(request);
     } catch (Form.MalformedFormException e) {
       refuse(V2Error.invalidForm(String.valueOf(e.getMessage())));
     } catch (KeysRequest.BadRequestException e) {
@@ -182,32 +194,31 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   private void get(KeysRequest.Get get) {
-    ResponseMemory.Share memory = parts.backend().responseMemory().share();
     boolean offered =
         parts
             .backend()
-            .offerSlowRead(() -> {
-              Outcome outcome = found(get, memory);
-              String text =
-                  outcome instanceof Outcome.V2Done done ? V2EventJson.event(done.event()) : "";
-              inTurn(() -> {
-                try (memory) {
-                  read(outcome, text, memory);
-                }
-              });
-            });
+            .slowReaders()
+            .offer(
+                reply.memory(),
+                0,
+                () -> {
+                  Outcome outcome = found(get);
+                  String text =
+                      outcome instanceof Outcome.V2Done done ? V2EventJson.event(done.event()) : "";
+                  inTurn(() -> read(get, outcome, text));
+                });
     if (!offered) {
       internal(ApiError.TOO_MANY_REQUESTS);
     }
   }
 
-  private Outcome found(KeysRequest.Get get, ResponseMemory.Share memory) {
+  private Outcome found(KeysRequest.Get get) {
     try (ReadView view = parts.backend().retainView()) {
       return view.v2().get(get.path(), get.recursive(), parts.nanosNow().getAsLong(), memory);
     }
   }
 
-  private void read(Outcome outcome, String text, ResponseMemory.Share memory) {
+  private void read(KeysRequest.Get get, Outcome outcome, String text) {
     switch (outcome) {
       case Outcome.V2Done done -> {
         parts.counts().done(V2Event.Action.GET);
@@ -217,7 +228,9 @@ final class V2KeysHandler extends BufferedBody {
         parts.counts().refused(V2Event.Action.GET);
         refuse(V2Error.of(refused));
       }
-      case Outcome.AnswerTooLarge _ -> internal(memory.refusal());
+      case Outcome.AnswerTooLarge _ when memory.isTooLarge() -> internal(ApiError.ANSWER_TOO_LARGE);
+      case Outcome.AnswerTooLarge _ ->
+          memory.awaitMore(() -> get(get), () -> internal(ApiError.TOO_MANY_REQUESTS));
       case Outcome other -> refuse(V2Error.internal(String.valueOf(other)));
     }
   }
@@ -271,7 +284,9 @@ final class V2KeysHandler extends BufferedBody {
       return;
     }
     waiting.add(event);
-    if (waiting.size() > MAX_WAITING || !watch.stream()) {
+    if (waiting.size() > MAX_WAITING
+        || waiting.stream().mapToLong(V2Inbox::bytes).sum() > V2Inbox.MAX_BYTES
+        || !watch.stream()) {
       stopWatching();
       finish();
     } else {
@@ -300,15 +315,26 @@ final class V2KeysHandler extends BufferedBody {
     V2Event next = waiting.poll();
     if (next != null) {
       writing = true;
+      if (memory.maybeTake(V2Inbox.bytes(next))) {
+        write(next);
+      } else {
+        memory.await(V2Inbox.bytes(next), () -> write(next), null);
+      }
+    } else if (ending) {
+      closed = true;
+      reply.end();
+    }
+  }
+
+  private void write(V2Event event) {
+    memory.reset();
+    if (!closed) {
       reply.write(
-          ByteString.copyFromUtf8(V2EventJson.event(next)),
+          Unpooled.wrappedBuffer(V2EventJson.event(event).getBytes(StandardCharsets.UTF_8)),
           () -> {
             writing = false;
             writeNext();
           });
-    } else if (ending) {
-      closed = true;
-      reply.end();
     }
   }
 
@@ -323,6 +349,7 @@ final class V2KeysHandler extends BufferedBody {
   protected void left() {
     closed = true;
     stopWatching();
+    memory.close();
   }
 
   @Override
@@ -336,7 +363,7 @@ final class V2KeysHandler extends BufferedBody {
   /// Runs on the event loop, in its rounds of responses. One large value may go to thousands of
   /// clients, and Raft may share that loop.
   private void inTurn(Runnable response) {
-    reply.loop().execute(() -> LoopRounds.ofResponses(reply.loop()).take(response));
+    reply.loop().execute(() -> LoopRounds.ofResponses(reply.loop()).take(reply.memory(), response));
   }
 
   private void internal(ApiError error) {
@@ -356,6 +383,7 @@ final class V2KeysHandler extends BufferedBody {
       closed = true;
       reply.answer(answer);
     }
+    memory.close();
   }
 
   private Map.Entry<String, String> cluster() {

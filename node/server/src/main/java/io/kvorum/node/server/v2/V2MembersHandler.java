@@ -42,8 +42,8 @@ final class V2MembersHandler extends BufferedBody {
       HttpCall call,
       String id,
       HttpReply reply,
-      Limits limits) {
-    super(reply, limits);
+      int maxBodyBytes) {
+    super(reply, call.maxBodyBytes(maxBodyBytes));
     this.backend = backend;
     this.members = members;
     this.call = call;

@@ -12,7 +12,8 @@ import io.kvorum.node.runtime.rpc.ApiError;
 /// - its user loses the permission to read the keys: [#denied];
 /// - the next revision it needs has been compacted ([Watchers#maybeCancelCompacted]; as in etcd,
 ///   the response carries the compact revision and no reason);
-/// - a revision does not fit in memory and the client does not accept fragments: [#tooWide].
+/// - a revision does not fit in memory and the client does not accept fragments: [#tooWide]. The
+///   response also names a compact revision, because some clients drop the reason.
 ///
 /// A slow client is never cancelled for being slow: its watchers stall and catch up later. The
 /// whole stream ends when the client disconnects or the server ends it, see [WatchService].
@@ -40,7 +41,7 @@ final class CancelReason {
 
   static String tooWide(long revision) {
     return ("kvorum: revision %d has more events than this member has memory for; set"
-            + " the watch's fragment option, or start the watch at revision %d")
-        .formatted(revision, revision + 1);
+            + " the watch's fragment option, or read the keys again")
+        .formatted(revision);
   }
 }

@@ -143,10 +143,13 @@ final class CatchUp {
       if (!together || chosen.size() == MAX_WATCHERS_PER_READ) {
         continue;
       }
-      if (!watcher.stream().hasRoomForEvents()) {
-        wideDelivery.postpone(watcher, at);
+      if (at.memory.isWaiting()) {
+        continue;
+      }
+      // One that has memory for the whole revision goes on, whatever else its stream is sent.
+      if (!at.hasMemory() && !watcher.stream().hasRoomForEvents()) {
         watchers.stall(watcher);
-      } else if (wideDelivery.mayContinue(watcher, at, chosen.isEmpty())) {
+      } else {
         place = at;
         chosen.add(watcher);
         previousWanted |= watcher.options().previous();
@@ -192,7 +195,7 @@ final class CatchUp {
         for (Watcher watcher : page.watchers()) {
           if (watcher.place() == Place.READING) {
             if (watcher.next() <= tooWide) {
-              watcher.setWide(new WideRevision(tooWide, System.nanoTime()));
+              watcher.setWide(new WideRevision(tooWide, watcher.stream().connection));
             }
             watchers.queueRead(watcher);
           }

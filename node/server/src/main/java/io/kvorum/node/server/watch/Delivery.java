@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Writes the responses for the streams of one event loop, a megabyte at a time. An event is shared
@@ -22,11 +21,8 @@ final class Delivery {
 
   private static final long TURN_BYTES = 1 << 20;
 
-  /// The pause between turns while connections are congested. Reading clients keep up at this pace.
-  private static final long PAUSE_MILLIS = 100;
-
   private final EventExecutor home;
-  private final BooleanSupplier congested;
+
   private final Consumer<WatchStream> ready;
 
   /// Confined to the event loop. Invariant: if it is not empty, a turn is scheduled.
@@ -39,8 +35,8 @@ final class Delivery {
   private final ArrayDeque<ArrayDeque<Parcel>> history = new ArrayDeque<>();
 
   /// @param ready called when a stream with stalled watchers has room again
-  Delivery(EventExecutor home, Consumer<WatchStream> ready, BooleanSupplier congested) {
-    this.congested = congested;
+  Delivery(EventExecutor home, Consumer<WatchStream> ready) {
+
     this.home = home;
     this.ready = ready;
   }
@@ -71,7 +67,7 @@ final class Delivery {
   /// one by one get a turn each.
   private void askForTurn() {
     if (home instanceof EventLoop) {
-      LoopRounds.ofResponses(home).take(this::takeTurn);
+      LoopRounds.ofResponses(home).take(this, this::takeTurn);
     } else {
       takeTurn();
     }
@@ -112,9 +108,7 @@ final class Delivery {
   private void goOnLater() {
     if (home instanceof EventLoop loop) {
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
-      var _ =
-          loop.schedule(
-              this::askForTurn, congested.getAsBoolean() ? PAUSE_MILLIS : 0, TimeUnit.MILLISECONDS);
+      var _ = loop.schedule(this::askForTurn, 0, TimeUnit.MILLISECONDS);
     } else {
       home.execute(this::takeTurn);
     }

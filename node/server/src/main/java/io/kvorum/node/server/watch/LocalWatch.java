@@ -22,8 +22,8 @@ public final class LocalWatch implements AutoCloseable {
   /// Watches from a revision on, for as long as the owner may read the keys.
   public LocalWatch(WatchHub hub, ClientIdentity owner, KeyRange range, long startRevision) {
     this.hub = hub;
-    this.stream = new WatchStream(ImmediateEventExecutor.INSTANCE, new Client());
-    hub.open(stream);
+    this.stream = hub.open(ImmediateEventExecutor.INSTANCE, new Client());
+
     var options = new Watcher.Options(range, false, false, false, false, false);
     hub.create(new WatchHub.Create(stream, options, owner, 0, startRevision));
   }

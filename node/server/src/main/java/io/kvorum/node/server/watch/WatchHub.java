@@ -4,16 +4,17 @@ import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.stage.Mailbox;
 import io.kvorum.node.server.stage.StageThread;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
+import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -68,15 +69,12 @@ public final class WatchHub implements StateObserver {
   ///
   /// @param progressNanos the interval of progress notifications to idle watchers
   /// @param fragmentBytes responses of at least this size are split for watchers that allow it
-  /// @param wholeRevisionBytes the memory for buffering wide revisions
-  /// @param memoryBytes the memory for all watchers, and the same again for queued batches
-  /// @param congested whether connections have much unsent data buffered
-  public record Settings(
-      long progressNanos,
-      long fragmentBytes,
-      long wholeRevisionBytes,
-      long memoryBytes,
-      BooleanSupplier congested) {}
+  /// @param memory all watchers may keep half of it, and queued batches a quarter
+  public record Settings(long progressNanos, long fragmentBytes, ClientMemory memory) {
+    long watcherBytes() {
+      return memory.capacity() / 2;
+    }
+  }
 
   public WatchHub(
       WatchSource source,
@@ -86,15 +84,16 @@ public final class WatchHub implements StateObserver {
       Consumer<Throwable> onFailure) {
     this.counters = counters;
     this.settings = settings;
-    var wholeRevisions = new WholeRevisions(settings.wholeRevisionBytes());
+
     responses = new WatchResponses(source, counters, settings, this::ready);
-    watchers = new Watchers(source, responses, wholeRevisions, counters, settings.memoryBytes());
-    wideDelivery = new WideDelivery(watchers, responses, wholeRevisions);
+    watchers = new Watchers(source, responses, counters, settings.watcherBytes());
+    wideDelivery = new WideDelivery(watchers, responses);
     rejoin = new Rejoin(watchers, source);
     catchUp = new CatchUp(watchers, wideDelivery, source, readers, this::post, onFailure);
     progress = new ProgressNotifier(watchers, responses, source, settings.progressNanos());
     live = new LiveEvents(watchers, responses, progress);
-    requests = new WatchRequests(watchers, responses, source, progress, settings.memoryBytes());
+    requests = new WatchRequests(watchers, responses, source, progress, settings.watcherBytes());
+    settings.memory().count(() -> watchers.bytes() + queuedBytes.get());
     this.thread = new StageThread("watch", this::run, onFailure);
   }
 
@@ -153,7 +152,7 @@ public final class WatchHub implements StateObserver {
     if (bytes <= MAX_SMALL_BYTES && maybeDistributeNow(events, batchRevision)) {
       return;
     }
-    if (queuedBytes.addAndGet(bytes) > Math.min(MAX_QUEUED_BYTES, settings.memoryBytes())) {
+    if (queuedBytes.addAndGet(bytes) > Math.min(MAX_QUEUED_BYTES, settings.watcherBytes() / 2)) {
       queuedBytes.addAndGet(-bytes);
       post(() -> live.jumpTo(batchRevision));
       return;
@@ -222,15 +221,18 @@ public final class WatchHub implements StateObserver {
       long requestedId,
       long startRevision) {}
 
-  void open(WatchStream stream) {
+  /// Opens a stream on the connection of the current call.
+  WatchStream open(EventExecutor home, WatchStream.Client client) {
+    var stream = new WatchStream(home, client, settings.memory().current());
     counters.watchStreams.increment();
     post(() -> watchers.streams.add(stream));
+    return stream;
   }
 
   void create(Create create) {
     long bytes = create.options().bytes();
     // Allow a quarter extra, because some watchers may be gone when the request is processed.
-    if (queuedCreateBytes.addAndGet(bytes) + watchers.bytes() > settings.memoryBytes() / 4 * 5) {
+    if (queuedCreateBytes.addAndGet(bytes) + watchers.bytes() > settings.watcherBytes() / 4 * 5) {
       queuedCreateBytes.addAndGet(-bytes);
       refuse(create.stream(), CancelReason.NO_MEMORY);
       return;
@@ -273,9 +275,9 @@ public final class WatchHub implements StateObserver {
     post(progress::notifyIdle);
   }
 
-  /// Cancels watchers that have waited too long for the memory to buffer a wide revision.
-  public void endWaits() {
-    post(wideDelivery::cancelOverdue);
+  /// Releases the memory that streams have waited for and then not needed.
+  public void releaseUnusedMemory() {
+    post(responses::releaseUnusedMemory);
   }
 
   /// The number of events held for watchers that are catching up.

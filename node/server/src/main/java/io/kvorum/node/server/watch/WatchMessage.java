@@ -9,6 +9,7 @@ import io.kvorum.node.server.api.EncodedResponse;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// A `WatchResponse` whose events are shared with other responses. Events are the last field, so
 /// the bytes are the same as protobuf would write.
@@ -47,7 +48,16 @@ record WatchMessage(WatchResponse head, List<EncodedEvent> events) implements En
   }
 
   @Override
-  public WatchResponse decode() {
+  public Stream<WatchResponse> parts() {
+    return Stream.concat(
+        Stream.of(head),
+        events.stream()
+            .map(event ->
+                new WatchMessage(WatchResponse.getDefaultInstance(), List.of(event)).decode()));
+  }
+
+  /// Parses the whole response.
+  WatchResponse decode() {
     try {
       return WatchResponse.parseFrom(EncodedMarshaller.bytesOf(this));
     } catch (InvalidProtocolBufferException e) {

@@ -5,10 +5,12 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.status.MemberCounters;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /// Builds responses and hands them to the streams' event loops.
@@ -26,6 +28,10 @@ final class WatchResponses {
   private final WatchHub.Settings settings;
   private final Consumer<WatchStream> ready;
   private final LinkedHashSet<WatchStream> streamsToFlush = new LinkedHashSet<>();
+
+  /// The streams that have waited for memory, and may not have used it.
+  private final Set<WatchStream> waited = new HashSet<>();
+
   private final Map<EventExecutor, Delivery> deliveries = new LinkedHashMap<>();
 
   WatchResponses(
@@ -48,8 +54,7 @@ final class WatchResponses {
   ///
   /// @param revision the hub's revision, for the header
   boolean maybeSend(Watcher watcher, List<SharedEvent> events, long revision) {
-    WatchStream stream = watcher.stream();
-    if (!stream.hasRoomForEvents()) {
+    if (!hasRoom(watcher, events)) {
       watcher.advanceTo(events.getFirst().event().revision());
       return false;
     }
@@ -57,6 +62,36 @@ final class WatchResponses {
     sendEvents(watcher, events, last, false, revision);
     watcher.advanceTo(last + 1);
     return true;
+  }
+
+  /// Whether the watcher's stream has room for events, and has got the memory for them.
+  boolean hasRoom(Watcher watcher, List<SharedEvent> events) {
+    WatchStream stream = watcher.stream();
+    if (!stream.hasRoomForEvents()) {
+      return false;
+    }
+    long bytes = 0;
+    for (SharedEvent event : events) {
+      bytes += event.bytes(watcher.options().previous());
+    }
+    boolean reserved = stream.maybeReserve(bytes);
+    streamsToFlush.add(stream);
+    return reserved;
+  }
+
+  /// Wakes the hub for a stream. Thread-safe.
+  void wake(WatchStream stream) {
+    ready.accept(stream);
+  }
+
+  void releaseUnusedMemory() {
+    waited.removeIf(WatchStream::maybeReleaseUnusedMemory);
+  }
+
+  /// Sends a whole revision in one response.
+  void sendWhole(Watcher watcher, List<EncodedEvent> events, long bytes, long revision) {
+    send(watcher.stream(), response(watcher.id(), revision), events, bytes);
+    sent(watcher, events.size());
   }
 
   /// Sends events whose newest revision is `last`.
@@ -83,10 +118,14 @@ final class WatchResponses {
       bytes += eventBytes;
     }
     send(stream, response(watcher.id(), atRevision).setFragment(unfinished), encoded, bytes);
+    sent(watcher, events.size());
+  }
+
+  private void sent(Watcher watcher, int events) {
     if (!watcher.isSynced()) {
-      stream.markHistory();
+      watcher.stream().markHistory();
     }
-    counters.events.add(events.size());
+    counters.events.add(events);
     watcher.sent(System.nanoTime());
   }
 
@@ -109,6 +148,7 @@ final class WatchResponses {
 
   void forget(WatchStream stream) {
     streamsToFlush.remove(stream);
+    waited.remove(stream);
   }
 
   /// Hands the collected responses to the event loops.
@@ -119,11 +159,12 @@ final class WatchResponses {
     Map<EventExecutor, List<WatchStream.Parcel>> byHome = new LinkedHashMap<>();
     for (WatchStream stream : streamsToFlush) {
       byHome.computeIfAbsent(stream.home(), _ -> new ArrayList<>()).add(stream.takeOutgoing());
+      if (stream.maybeAwaitMemory(() -> wake(stream))) {
+        waited.add(stream);
+      }
     }
     streamsToFlush.clear();
     byHome.forEach((home, parcels) ->
-        deliveries
-            .computeIfAbsent(home, _ -> new Delivery(home, ready, settings.congested()))
-            .send(parcels));
+        deliveries.computeIfAbsent(home, _ -> new Delivery(home, ready)).send(parcels));
   }
 }

@@ -80,13 +80,12 @@ public final class WatchService implements BindableService {
       this.credentials = ClientIdentity.Credentials.current();
       this.call = call;
       EventExecutor current = ThreadExecutorMap.currentExecutor();
-      this.stream =
-          new WatchStream(current == null ? ImmediateEventExecutor.INSTANCE : current, this);
+      this.stream = hub.open(current == null ? ImmediateEventExecutor.INSTANCE : current, this);
       call.setOnReadyThreshold(READY_BYTES);
       call.disableAutoRequest();
       call.setOnReadyHandler(this::onReady);
       call.setOnCancelHandler(this::onCancelled);
-      hub.open(stream);
+
       call.request(1);
     }
 

@@ -1,11 +1,15 @@
 package io.kvorum.node.server.watch;
 
+import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// One client stream and its watchers.
@@ -18,6 +22,7 @@ final class WatchStream {
 
   private final EventExecutor home;
   private final Client client;
+  final ConnectionMemory connection;
   private final AtomicLong pendingBytes = new AtomicLong();
 
   /// Guarded by the hub's lock.
@@ -26,11 +31,18 @@ final class WatchStream {
   private List<WatchMessage> outgoing = new ArrayList<>();
   private long outgoingBytes;
   private boolean outgoingHistory;
+
+  /// The size of events that have not fitted. The stream waits for it after the next flush.
+  private long wanted;
+
   private long nextId;
   private long watcherBytes;
 
-  /// The bytes of unfragmented wide revisions that the connection has not accepted yet.
-  private long wideBytes;
+  /// The memory for the events of the next flush, or the wait for it.
+  private Reservation memory;
+
+  /// The memory that is released when the next flush is written.
+  private List<Reservation> held = List.of();
 
   private @Nullable Runnable receipt;
 
@@ -48,7 +60,9 @@ final class WatchStream {
     boolean isReady();
   }
 
-  WatchStream(EventExecutor home, Client client) {
+  WatchStream(EventExecutor home, Client client, ConnectionMemory connection) {
+    this.connection = connection;
+    this.memory = connection.reservation();
     this.home = home;
     this.client = client;
   }
@@ -94,20 +108,56 @@ final class WatchStream {
 
   void setClosed() {
     closed = true;
+    memory.close();
+    held.forEach(Reservation::close);
   }
 
   boolean hasRoomForEvents() {
-    return pendingBytes.get() + outgoingBytes < MAX_PENDING_BYTES && client.isReady();
+    return pendingBytes.get() + outgoingBytes < MAX_PENDING_BYTES
+        && wanted == 0
+        && !memory.isWaiting()
+        && client.isReady();
   }
 
-  void addWide(long bytes) {
-    wideBytes += bytes;
+  /// Reserves the memory for events. If there is none, the stream has no room until its turn.
+  boolean maybeReserve(long bytes) {
+    if (memory.isUnused()) {
+      memory.add(bytes);
+    } else if (connection.isCongested() || !memory.maybeAdd(bytes)) {
+      wanted = Math.max(bytes, ClientMemory.FREE_BYTES);
+    }
+    return wanted == 0;
   }
 
-  long takeWide() {
-    long bytes = wideBytes;
-    wideBytes = 0;
-    return bytes;
+  /// Starts waiting for memory if events have not fitted. Returns whether it has.
+  boolean maybeAwaitMemory(Runnable onTurn) {
+    long bytes = wanted;
+    wanted = 0;
+    if (bytes > 0) {
+      memory.await(bytes, onTurn, null);
+    }
+    return bytes > 0;
+  }
+
+  /// Gives back memory that it has waited for, if no watcher is about to use it. Returns false if
+  /// it may still have some.
+  boolean maybeReleaseUnusedMemory() {
+    if (memory.isWaiting()
+        || (memory.isUnused() && watchers.values().stream().anyMatch(Watcher::isCatchingUp))) {
+      return false;
+    }
+    if (memory.isUnused()) {
+      memory.reset();
+    }
+    return true;
+  }
+
+  /// Holds memory until the next flush is written.
+  void hold(Reservation reserved) {
+    held =
+        held.isEmpty()
+            ? List.of(reserved)
+            : Stream.concat(held.stream(), Stream.of(reserved)).toList();
   }
 
   boolean isLagging() {
@@ -140,6 +190,7 @@ final class WatchStream {
       WatchStream stream,
       List<WatchMessage> responses,
       long bytes,
+      List<Reservation> memory,
       boolean hasHistory,
       @Nullable Runnable receipt) {
     /// Writes the responses, on the stream's event loop. Returns true if stalled watchers can
@@ -149,6 +200,7 @@ final class WatchStream {
         stream.client.send(response);
       }
       stream.pendingBytes.addAndGet(-bytes);
+      memory.forEach(Reservation::closeAfterWrite);
       if (receipt != null) {
         receipt.run();
       }
@@ -157,8 +209,13 @@ final class WatchStream {
   }
 
   Parcel takeOutgoing() {
-    var parcel = new Parcel(this, outgoing, outgoingBytes, outgoingHistory, receipt);
+    if (memory.needed() > 0) {
+      hold(memory);
+      memory = connection.reservation();
+    }
+    var parcel = new Parcel(this, outgoing, outgoingBytes, held, outgoingHistory, receipt);
     receipt = null;
+    held = List.of();
     pendingBytes.addAndGet(outgoingBytes);
     outgoing = new ArrayList<>();
     outgoingBytes = 0;

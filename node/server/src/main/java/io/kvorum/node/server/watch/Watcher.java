@@ -130,6 +130,11 @@ final class Watcher {
     return place == Place.SYNCED;
   }
 
+  /// Whether a page of events is on its way to it.
+  boolean isCatchingUp() {
+    return place != Place.SYNCED && place != Place.STALLED;
+  }
+
   void moveTo(Place now) {
     place = now;
   }

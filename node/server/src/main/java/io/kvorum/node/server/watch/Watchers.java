@@ -15,7 +15,7 @@ final class Watchers {
 
   private final WatchSource source;
   private final WatchResponses responses;
-  private final WholeRevisions wholeRevisions;
+
   private final MemberCounters counters;
 
   final Set<WatchStream> streams = new LinkedHashSet<>();
@@ -43,14 +43,11 @@ final class Watchers {
   private long revision;
 
   Watchers(
-      WatchSource source,
-      WatchResponses responses,
-      WholeRevisions wholeRevisions,
-      MemberCounters counters,
-      long memoryBytes) {
+      WatchSource source, WatchResponses responses, MemberCounters counters, long memoryBytes) {
+
     this.source = source;
     this.responses = responses;
-    this.wholeRevisions = wholeRevisions;
+
     this.counters = counters;
     this.revision = source.revision();
     this.recent = new RecentEvents(revision, memoryBytes);
@@ -199,7 +196,7 @@ final class Watchers {
       return;
     }
     stream.setLagging(false);
-    wholeRevisions.give(stream.takeWide());
+
     for (Watcher watcher : stream.watchers()) {
       if (watcher.place() == Place.STALLED) {
         queueRead(watcher);
@@ -220,13 +217,22 @@ final class Watchers {
     if (watcher.next() >= compacted) {
       return false;
     }
+    cancelAsCompacted(watcher, compacted, "");
+    return true;
+  }
+
+  /// Ends a watcher in the one way that every client takes for "read the keys again".
+  void cancelAsCompacted(Watcher watcher, long revision, String reason) {
     WatchStream stream = watcher.stream();
     stream.remove(watcher.id());
     end(watcher);
     responses.send(
         stream,
-        responses.response(watcher.id(), 0).setCanceled(true).setCompactRevision(compacted));
-    return true;
+        responses
+            .response(watcher.id(), 0)
+            .setCanceled(true)
+            .setCompactRevision(revision)
+            .setCancelReason(reason));
   }
 
   void end(Watcher watcher) {
@@ -245,14 +251,14 @@ final class Watchers {
     stream.watchers().forEach(this::end);
     // A queued parcel references the stream, and would keep the watchers' keys in memory.
     stream.watchers().clear();
-    wholeRevisions.give(stream.takeWide());
+
     counters.watchStreams.decrement();
   }
 
   void leaveWide(Watcher watcher) {
     WideRevision at = watcher.wide();
     if (at != null) {
-      wholeRevisions.give(at.collectedBytes());
+      at.memory.close();
       watcher.setWide(null);
     }
   }

@@ -3,33 +3,21 @@ package io.kvorum.node.server.watch;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.server.watch.Watcher.Place;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /// Delivers revisions that have too many events for one page of history, such as a delete of a
 /// million keys.
 ///
 /// A watcher that accepts fragments gets each part as it is read. Any other watcher must get the
-/// revision in one response, so the parts are buffered within the limit of [WholeRevisions].
+/// revision in one response, so the parts are collected first. If memory runs short meanwhile, the
+/// watcher drops them, waits for its turn and starts over.
 final class WideDelivery {
-
-  /// How long a watcher waits for the memory to buffer a wide revision.
-  private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final Watchers watchers;
   private final WatchResponses responses;
-  private final WholeRevisions wholeRevisions;
 
-  WideDelivery(Watchers watchers, WatchResponses responses, WholeRevisions wholeRevisions) {
+  WideDelivery(Watchers watchers, WatchResponses responses) {
     this.watchers = watchers;
     this.responses = responses;
-    this.wholeRevisions = wholeRevisions;
-  }
-
-  /// Whether the watcher may take part in the next read.
-  boolean mayContinue(Watcher watcher, WideRevision at, boolean first) {
-    return at.isBegun()
-        || watcher.options().fragment()
-        || (wholeRevisions.hasRoom(at.isPostponed()) && (first || !at.isPostponed()));
   }
 
   /// Sends or buffers the part of a wide revision that was just read.
@@ -41,29 +29,23 @@ final class WideDelivery {
     boolean taken =
         watcher.options().fragment()
             ? maybeSendPart(watcher, at, part, whole)
-            : maybeCollect(watcher, at, part) && (!whole || maybeSendWhole(watcher, at));
+            : maybeCollect(watcher, at, part);
     if (watcher.place() != Place.READING) {
       return;
     }
     if (taken && whole) {
+      sendCollected(watcher, at);
       watchers.leaveWide(watcher);
       watcher.advanceTo(at.revision() + 1);
     } else if (taken) {
       at.advanceTo(events.nextSub());
     }
-    if (watcher.stream().hasRoomForEvents()) {
-      watchers.queueRead(watcher);
-      return;
-    }
-    if (watcher.wide() != null) {
-      postpone(watcher, at);
-    }
-    watchers.stall(watcher);
+    watchers.queueRead(watcher);
   }
 
   private boolean maybeSendPart(
       Watcher watcher, WideRevision at, List<SharedEvent> part, boolean whole) {
-    if (!watcher.stream().hasRoomForEvents()) {
+    if (!responses.hasRoom(watcher, part)) {
       return false;
     }
     if (!part.isEmpty() || (whole && at.hasSentFragments())) {
@@ -73,57 +55,28 @@ final class WideDelivery {
     return true;
   }
 
-  /// Buffers a part. Without room the watcher yields to the others; if there are none, the revision
-  /// can never fit and the watcher is cancelled.
+  /// Buffers a part. A watcher is cancelled only if the revision would not fit even alone.
   private boolean maybeCollect(Watcher watcher, WideRevision at, List<SharedEvent> part) {
-    long bytes = 0;
-    for (SharedEvent shared : part) {
-      bytes += shared.event().bytes();
-    }
-    if (wholeRevisions.maybeTake(bytes)) {
-      at.collect(part, bytes);
+    if (at.maybeCollect(part, watcher.options().previous())) {
       return true;
     }
-    if (wholeRevisions.isAlone(at.collectedBytes())) {
-      watchers.cancel(watcher, CancelReason.tooWide(at.revision()));
+    if (at.memory.isTooLarge()) {
+      watchers.cancelAsCompacted(watcher, at.revision() + 1, CancelReason.tooWide(at.revision()));
     } else {
-      postpone(watcher, at);
+      var _ = at.takeCollected();
+      at.memory.awaitMore(() -> responses.wake(watcher.stream()), null);
     }
     return false;
   }
 
-  private boolean maybeSendWhole(Watcher watcher, WideRevision at) {
-    if (!watcher.stream().hasRoomForEvents()) {
-      postpone(watcher, at);
-      return false;
-    }
-    long bytes = at.collectedBytes();
-    List<SharedEvent> events = at.takeCollected();
-    // The memory is released once the connection has accepted the response.
-    watcher.stream().addWide(bytes);
-    watcher.stream().setLagging(true);
+  private void sendCollected(Watcher watcher, WideRevision at) {
+
+    List<EncodedEvent> events = at.takeCollected();
     if (!events.isEmpty()) {
-      responses.sendEvents(watcher, events, at.revision(), false, watchers.revision());
-    }
-    return true;
-  }
-
-  /// Drops the buffered parts, to start over later. Fragments that were sent stay valid.
-  void postpone(Watcher watcher, WideRevision at) {
-    if (!watcher.options().fragment()) {
-      wholeRevisions.give(at.collectedBytes());
-      at.postpone();
-    }
-  }
-
-  /// Cancels watchers that have waited too long for memory that slow clients hold.
-  void cancelOverdue() {
-    long now = System.nanoTime();
-    for (Watcher watcher : List.copyOf(watchers.wide)) {
-      WideRevision at = watcher.wide();
-      if (at != null && at.isPostponed() && now - at.sinceNanos() > MAX_WAIT_NANOS) {
-        watchers.cancel(watcher, CancelReason.tooWide(at.revision()));
-      }
+      responses.sendWhole(
+          watcher, events, at.memory.needed(), Math.max(watchers.revision(), at.revision()));
+      watcher.stream().hold(at.memory);
+      at.memory = watcher.stream().connection.reservation();
     }
   }
 }

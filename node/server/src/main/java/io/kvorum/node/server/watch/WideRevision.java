@@ -1,36 +1,33 @@
 package io.kvorum.node.server.watch;
 
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import java.util.ArrayList;
 import java.util.List;
 
 /// One watcher's progress through a revision that is read in parts, see [WideDelivery].
 final class WideRevision {
+  /// The memory of a collected event beyond its bytes. It also covers their longer form as JSON.
+  private static final int EVENT_BYTES = 160;
+
   private final long revision;
 
-  /// When it began to wait for its turn.
-  private final long sinceNanos;
+  /// The memory of the collected events.
+  Reservation memory;
 
   private int nextSub;
-  private List<SharedEvent> collected = new ArrayList<>();
-  private long collectedBytes;
-  private boolean begun;
+  private List<EncodedEvent> collected = new ArrayList<>();
 
   /// The client has some fragments and waits for the last.
   private boolean sentFragments;
 
-  private boolean postponed;
-
-  WideRevision(long revision, long nowNanos) {
+  WideRevision(long revision, ConnectionMemory connection) {
     this.revision = revision;
-    this.sinceNanos = nowNanos;
+    this.memory = connection.reservation();
   }
 
   long revision() {
     return revision;
-  }
-
-  long sinceNanos() {
-    return sinceNanos;
   }
 
   /// The sub-revision at which the next part starts.
@@ -40,12 +37,10 @@ final class WideRevision {
 
   void advanceTo(int sub) {
     nextSub = sub;
-    begun = true;
   }
 
-  /// Whether some parts have been read, and sent or buffered.
-  boolean isBegun() {
-    return begun;
+  boolean hasMemory() {
+    return memory.needed() > 0 || memory.isUnused();
   }
 
   boolean hasSentFragments() {
@@ -56,36 +51,23 @@ final class WideRevision {
     sentFragments = true;
   }
 
-  /// Whether it yielded its memory to other watchers, and waits for them to finish.
-  boolean isPostponed() {
-    return postponed;
+  /// Returns false if the memory does not suffice.
+  boolean maybeCollect(List<SharedEvent> part, boolean previousWanted) {
+    for (SharedEvent shared : part) {
+      EncodedEvent event = shared.encoded(previousWanted);
+      if (!memory.maybeTake(EVENT_BYTES + event.size())) {
+        return false;
+      }
+      collected.add(event);
+    }
+    return true;
   }
 
-  void collect(List<SharedEvent> part, long bytes) {
-    collected.addAll(part);
-    collectedBytes += bytes;
-  }
-
-  long collectedBytes() {
-    return collectedBytes;
-  }
-
-  List<SharedEvent> takeCollected() {
-    List<SharedEvent> all = collected;
-    forget();
-    return all;
-  }
-
-  /// Starts over, later.
-  void postpone() {
-    forget();
-    postponed = true;
-    nextSub = 0;
-    begun = false;
-  }
-
-  private void forget() {
+  /// Returns what was collected, and starts over.
+  List<EncodedEvent> takeCollected() {
+    List<EncodedEvent> all = collected;
     collected = new ArrayList<>();
-    collectedBytes = 0;
+    nextSub = 0;
+    return all;
   }
 }

@@ -14,6 +14,8 @@ import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,12 +40,12 @@ final class ListingsTest {
   private static final class Member implements AutoCloseable {
     final KvStateMachine kv = KvStateMachine.open(new MemoryStore());
     final ScheduledExecutorService reader = Executors.newSingleThreadScheduledExecutor();
-    final ResponseMemory memory;
+    final ClientMemory memory;
     final Listings listings;
     ReadView view = kv.view();
 
     Member(long capacity, Duration maxPause) {
-      memory = new ResponseMemory(capacity);
+      memory = new ClientMemory(capacity);
       listings = new Listings(new PageCounts(), memory, maxPause, reader);
       apply(IntStream.range(0, KEYS).mapToObj(number -> put(number, 1_000)).toList());
     }
@@ -61,7 +63,7 @@ final class ListingsTest {
     /// Reads a page both ways, and returns the outcome once they are found equal.
     Outcome read(RangeQuery query) {
       Outcome expected = view.range(query, new PageCounts());
-      try (ResponseMemory.Share room = memory.share()) {
+      try (Reservation room = memory.current().reservation()) {
         RangePage page = listings.read(view, query, room);
         if (expected instanceof Outcome.Ranged(long revision, RangeResult result)) {
           var found = (Outcome.Ranged) page.outcome();
@@ -90,7 +92,7 @@ final class ListingsTest {
     public void close() {
       listings.close();
       view.close();
-      assertThat(memory.taken()).isZero();
+      assertThat(memory.usage().reserved()).isZero();
       assertThat(view.maybeRetain()).isFalse();
     }
   }
@@ -177,7 +179,7 @@ final class ListingsTest {
   private static long heldAfterPageAt(Member member, int number) {
     assertThat(member.read(FIRST.withKey(key(number)))).isInstanceOf(Outcome.Ranged.class);
     member.awaitReader();
-    return member.memory.taken();
+    return member.memory.usage().reserved();
   }
 
   @Test

@@ -15,12 +15,16 @@ import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.testkit.Seeds;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,7 +47,7 @@ final class JsonTest {
         500,
         random -> {
           Message message = message(PROTOTYPES.get(random.nextInt(PROTOTYPES.size())), random, 4);
-          byte[] json = MessageWriter.write(message).toByteArray();
+          byte[] json = written(message).toByteArray();
           assertThat(MessageReader.read(json, message.getDefaultInstanceForType()))
               .as(new String(json, StandardCharsets.UTF_8))
               .isEqualTo(message);
@@ -56,7 +60,7 @@ final class JsonTest {
         2_000,
         random -> {
           Message message = message(TxnRequest.getDefaultInstance(), random, 3);
-          byte[] json = MessageWriter.write(message).toByteArray();
+          byte[] json = written(message).toByteArray();
           for (int i = random.nextInt(4); i >= 0; i--) {
             json = damaged(json, random);
           }
@@ -91,7 +95,7 @@ final class JsonTest {
           var stream = new StringBuilder();
           for (int i = random.nextInt(5); i >= 0; i--) {
             Message message = message(WatchRequest.getDefaultInstance(), random, 2);
-            values.add(MessageWriter.write(message).toStringUtf8());
+            values.add(written(message).toStringUtf8());
             stream.append(" \n".repeat(random.nextInt(2))).append(values.getLast());
           }
           assertThat(cut(stream.toString().getBytes(StandardCharsets.UTF_8), random))
@@ -243,5 +247,11 @@ final class JsonTest {
           List.of("a", "\"", "\\", "\n", "\u0001", "ä", "☃", "😀", "/").get(random.nextInt(9)));
     }
     return text.toString();
+  }
+
+  private static ByteString written(Message message) {
+    ByteBuf text =
+        MessageWriter.write(Stream.of(message), false, new UnpooledByteBufAllocator(false));
+    return ByteString.copyFrom(ByteBufUtil.getBytes(text));
   }
 }

@@ -14,6 +14,7 @@ import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.status.MemberCounters;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -31,6 +32,7 @@ final class HandDrivenHub implements WatchSource {
   private static final long FRAGMENT_BYTES = 1 << 20;
 
   final WatchHub hub;
+  final ClientMemory memory;
 
   /// Reads of the store for watchers that lack events.
   int reads;
@@ -43,11 +45,11 @@ final class HandDrivenHub implements WatchSource {
   private ReadView view;
 
   HandDrivenHub() {
-    this(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), 1 << 20);
+    this(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), 128 << 20);
   }
 
-  /// @param wholeRevisionBytes see [WatchHub.Settings]
-  HandDrivenHub(ApplyBounds bounds, long wholeRevisionBytes) {
+  HandDrivenHub(ApplyBounds bounds, long memoryBytes) {
+    memory = new ClientMemory(memoryBytes);
     this.bounds = bounds;
     kv = KvStateMachine.open(store, bounds);
     view = kv.view();
@@ -56,8 +58,7 @@ final class HandDrivenHub implements WatchSource {
             this,
             readsToDo::add,
             new MemberCounters(),
-            new WatchHub.Settings(
-                PROGRESS_NANOS, FRAGMENT_BYTES, wholeRevisionBytes, 64 << 20, () -> false),
+            new WatchHub.Settings(PROGRESS_NANOS, FRAGMENT_BYTES, memory),
             failure -> {
               throw new AssertionError(failure);
             });
@@ -163,13 +164,9 @@ final class HandDrivenHub implements WatchSource {
   final class Client implements WatchStream.Client {
     final List<WatchResponse> responses = new ArrayList<>();
     final List<WatchMessage> messages = new ArrayList<>();
-    final WatchStream stream = new WatchStream(ImmediateEventExecutor.INSTANCE, this);
+    final WatchStream stream = hub.open(ImmediateEventExecutor.INSTANCE, this);
     private boolean reads = true;
     private int responsesUntilFull = Integer.MAX_VALUE;
-
-    Client() {
-      hub.open(stream);
-    }
 
     void watch(String key, String end, long startRevision) {
       watch(key, end, startRevision, false);

@@ -57,11 +57,11 @@ final class WatchMemoryTest {
     var loop = new EmbeddedChannel();
     loop.freezeTime();
 
-    new Delivery(loop.eventLoop(), _ -> {}, () -> true)
+    new Delivery(loop.eventLoop(), _ -> {})
         .send(
             List.of(
-                new WatchStream.Parcel(gone.stream, response, 1 << 30, false, null),
-                new WatchStream.Parcel(client.stream, response, 0, false, null)));
+                new WatchStream.Parcel(gone.stream, response, 1 << 30, List.of(), false, null),
+                new WatchStream.Parcel(client.stream, response, 0, List.of(), false, null)));
     loop.runPendingTasks();
 
     assertThat(gone.stream.watchers()).isEmpty();

@@ -128,23 +128,25 @@ final class WatchSharingTest {
     var loop = new EmbeddedChannel();
     loop.freezeTime();
 
-    new Delivery(loop.eventLoop(), _ -> {}, () -> true)
+    new Delivery(loop.eventLoop(), _ -> {})
         .send(
             List.of(
                 parcel(first, 1 << 20, true),
                 parcel(second, 1 << 20, true),
                 parcel(second, 100, false),
                 parcel(live, 100, false)));
+    var afterOneTurn =
+        loop.eventLoop()
+            .submit(() ->
+                List.of(first.responses.size(), second.responses.size(), live.responses.size()));
     loop.runPendingTasks();
 
-    assertThat(first.responses).hasSize(1);
-    assertThat(second.responses).isEmpty();
-    assertThat(live.responses).hasSize(1);
+    assertThat(afterOneTurn.getNow()).containsExactly(1, 0, 1);
   }
 
   private static WatchStream.Parcel parcel(HandDrivenHub.Client to, long bytes, boolean history) {
     var message = new WatchMessage(WatchResponse.getDefaultInstance(), List.of());
-    return new WatchStream.Parcel(to.stream, List.of(message), bytes, history, null);
+    return new WatchStream.Parcel(to.stream, List.of(message), bytes, List.of(), history, null);
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +78,7 @@ final class WideRevisionTest {
 
   @Test
   void comesInParts_toAWatcherThatTakesThem() {
-    HandDrivenHub hub = filled(0);
+    HandDrivenHub hub = filled(ROOM_FOR_ONE);
     HandDrivenHub.Client client = hub.new Client();
     client.watch("k", "l", 0, true);
     hub.settle();
@@ -96,7 +97,7 @@ final class WideRevisionTest {
   /// Clients take the revision of an answer without events for one that they have all up to.
   @Test
   void endWithoutEvents_saysNoMoreThanWhatHasCome() {
-    HandDrivenHub hub = filled(0);
+    HandDrivenHub hub = filled(ROOM_FOR_ONE);
     HandDrivenHub.Client first = hub.new Client();
     HandDrivenHub.Client other = hub.new Client();
     // For this one it is read in parts, and the others are there.
@@ -135,26 +136,27 @@ final class WideRevisionTest {
     assertThat(last.getCancelReason())
         .isEqualTo(
             "kvorum: revision 62 has more events than this member has memory for; set"
-                + " the watch's fragment option, or start the watch at revision 63");
+                + " the watch's fragment option, or read the keys again");
+    assertThat(last.getCompactRevision()).as("what makes every client list again").isEqualTo(63);
   }
 
   @Test
-  void waits_untilOthersHaveReadTheirs() {
+  void waits_untilThereIsMemory() {
     HandDrivenHub hub = filled(ROOM_FOR_ONE);
-    HandDrivenHub.Client slow = hub.new Client();
-    HandDrivenHub.Client other = hub.new Client();
-    slow.watch("k", "l", 0);
+    HandDrivenHub.Client client = hub.new Client();
+    client.watch("k", "l", 0);
     hub.settle();
-    deleteAll(hub);
-    slow.stopsAfter(1);
+
+    try (Reservation other = hub.memory.current().reservation()) {
+      other.add(ROOM_FOR_ONE * 3 / 4);
+      deleteAll(hub);
+      hub.settle();
+      assertThat(client.responses).hasSize(1);
+    }
     hub.settle();
-    assertThat(keys(slow.responses)).isEqualTo(allKeys());
-    other.watch("k", "l", hub.revision());
-    hub.settle();
-    assertThat(keys(other.responses)).isEmpty();
-    slow.reads(true);
-    hub.settle();
-    assertThat(keys(other.responses)).isEqualTo(allKeys());
+
+    assertThat(keys(client.responses)).isEqualTo(allKeys());
+    assertThat(hub.memory.usage().reserved()).isZero();
   }
 
   @Test
@@ -171,13 +173,16 @@ final class WideRevisionTest {
       client.watch("k", "m", before + 1, random.nextBoolean());
       clients.add(client);
     }
+    Reservation other = hub.memory.current().reservation();
     int deletedAt = random.nextInt(10);
     for (int step = 0; step < 40; step++) {
       if (step == deletedAt) {
         deleteAll(hub);
       }
       HandDrivenHub.Client client = clients.get(random.nextInt(clients.size()));
-      switch (random.nextInt(4)) {
+      switch (random.nextInt(6)) {
+        case 4 -> other.add(random.nextLong(ROOM_FOR_ONE));
+        case 5 -> other.reset();
         case 0 -> client.reads(random.nextBoolean());
         case 1 -> hub.hub.run();
         case 2 -> hub.settle();
@@ -185,6 +190,7 @@ final class WideRevisionTest {
       }
     }
     clients.forEach(client -> client.reads(true));
+    other.close();
     hub.settle();
     for (HandDrivenHub.Client client : clients) {
       assertThat(client.revisions()).isSorted();

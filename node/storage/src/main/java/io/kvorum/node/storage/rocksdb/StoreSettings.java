@@ -27,8 +27,8 @@ public record StoreSettings(
   /// With these limits, a million keys of 256 bytes fit in a process of 500 MB.
   public static final StoreSettings DEFAULT = new StoreSettings(96 * MEBIBYTE, 48 * MEBIBYTE);
 
-  /// The launcher gives the heap a quarter of the machine's or container's memory.
-  private static final int MEMORY_PER_HEAP = 4;
+  /// The launcher gives the heap a third of the machine's or container's memory.
+  private static final int MEMORY_PER_HEAP = 3;
 
   /// The memory for which [#DEFAULT] is meant. A process takes no more unless it is reserved.
   private static final long DEFAULT_MEMORY_BYTES = 1_024 * MEBIBYTE;
@@ -56,16 +56,18 @@ public record StoreSettings(
   }
 
   private static long memory(long heapBytes, long maxBytes) {
-    return Math.min(heapBytes, maxBytes / MEMORY_PER_HEAP) * MEMORY_PER_HEAP;
+    return heapBytes >= maxBytes / MEMORY_PER_HEAP ? maxBytes : heapBytes * MEMORY_PER_HEAP;
   }
 
   /// The block cache also gets a quarter of the memory beyond the default. Heap and network buffers
-  /// may take half, and the kernel caches files in the rest.
+  /// may take the most at a peak, and the kernel caches files in the rest.
   private static StoreSettings forMemory(long bytes) {
     long base = Math.min(bytes, DEFAULT_MEMORY_BYTES);
+    // The JVM's own needs weigh more in a small process.
+    long cached = Math.clamp(2 * (base - MIN_REQUEST_BYTES), base / 2, base);
     return new StoreSettings(
-        Math.max(MEBIBYTE, base / 32 * 3) + (bytes - base) / 4,
-        Math.clamp(bytes / 64 * 3, MEBIBYTE, MAX_UNFLUSHED_BYTES));
+        Math.max(MEBIBYTE, cached / 32 * 3) + (bytes - base) / 4,
+        Math.clamp((cached + bytes - base) / 64 * 3, MEBIBYTE, MAX_UNFLUSHED_BYTES));
   }
 
   public StoreSettings(long blockCacheBytes, long unflushedBytes) {

@@ -68,23 +68,23 @@ final class RocksStoreTest {
 
   @Test
   void slowWalk_keepsNoMergedFilesOnTheDisk() {
-    try (RocksStore store = open()) {
-      List.of("a", "b", "c", "d").forEach(key -> put(store, key, key));
+    RocksStore store = open();
+    List.of("a", "b", "c", "d").forEach(key -> put(store, key, key));
+    store.defragment();
+    try (KvStore.Snapshot snapshot = store.snapshot();
+        KvStore.Cursor cursor = snapshot.cursor(Space.LIVE, bytes("a"), null)) {
+      assertThat(cursor.next()).isTrue();
+      int files = tableFiles();
+
+      put(store, "b", "newer");
       store.defragment();
-      try (KvStore.Snapshot snapshot = store.snapshot();
-          KvStore.Cursor cursor = snapshot.cursor(Space.LIVE, bytes("a"), null)) {
-        assertThat(cursor.next()).isTrue();
-        int files = tableFiles();
+      assertThat(tableFiles()).isGreaterThan(files);
+      assertThat(cursor.next()).isTrue();
 
-        put(store, "b", "newer");
-        store.defragment();
-        assertThat(tableFiles()).isGreaterThan(files);
-        assertThat(cursor.next()).isTrue();
-
-        assertThat(cursor.value()).isEqualTo(bytes("b"));
-        Await.until("the old file is gone", Duration.ofMinutes(1), () -> tableFiles() == files);
-      }
+      assertThat(cursor.value()).isEqualTo(bytes("b"));
+      Await.until("the old file is gone", Duration.ofMinutes(1), () -> tableFiles() == files);
     }
+    store.close();
   }
 
   private int tableFiles() {

@@ -15,18 +15,18 @@ final class StoreSettingsTest {
       textBlock =
           """
           # case                      | request | limit | cache | unflushed
-          a small Pod                 |     256 |   256 |    24 |        12
+          a small Pod                 |     256 |   256 |    12 |         6
           a medium Pod                |    1024 |  1024 |    96 |        48
           a large Pod                 |   16384 | 16384 |  3936 |       192
           a request below the limit   |     512 |  4096 |    48 |        24
           only a request              |    2048 | 65536 |   352 |        96
-          a request that is too small |      16 | 65536 |    24 |        12
-          a limit that is too small   |     128 |   128 |    12 |         6
+          a request that is too small |      16 | 65536 |    12 |         6
+          a limit that is too small   |     128 |   128 |     6 |         3
           neither, on a large node    |       0 | 65536 |    96 |        48
           neither, on a small node    |       0 |   512 |    48 |        24
           """)
   void caches_followTheRequest(String name, long request, long limit, long cache, long unflushed) {
-    assertThat(StoreSettings.forMember(request << 20, (limit << 20) / 4))
+    assertThat(StoreSettings.forMember(request << 20, Math.ceilDiv(limit << 20, 3)))
         .as(name)
         .isEqualTo(new StoreSettings(cache << 20, unflushed << 20));
   }

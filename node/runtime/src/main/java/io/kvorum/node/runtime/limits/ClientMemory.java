@@ -1,0 +1,300 @@
+package io.kvorum.node.runtime.limits;
+
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.runtime.logging.RateLimitedLog;
+import io.netty.channel.Channel;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.LoggerFactory;
+
+/// The one account of the memory that a process holds for its clients, whatever their protocol.
+///
+/// | memory | examples | when it is short |
+/// |---|---|---|
+/// | reserved | a large request; a response that is being built | the work waits for its turn |
+/// | unsent | responses and events that a client has not taken | a connection that takes none is closed |
+/// | kept | streams, small requests, watchers, leases | less is left for the other two |
+///
+/// Small work needs no reservation, so it never waits. If there is so much of it that the account
+/// is overdrawn by a third, the connection that holds most is closed. All methods are thread-safe.
+public final class ClientMemory {
+  /// A connection may always reserve this much in all, so a modest client waits for nobody.
+  public static final long FREE_BYTES = 64 << 10;
+
+  /// Work is refused when it has waited this long. kube-apiserver gives its requests as long.
+  public static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
+  /// A connection is stalled if its client has not moved a tenth of its bytes for this long.
+  static final long STALL_NANOS = 2_000_000_000L;
+
+  /// The heap that a process needs without clients.
+  private static final long OWN_BYTES = 24 << 20;
+
+  private static final long CHECK_MILLIS = 100;
+
+  private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("front"));
+  private final long capacity;
+  private final LongSupplier nanos;
+  private final Executor later;
+  private final List<LongSupplier> keptByOthers = new CopyOnWriteArrayList<>();
+  private final ConnectionMemory own = new ConnectionMemory(this, null);
+
+  /// This object's lock guards the fields below, and the reported figures of each connection.
+  private final Set<ConnectionMemory> connections = new HashSet<>();
+
+  private final FairQueue<Reservation> line = new FairQueue<>(Reservation::wanted);
+
+  /// The same reservations, oldest first.
+  private final LinkedHashSet<Reservation> waiting = new LinkedHashSet<>();
+
+  private long reserved;
+  private long unsent;
+  private long kept;
+  private long closedConnections;
+  private boolean isCheckScheduled;
+  private volatile boolean full;
+
+  /// @param capacity in bytes
+  public ClientMemory(long capacity) {
+    this(
+        capacity,
+        System::nanoTime,
+        check ->
+            GlobalEventExecutor.INSTANCE
+                .schedule(check, CHECK_MILLIS, TimeUnit.MILLISECONDS)
+                .addListener(_ -> {}));
+  }
+
+  /// @param later runs the next check of waiting work, after a pause
+  ClientMemory(long capacity, LongSupplier nanos, Executor later) {
+    this.capacity = capacity;
+    this.nanos = nanos;
+    this.later = later;
+  }
+
+  /// Returns an account of half of the heap. A byte may be on the heap and in a network buffer at
+  /// once, and the JVM allows as much for those buffers as for the heap.
+  public static ClientMemory ofHeap(int maxMessageBytes) {
+    long half = (Runtime.getRuntime().maxMemory() - OWN_BYTES) / 2;
+    return new ClientMemory(Math.max(half, 4L * maxMessageBytes));
+  }
+
+  public long capacity() {
+    return capacity;
+  }
+
+  /// Counts memory that belongs to no connection. Its owner keeps it below half of the capacity.
+  public void count(LongSupplier keptBytes) {
+    keptByOthers.add(keptBytes);
+  }
+
+  /// Starts counting for a newly accepted connection.
+  public void open(Channel channel) {
+    var connection = new ConnectionMemory(this, channel);
+    channel.attr(ConnectionMemory.OF_CHANNEL).set(connection);
+    synchronized (this) {
+      connections.add(connection);
+    }
+    channel.closeFuture().addListener(_ -> change(() -> forget(connection)));
+  }
+
+  /// The connection of the current gRPC call. Callers in this process share one.
+  public ConnectionMemory current() {
+    ConnectionMemory connection = ConnectionMemory.OF_CALL.get();
+    return connection == null ? own : connection;
+  }
+
+  /// The account at one moment. The first three are in bytes.
+  ///
+  /// @param waiting how many reservations wait
+  /// @param closed how many connections were closed for their memory so far
+  public record Usage(long reserved, long unsent, long kept, int waiting, long closed) {}
+
+  public synchronized Usage usage() {
+    return new Usage(reserved, unsent, allKept(), waiting.size(), closedConnections);
+  }
+
+  boolean isFull() {
+    return full;
+  }
+
+  long now() {
+    return nanos.getAsLong();
+  }
+
+  private long allKept() {
+    long bytes = kept;
+    for (LongSupplier other : keptByOthers) {
+      bytes += other.getAsLong();
+    }
+    return bytes;
+  }
+
+  /// The memory for reserved and unsent bytes. Work goes on however much is kept.
+  private long room() {
+    return Math.max(capacity - allKept(), capacity / 4);
+  }
+
+  /// The largest reservation. It fits even while small work goes on.
+  synchronized long largest() {
+    return room() / 8 * 7;
+  }
+
+  // ---- Reservations
+
+  /// @param hadTurn whether the work may pass those that wait
+  synchronized boolean maybeTake(ConnectionMemory connection, long bytes, boolean hadTurn) {
+    boolean taken =
+        !connection.isGone
+            && (isFree(connection, bytes) || ((hadTurn || waiting.isEmpty()) && fits(bytes)));
+    if (taken) {
+      take(connection, bytes);
+    }
+    return taken;
+  }
+
+  private static boolean isFree(ConnectionMemory connection, long bytes) {
+    return connection.reserved + connection.reportedUnsent + bytes <= FREE_BYTES;
+  }
+
+  private boolean fits(long bytes) {
+    return reserved + unsent + bytes <= room();
+  }
+
+  synchronized void take(ConnectionMemory connection, long bytes) {
+    connection.reserved += bytes;
+    reserved += bytes;
+    Invariant.check(connection.reserved >= 0, "memory is given back once", bytes);
+  }
+
+  void enqueue(Reservation reservation) {
+    if (!reservation.connection.isGone) {
+      waiting.add(reservation);
+      line.add(reservation.connection, reservation);
+    }
+  }
+
+  void dequeue(Reservation reservation) {
+    if (waiting.remove(reservation)) {
+      line.cancel(reservation.connection, reservation);
+    }
+  }
+
+  /// Makes a change under the lock. Then grants what has come to fit, and tells those outside it.
+  void change(Runnable change) {
+    var granted = new ArrayList<Runnable>();
+    synchronized (this) {
+      change.run();
+      for (Reservation next = line.peek(); next != null; next = line.peek()) {
+        long bytes = Math.min(next.wanted(), largest());
+        if (!maybeTake(next.connection, bytes, true) && !next.connection.isGone) {
+          break;
+        }
+        waiting.remove(line.remove());
+        if (!next.connection.isGone) {
+          granted.add(next.grant(bytes));
+        }
+      }
+      full = !fits(0);
+      if (!waiting.isEmpty() && !isCheckScheduled) {
+        isCheckScheduled = true;
+        later.execute(this::check);
+      }
+    }
+    granted.forEach(Runnable::run);
+  }
+
+  /// Refuses work that has waited too long, and makes room for the rest.
+  private void check() {
+    var refused = new ArrayList<Runnable>();
+    change(() -> {
+      isCheckScheduled = false;
+      long now = now();
+      for (Reservation overdue :
+          waiting.stream()
+              .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
+              .toList()) {
+        overdue
+            .refuse()
+            .ifPresent(refusal -> {
+              dequeue(overdue);
+              refused.add(refusal);
+            });
+      }
+      if (!waiting.isEmpty()) {
+        closeStalled(now);
+      }
+    });
+    refused.forEach(Runnable::run);
+  }
+
+  /// Stalled connections may stay if the largest reservation fits beside them.
+  private void closeStalled(long now) {
+    List<ConnectionMemory> stalled =
+        connections.stream()
+            .filter(connection -> connection.stalledNanos(now) >= STALL_NANOS)
+            .sorted(Comparator.comparingLong(ConnectionMemory::inTransit).reversed())
+            .toList();
+    long excess =
+        stalled.stream().mapToLong(ConnectionMemory::inTransit).sum() - (room() - largest()) / 2;
+    for (int i = 0; excess > 0; i++) {
+      excess -= stalled.get(i).inTransit();
+      close(stalled.get(i), "it has stopped reading or sending while others wait");
+    }
+  }
+
+  // ---- Connections
+
+  /// Takes a connection's newest figures.
+  void report(ConnectionMemory connection, long keptNow, long unsentNow) {
+    change(() -> {
+      if (!connection.isGone) {
+        set(connection, keptNow, unsentNow);
+      }
+      while (unsent + allKept() > capacity / 3 * 4 && kept + unsent > capacity / 3) {
+        long now = now();
+        close(
+            Collections.max(connections, Comparator.comparingDouble(each -> each.weight(now))),
+            "no other holds as much");
+      }
+    });
+  }
+
+  private void set(ConnectionMemory connection, long keptNow, long unsentNow) {
+    kept += keptNow - connection.reportedKept;
+    unsent += unsentNow - connection.reportedUnsent;
+    connection.reportedKept = keptNow;
+    connection.reportedUnsent = unsentNow;
+  }
+
+  private void forget(ConnectionMemory connection) {
+    set(connection, 0, 0);
+    connection.isGone = true;
+    connections.remove(connection);
+  }
+
+  private void close(ConnectionMemory connection, String why) {
+    log.warn(
+        ("closing the connection of %s: it holds %d KiB of the %d MiB that all clients share, and %s;"
+                + " fix that client or raise the memory limit")
+            .formatted(
+                connection,
+                (connection.reportedKept + connection.inTransit()) >> 10,
+                capacity >> 20,
+                why));
+    closedConnections++;
+    forget(connection);
+    connection.close();
+  }
+}

@@ -1,0 +1,103 @@
+package io.kvorum.node.runtime.limits;
+
+import io.netty.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/// The memory of one request while it arrives, and until it is answered. A small request is only
+/// counted. A large one has a reservation, and stays unread while it waits for that. It is confined
+/// to the connection's event loop.
+public final class Upload {
+  /// A request is in memory as it was received, parsed, proposed and applied.
+  public static final int COPIES = 4;
+
+  /// A call may stay open for ever, as for a lock. After this time its request is only counted.
+  private static final long RESERVED_MILLIS = 10_000;
+
+  private final ConnectionMemory connection;
+  private @Nullable Reservation reservation;
+  private @Nullable Future<?> expiry;
+  private long length;
+  private long kept;
+  private long awaited;
+
+  public Upload(ConnectionMemory connection) {
+    this.connection = connection;
+  }
+
+  /// Whether the request may be read now, if it has up to this length. If not, one of the callbacks
+  /// runs later, unless it is released first.
+  public boolean mayRead(long maxLength, Runnable onTurn, Runnable onDeadline) {
+    if (maxLength <= Reservation.SMALL_BYTES || reservation != null) {
+      return reservation == null || awaited > 0;
+    }
+    long bytes = COPIES * maxLength;
+    Reservation room = connection.reservation();
+    reservation = room;
+    if (room.maybeTake(bytes)) {
+      expect(bytes);
+      return true;
+    }
+    room.await(
+        bytes,
+        () -> {
+          expect(bytes);
+          onTurn.run();
+        },
+        onDeadline);
+    return false;
+  }
+
+  private void expect(long bytes) {
+    connection.expect(bytes - awaited);
+    awaited = bytes;
+  }
+
+  private void keep(long bytes) {
+    connection.keep(bytes - kept);
+    kept = bytes;
+  }
+
+  /// Counts a piece of the request.
+  public void arrived(long bytes) {
+    length += bytes;
+    if (awaited > 0) {
+      connection.moved(COPIES * bytes);
+    } else {
+      keep(kept + bytes);
+    }
+  }
+
+  /// The client has done its part.
+  public void completed() {
+    if (reservation != null && expiry == null) {
+      if (COPIES * length < awaited) {
+        reservation.shrinkTo(COPIES * length);
+      }
+      expect(0);
+      connection.countArrived(1);
+      expiry = connection.schedule(this::expire, RESERVED_MILLIS);
+    }
+  }
+
+  private void expire() {
+    long bytes = length;
+    release();
+    keep(bytes);
+  }
+
+  /// Gives the memory back. The next request can follow.
+  public void release() {
+    length = 0;
+    keep(0);
+    if (reservation != null) {
+      expect(0);
+      reservation.close();
+      reservation = null;
+    }
+    if (expiry != null) {
+      connection.countArrived(-1);
+      expiry.cancel(false);
+      expiry = null;
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package io.kvorum.node.runtime.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.testkit.Seeds;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+
+/// The account, with a clock and checks that the test drives.
+final class ClientMemoryTest {
+  private static final int MEBIBYTE = 1 << 20;
+  private static final long CAPACITY = 16 * MEBIBYTE;
+
+  private long nowNanos;
+  private final List<Runnable> checks = new ArrayList<>();
+  private final ClientMemory memory = new ClientMemory(CAPACITY, () -> nowNanos, checks::add);
+  private final List<Client> clients = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
+
+  private final class Client {
+    final EmbeddedChannel channel = new EmbeddedChannel();
+    final ConnectionMemory connection;
+    final ArrayDeque<ChannelPromise> unread = new ArrayDeque<>();
+
+    Client() {
+      memory.open(channel);
+      connection = ConnectionMemory.of(channel);
+      clients.add(this);
+    }
+
+    Reservation ask(String name, long bytes) {
+      Reservation reservation = connection.reservation();
+      if (reservation.maybeTake(bytes)) {
+        events.add(name);
+      } else {
+        reservation.await(bytes, () -> events.add(name), () -> events.add(name + " refused"));
+      }
+      return reservation;
+    }
+
+    Client send(int bytes) {
+      connection.write(
+          Unpooled.wrappedBuffer(new byte[bytes]),
+          channel.newPromise(),
+          (_, written) -> unread.add(written));
+      return this;
+    }
+
+    void read(int slices) {
+      for (int i = 0; i < slices && !unread.isEmpty(); i++) {
+        unread.remove().setSuccess();
+      }
+    }
+  }
+
+  private void pass(Duration time) {
+    nowNanos += time.toNanos();
+    List<Runnable> due = List.copyOf(checks);
+    checks.clear();
+    due.forEach(Runnable::run);
+    clients.forEach(client -> client.channel.runPendingTasks());
+  }
+
+  @Test
+  void modestClient_overtakesAGreedyOne_andSmallWorkNeverWaits() {
+    var greedy = new Client();
+    Reservation first = greedy.ask("first", CAPACITY);
+    List<Reservation> more =
+        List.of(greedy.ask("a", 12 * MEBIBYTE), greedy.ask("b", 12 * MEBIBYTE));
+    Reservation modest = new Client().ask("modest", 13 * MEBIBYTE);
+    new Client().ask("small", ClientMemory.FREE_BYTES);
+
+    for (Reservation done : List.of(first, more.getFirst(), modest)) {
+      done.close();
+      pass(Duration.ZERO);
+    }
+
+    assertThat(events).containsExactly("first", "small", "a", "modest", "b");
+  }
+
+  @Test
+  void work_isRefusedOnlyAfterItsDeadline() {
+    new Client().ask("holder", CAPACITY);
+    new Client().ask("waiter", MEBIBYTE);
+
+    pass(ClientMemory.MAX_WAIT.minusMillis(1));
+    assertThat(events).containsExactly("holder");
+    pass(Duration.ofMillis(1));
+    assertThat(events).containsExactly("holder", "waiter refused");
+  }
+
+  @Test
+  void stalledConnection_isClosedOnlyWhenOthersWait() {
+    Client deaf = new Client().send(7 * MEBIBYTE);
+    Client reading = new Client().send(8 * MEBIBYTE);
+    pass(Duration.ofHours(1));
+    assertThat(deaf.channel.isOpen()).isTrue();
+
+    reading.read(8);
+    new Client().ask("waiter", 4 * MEBIBYTE);
+    pass(Duration.ofSeconds(1));
+
+    assertThat(events).containsExactly("waiter");
+    assertThat(deaf.channel.isOpen()).isFalse();
+    assertThat(reading.channel.isOpen()).isTrue();
+  }
+
+  @Test
+  void overdraft_closesTheStalledConnection_ratherThanALargerOneThatReads() {
+    Client deaf = new Client().send(8 * MEBIBYTE);
+    pass(Duration.ofSeconds(1));
+    Client reading = new Client().send(14 * MEBIBYTE);
+    pass(Duration.ZERO);
+
+    assertThat(deaf.channel.isOpen()).isFalse();
+    assertThat(reading.channel.isOpen()).isTrue();
+  }
+
+  @Test
+  void anyWork_staysWithinTheCapacity_andIsAllGivenBack() {
+    Seeds.forEach(50, random -> new ClientMemoryTest().work(random));
+  }
+
+  private void work(RandomGenerator random) {
+    var open = new ArrayList<Reservation>();
+    for (int step = 0; step < 300; step++) {
+      Client client =
+          clients.isEmpty() || random.nextInt(10) == 0
+              ? new Client()
+              : clients.get(random.nextInt(clients.size()));
+      switch (random.nextInt(20)) {
+        case 0 -> client.channel.close().syncUninterruptibly();
+        case 1, 2 -> pass(Duration.ofSeconds(random.nextInt(20)));
+        default -> {
+          if (open.isEmpty() || random.nextBoolean()) {
+            open.add(client.ask("work", 1L << random.nextInt(26)));
+          } else {
+            open.remove(random.nextInt(open.size())).close();
+          }
+        }
+      }
+      assertThat(memory.usage().reserved())
+          .isBetween(0L, CAPACITY + clients.size() * ClientMemory.FREE_BYTES);
+    }
+    while (!open.isEmpty()) {
+      assertThat(open)
+          .as("some work can go on")
+          .satisfiesAnyOf(
+              all -> assertThat(all).anyMatch(each -> !each.isWaiting()),
+              _ -> assertThat(memory.usage().waiting()).isZero());
+      open.remove(
+              open.stream()
+                  .filter(each -> !each.isWaiting())
+                  .findFirst()
+                  .map(open::indexOf)
+                  .orElse(0)
+                  .intValue())
+          .close();
+    }
+    assertThat(memory.usage()).isEqualTo(new ClientMemory.Usage(0, 0, 0, 0, 0));
+  }
+}
