@@ -22,13 +22,14 @@ node_flags=(
   -Dcom.amazon.corretto.crypto.provider.useExternalLib=true
   # Key stores exist only in memory, so a slow key derivation protects nothing.
   -Dkeystore.pkcs12.keyPbeIterationCount=1)
-# Unless the user configures the heap, it starts small and may grow to a third of the machine's or container's memory.
+# Unless the user configures the heap, it starts small and may grow to a third of the machine's or container's memory,
+# and to less of a very small one.
 # Requests and the buffers for followers and watchers die young, so the old generation hardly grows. If it grows by heap-growth
 # MB, the member triggers a collection; the collector itself would wait until the heap is at its maximum.
 # The cache needs compressed pointers, which a percentage would turn off on a very large machine.
 [[ ${KVORUM_JAVA_OPTS:-} =~ -Xm|HeapSize|NewSize|RAMPercentage|GC ]] \
   || node_flags+=(-Xms64m -XX:NewSize=40m -XX:MaxNewSize=40m -XX:SurvivorRatio=6 -XX:TargetSurvivorRatio=90
-    -XX:MinRAMPercentage=33.4 -XX:MaxRAMPercentage=33.4 -XX:+UseCompressedOops -Dkvorum.heap-growth=64 -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
+    -XX:MinRAMPercentage=30 -XX:MaxRAMPercentage=33.4 -XX:+UseCompressedOops -Dkvorum.heap-growth=64 -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
 # glibc keeps the memory that RocksDB has freed until it is trimmed.
 [[ $OSTYPE != linux-gnu* ]] || node_flags+=(-XX:TrimNativeHeapInterval=1000)
 # A short command never reaches C2. Backups need it for SHA-256 and TLS.

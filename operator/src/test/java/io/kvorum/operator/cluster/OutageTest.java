@@ -25,6 +25,6 @@ final class OutageTest {
     }
 
     assertThat(Duration.between(outage.since(), now))
-        .isBetween(Duration.ofMinutes(losses), Duration.ofMinutes(2 * losses));
+        .isBetween(Duration.ofMinutes(losses), Duration.ofMinutes(2L * losses));
   }
 }

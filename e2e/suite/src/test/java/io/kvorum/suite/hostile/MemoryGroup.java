@@ -1,5 +1,7 @@
 package io.kvorum.suite.hostile;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +52,7 @@ final class MemoryGroup implements AutoCloseable {
   /// What a program takes. Pages of files do not count: the kernel takes them back.
   static long takenMegabytes(Program program) throws IOException {
     String status = Files.readString(Path.of("/proc/" + program.pid() + "/status"));
+    assertThat(status).as("the state of the program").contains("RssAnon");
     return Long.parseLong(status.replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1")) >> 10;
   }
 

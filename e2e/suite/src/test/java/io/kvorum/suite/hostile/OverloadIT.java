@@ -251,10 +251,10 @@ final class OverloadIT {
 
   @Test
   void manySmallPuts_waitForEachOther() throws Exception {
-    try (var pod = new Pod(256)) {
+    try (var pod = new Pod(512)) {
       var kv = KVGrpc.newFutureStub(pod.channel);
       var puts =
-          Stream.generate(() -> kv.put(Demand.put("key", 8_000).build())).limit(2_000).toList();
+          Stream.generate(() -> kv.put(Demand.put("key", 8_000).build())).limit(4_000).toList();
 
       assertThat(puts).extracting(Future::get).allMatch(PutResponse::hasHeader);
     }

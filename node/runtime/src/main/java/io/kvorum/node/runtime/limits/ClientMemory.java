@@ -38,8 +38,8 @@ public final class ClientMemory {
   /// A connection is stalled if its client has not moved a tenth of its bytes for this long.
   static final long STALL_NANOS = 2_000_000_000L;
 
-  /// The heap that a process needs without clients.
-  private static final long OWN_BYTES = 24 << 20;
+  /// The heap that a process needs for its own work.
+  private static final long OWN_BYTES = 40 << 20;
 
   private static final long CHECK_MILLIS = 100;
 

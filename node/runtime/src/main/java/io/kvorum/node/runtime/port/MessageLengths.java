@@ -92,7 +92,6 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     /// Takes a frame's data, and returns how much of it is consumed already.
     int receive(ByteBuf data, boolean last) throws Http2Exception {
       hasEnded = last;
-      countUnconsumed(handler.decoder().flowController().unconsumedBytes(stream));
       if (held != null) {
         held.writeBytes(data, data.readerIndex(), data.readableBytes());
         return 0;
@@ -210,7 +209,11 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       place = new Place(ctx, stream);
       stream.setProperty(places, place);
     }
-    return padding + place.receive(data, endOfStream);
+    int consumed = place.receive(data, endOfStream);
+    if (stream.state() != Http2Stream.State.CLOSED) {
+      place.countUnconsumed(handler.decoder().flowController().unconsumedBytes(stream));
+    }
+    return padding + consumed;
   }
 
   private void refuse(ChannelHandlerContext ctx, Http2Stream stream, String why)
