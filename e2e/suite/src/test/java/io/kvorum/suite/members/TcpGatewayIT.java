@@ -63,7 +63,7 @@ final class TcpGatewayIT {
         Program.Result result = etcdctl(command).patient().run(BOUND);
         assertThat(result.exitCode()).as(result.errors()).isZero();
       }
-      assertThat(gateway.errors()).contains("deactivated endpoint");
+      gateway.awaitLine("deactivated endpoint", BOUND);
       cluster.member(0).program().kill();
       assertThat(etcdctl("get a --command-timeout=1s").run(BOUND).exitCode()).isNotZero();
       cluster.start();

@@ -35,9 +35,6 @@ public final class ClientMemory {
   /// Work is refused when it has waited this long. kube-apiserver gives its requests as long.
   public static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
-  /// A connection is stalled if its client has not moved a tenth of its bytes for this long.
-  static final long STALL_NANOS = 2_000_000_000L;
-
   /// The heap that a process needs for its own work.
   private static final long OWN_BYTES = 40 << 20;
 
@@ -233,17 +230,17 @@ public final class ClientMemory {
             });
       }
       if (!waiting.isEmpty()) {
-        closeStalled(now);
+        closeStalled();
       }
     });
     refused.forEach(Runnable::run);
   }
 
   /// Stalled connections may stay if the largest reservation fits beside them.
-  private void closeStalled(long now) {
+  private void closeStalled() {
     List<ConnectionMemory> stalled =
         connections.stream()
-            .filter(connection -> connection.stalledNanos(now) >= STALL_NANOS)
+            .filter(ConnectionMemory::isStalled)
             .sorted(Comparator.comparingLong(ConnectionMemory::inTransit).reversed())
             .toList();
     long excess =
@@ -263,9 +260,8 @@ public final class ClientMemory {
         set(connection, keptNow, unsentNow);
       }
       while (unsent + allKept() > capacity / 3 * 4 && kept + unsent > capacity / 3) {
-        long now = now();
         close(
-            Collections.max(connections, Comparator.comparingDouble(each -> each.weight(now))),
+            Collections.max(connections, Comparator.comparingDouble(ConnectionMemory::weight)),
             "no other holds as much");
       }
     });

@@ -37,6 +37,17 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Longer writes are split, so that a slow client's progress shows.
   private static final int SLICE_BYTES = 128 << 10;
 
+  /// A stall is counted in ticks of the connection's event loop, so a busy member blames no client
+  /// for its own delay.
+  static final long TICK_MILLIS = 100;
+
+  private static final int PATIENCE_TICKS = 20;
+
+  /// A client that has moved this much is not deaf. It gets time for a pause of its own.
+  private static final long PROVEN_BYTES = 8 << 20;
+
+  private static final int PROVEN_PATIENCE_TICKS = 100;
+
   private static final long RETRY_MILLIS = 10;
   private static final long KEPT_BYTES_PER_MILLI = 64 << 10;
 
@@ -59,10 +70,14 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   private long movedBytes;
 
-  /// Whether it is the client's turn to move bytes, and when it last moved a tenth of them.
-  private volatile boolean isClientsTurn;
+  private long movedInAll;
+  private boolean isTicking;
 
-  private volatile long movedNanos;
+  /// The ticks in which it was the client's turn to move bytes, since it last moved a tenth of
+  /// them.
+  private volatile int stalledTicks;
+
+  private volatile int patienceTicks = PATIENCE_TICKS;
 
   /// Guarded by the account's lock.
   long reserved;
@@ -118,19 +133,46 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Notes that the client has sent or taken bytes.
   void moved(long bytes) {
     movedBytes += bytes;
-    if (isClientsTurn && movedBytes >= (unsent + awaited) / 10) {
-      movedBytes = 0;
-      movedNanos = memory.now();
+    if (movedInAll < PROVEN_BYTES) {
+      movedInAll += bytes;
+      patienceTicks = movedInAll < PROVEN_BYTES ? PATIENCE_TICKS : PROVEN_PATIENCE_TICKS;
+    }
+    if (movedBytes >= (unsent + awaited) / 10) {
+      restartStall();
+      followStall();
+    }
+  }
+
+  private void restartStall() {
+    movedBytes = 0;
+    if (stalledTicks > 0) {
+      stalledTicks = 0;
+    }
+  }
+
+  /// A short response that is not taken keeps its request's memory.
+  private boolean isClientsTurn() {
+    return unsent + awaited >= STEP_BYTES || (unsent > 0 && arrivedRequests > 0);
+  }
+
+  private void tick() {
+    isTicking = false;
+    int ticks = stalledTicks;
+    stalledTicks = ticks + 1;
+    followStall();
+  }
+
+  private void followStall() {
+    if (!isClientsTurn()) {
+      restartStall();
+    } else if (!isTicking && stalledTicks < patienceTicks) {
+      isTicking = true;
+      var _ = schedule(this::tick, TICK_MILLIS);
     }
   }
 
   private void changed() {
-    // A short response that is not taken keeps its request's memory.
-    if (isClientsTurn != (unsent + awaited >= STEP_BYTES || (unsent > 0 && arrivedRequests > 0))) {
-      movedBytes = 0;
-      movedNanos = memory.now();
-      isClientsTurn = !isClientsTurn;
-    }
+    followStall();
     if (Math.abs(kept - lastKept) >= STEP_BYTES
         || Math.abs(unsent - lastUnsent) >= STEP_BYTES
         || (unsent == 0 && lastUnsent > 0)) {
@@ -213,15 +255,13 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return reserved + reportedUnsent;
   }
 
-  long stalledNanos(long now) {
-    return isClientsTurn ? now - movedNanos : 0;
+  boolean isStalled() {
+    return stalledTicks >= patienceTicks;
   }
 
   /// How much closing this connection would help. What a client is taking leaves by itself.
-  double weight(long now) {
-    return reportedKept
-        + reportedUnsent
-            * Math.clamp(10.0 * stalledNanos(now) / ClientMemory.STALL_NANOS, 0.01, 10);
+  double weight() {
+    return reportedKept + reportedUnsent * Math.max(0.01, 4.0 * stalledTicks / patienceTicks);
   }
 
   /// Bypasses the handlers, which would wait for the streams to end.

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +31,7 @@ final class ClientMemoryTest {
     final ArrayDeque<ChannelPromise> unread = new ArrayDeque<>();
 
     Client() {
+      channel.freezeTime();
       memory.open(channel);
       connection = ConnectionMemory.of(channel);
       clients.add(this);
@@ -62,6 +64,14 @@ final class ClientMemoryTest {
 
   private void pass(Duration time) {
     nowNanos += time.toNanos();
+    for (long tick = Math.min(200, time.toMillis() / ConnectionMemory.TICK_MILLIS);
+        tick > 0;
+        tick--) {
+      for (Client client : clients) {
+        client.channel.advanceTimeBy(ConnectionMemory.TICK_MILLIS, TimeUnit.MILLISECONDS);
+        client.channel.runPendingTasks();
+      }
+    }
     List<Runnable> due = List.copyOf(checks);
     checks.clear();
     due.forEach(Runnable::run);
@@ -110,6 +120,26 @@ final class ClientMemoryTest {
     assertThat(events).containsExactly("waiter");
     assertThat(deaf.channel.isOpen()).isFalse();
     assertThat(reading.channel.isOpen()).isTrue();
+  }
+
+  @Test
+  void busyMember_blamesNoClient_andAProvenOneMayPause() {
+    Client proven = new Client().send(8 * MEBIBYTE);
+    proven.read(Integer.MAX_VALUE);
+    proven.send(7 * MEBIBYTE);
+    Client fresh = new Client().send(7 * MEBIBYTE);
+    new Client().ask("waiter", 12 * MEBIBYTE);
+
+    // The event loop gets no turn in this time.
+    nowNanos += Duration.ofSeconds(30).toNanos();
+    pass(Duration.ZERO);
+    assertThat(fresh.channel.isOpen()).isTrue();
+
+    pass(Duration.ofSeconds(9));
+    assertThat(fresh.channel.isOpen()).isFalse();
+    assertThat(proven.channel.isOpen()).isTrue();
+    pass(Duration.ofSeconds(2));
+    assertThat(events).containsExactly("waiter");
   }
 
   @Test
