@@ -42,8 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("store")
 final class WideWritesIT {
 
-  /// Their values, twice, are about a member's heap of 256 MiB.
-  private static final int KEYS = 120;
+  /// Their values, twice, are more than a member's heap of 256 MiB.
+  private static final int KEYS = 160;
 
   /// One in so many keys is attached to the lease.
   private static final int ATTACHED = 4;
@@ -72,7 +72,8 @@ final class WideWritesIT {
       var whole = new Deletions(client, false);
 
       var reading = TxnRequest.newBuilder().addSuccess(put("beside", ByteString.EMPTY, 0));
-      // The answer is twice the heap. Many more ranges would be refused before they are applied.
+      // The answer is over twice the heap. Many more ranges would be refused before they are
+      // applied.
       for (int i = 0; i < 4; i++) {
         reading.addSuccess(RequestOp.newBuilder().setRequestRange(all()));
       }
