@@ -72,8 +72,8 @@ final class Crowd implements AutoCloseable {
     return new Crowd(
         host,
         demand,
-        Demand.Protocol.values()[random.nextInt(3)],
-        Pace.values()[random.nextInt(4)],
+        List.of(Demand.Protocol.values()).get(random.nextInt(3)),
+        List.of(Pace.values()).get(random.nextInt(4)),
         connections,
         Math.min(times, (30 << 20) / (1 + demand.request().getSerializedSize())));
   }

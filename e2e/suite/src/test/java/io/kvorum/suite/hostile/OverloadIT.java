@@ -308,7 +308,7 @@ final class OverloadIT {
   static IntStream limits() {
     String chosen =
         System.getProperty(
-            "suite.overload.megabytes", Effort.wanted() == Effort.SOAK ? "256,1024,2048" : "256");
+            "suite.overload.megabytes", Effort.wanted() == Effort.SOAK ? "256,1024,2048" : "512");
     return Stream.of(chosen.split(",", -1)).mapToInt(Integer::parseInt);
   }
 
