@@ -1,7 +1,6 @@
 package io.kvorum.node.runtime.port;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
@@ -13,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 /// Limits how much output a connection encrypts in one turn of its event loop. The rest waits here
 /// until the other connections have had their turn, so a large response does not delay their watch
 /// events. [TimeSlices] does the same for input.
-///
-/// The next turn begins when the socket has taken this one, so no backlog exists in both forms.
 ///
 /// Waiting bytes count against the channel's writability. HTTP/2 therefore holds back further data,
 /// and can still put a small response between the frames of a large one.
@@ -41,16 +38,15 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
 
   private void writeSlice(ChannelHandlerContext ctx, ByteBuf slice, ChannelPromise promise) {
     if (waiting != null) {
-      waiting.add(slice, promise.unvoid());
+      waiting.add(slice, promise);
       return;
     }
     written += slice.readableBytes();
     if (written >= TURN_BYTES) {
       waiting = new PendingWriteQueue(ctx);
-      ctx.write(slice, promise.unvoid()).addListener(_ -> scheduleTurn(ctx));
-    } else {
-      var _ = ctx.write(slice, promise);
+      scheduleTurn(ctx);
     }
+    var _ = ctx.write(slice, promise);
   }
 
   /// A plain task would run before the loop polls the other connections; a scheduled one runs
@@ -65,15 +61,14 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
       return;
     }
     written = 0;
-    ChannelFuture last = null;
     while (written < TURN_BYTES && queue.current() instanceof ByteBuf slice) {
       written += slice.readableBytes();
-      last = queue.removeAndWrite();
+      var _ = queue.removeAndWrite();
     }
-    if (written < TURN_BYTES || last == null) {
+    if (written < TURN_BYTES) {
       waiting = null;
     } else {
-      last.addListener(_ -> scheduleTurn(ctx));
+      scheduleTurn(ctx);
     }
     ctx.flush();
   }
