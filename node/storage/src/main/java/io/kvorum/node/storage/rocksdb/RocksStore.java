@@ -90,6 +90,9 @@ public final class RocksStore implements KvStore {
       new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
   private final ReadOptions persisted = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
   private final RocksReader latest;
+  private final AtomicLong backgroundErrors = new AtomicLong();
+  private final AtomicBoolean isMerging = new AtomicBoolean();
+  private volatile long mergeLimitBytes;
 
   private RocksStore(
       RocksOptions options,
@@ -320,14 +323,46 @@ public final class RocksStore implements KvStore {
     return events.merges.get();
   }
 
-  /// Starts no merge that needs more disk space than this. It would take the space of a flush.
+  /// Starts no merge that needs more disk space than this. It would take the space of a flush. If
+  /// that has stopped a merge since the last call, smaller ones are tried in the background.
   public void limitMerges(long bytes) {
     users.enter();
     try {
       options.limitMerges(bytes);
+      mergeLimitBytes = bytes;
+      long errors = db.getLongProperty("rocksdb.background-errors");
+      if (errors != backgroundErrors.getAndSet(errors) && isMerging.compareAndSet(false, true)) {
+        Thread.ofPlatform().name("small-merges").daemon().start(this::mergeInPieces);
+      }
+    } catch (RocksDBException e) {
+      throw failed("ask for failed merges", e);
     } finally {
       users.leave();
     }
+  }
+
+  private void mergeInPieces() {
+    if (!users.maybeEnter()) {
+      return;
+    }
+    try {
+      for (ColumnFamilyHandle family : families) {
+        SmallMerges.run(db, family, this::maybeMakeRoomForMerge, events::merged);
+      }
+    } catch (RocksDBException e) {
+      var _ = failed("merge a file", e);
+    } finally {
+      isMerging.set(false);
+      users.leave();
+    }
+  }
+
+  private boolean maybeMakeRoomForMerge(long bytes) {
+    boolean fits = bytes <= mergeLimitBytes && !users.isEnding();
+    if (fits) {
+      events.beforeWriting.accept(bytes);
+    }
+    return fits;
   }
 
   /// Estimates the disk space of the current versions of a range of keys, flushed or not.
@@ -517,6 +552,10 @@ public final class RocksStore implements KvStore {
 
     @Override
     public void onCompactionCompleted(RocksDB db, CompactionJobInfo info) {
+      merged();
+    }
+
+    void merged() {
       merges.incrementAndGet();
       filesChanged.set(true);
     }

@@ -78,6 +78,10 @@ final class UseCount {
     return true;
   }
 
+  boolean isEnding() {
+    return count.get() >= ENDED;
+  }
+
   long now() {
     return count.get() & (ENDED - 1);
   }

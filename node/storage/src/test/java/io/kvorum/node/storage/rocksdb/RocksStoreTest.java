@@ -87,6 +87,40 @@ final class RocksStoreTest {
     store.close();
   }
 
+  @Test
+  void deletedRows_leaveADiskThatHasNoRoomForOneLargeMerge() {
+    RocksStore store =
+        RocksStore.open(
+            folder.resolve("db"), RocksFixture.SMALL.onDisk(64 << 20, _ -> {}), _ -> {});
+    store.limitMerges(1);
+    var random = new SplittableRandom(1);
+    KvStore.Batch deletions = store.newBatch();
+    for (int file = 0; file < 6; file++) {
+      KvStore.Batch batch = store.newBatch();
+      for (int row = 0; row < 8; row++) {
+        var value = new byte[100_000];
+        random.nextBytes(value);
+        batch.put(Space.VERSIONS, bytes(file + "/" + row), value);
+        deletions.delete(Space.VERSIONS, bytes(file + "/" + row));
+      }
+      store.write(batch);
+      store.flush();
+    }
+    store.write(deletions);
+    store.flush();
+    // A file of deletions is merged soon, but with all the files that it covers.
+    assertThat(store.bytesOnDisk()).isGreaterThan(4_800_000);
+
+    Await.until(
+        "the rows are gone",
+        Duration.ofMinutes(1),
+        () -> {
+          store.limitMerges(4_500_000);
+          return store.bytesOnDisk() < 100_000;
+        });
+    store.close();
+  }
+
   private int tableFiles() {
     return Objects.requireNonNull(
             folder.resolve("db").toFile().list((_, name) -> name.endsWith(".sst")))
