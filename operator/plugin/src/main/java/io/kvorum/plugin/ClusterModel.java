@@ -54,6 +54,7 @@ final class ClusterModel {
     ObservedMember member() {
       return new ObservedMember(
           first.name(),
+          first.uid(),
           first.serial(),
           first.seed(),
           first.createdAt(),
@@ -258,6 +259,7 @@ final class ClusterModel {
 
   private ObservedMember announced(Step.CreateStoreMember create) {
     return new ObservedMember(
+        create.member(),
         create.member(),
         create.serial(),
         create.seed(),

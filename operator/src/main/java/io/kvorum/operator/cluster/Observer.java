@@ -270,6 +270,7 @@ public final class Observer {
     String created = stored.getMetadata().getCreationTimestamp();
     return new ObservedMember(
         stored.getMetadata().getName(),
+        stored.getMetadata().getUid(),
         serial(stored),
         stored.getSpec().seed(),
         created == null ? Instant.EPOCH : Instant.parse(created),

@@ -122,8 +122,9 @@ public final class StepExecutor {
           create(settings, ClusterObjects.record(settings, create));
       case Step.UpdateMemberState save -> save(namespace, view, save);
       case Step.UpdateOperationStatus save -> save(namespace, save, view.observed().now());
-      case Step.DeleteStoreMember(var name, var _) ->
-          delete(client.resources(StoreMember.class).inNamespace(namespace).withName(name));
+      case Step.DeleteStoreMember(var name, var uid, var _) ->
+          delete(
+              client.resources(StoreMember.class).inNamespace(namespace).withName(name), name, uid);
       case Step.CreateVolume(var name, var bytes, var scheme, var _) ->
           create(settings, ClusterObjects.volume(settings, name, bytes, scheme));
       case Step.ExpandVolume(var name, var bytes, var _) -> grow(namespace, name, bytes);
@@ -327,11 +328,6 @@ public final class StepExecutor {
     return there != null && ClusterObjects.isOwned(settings, there)
         ? delete(service, name, there.getMetadata().getUid())
         : new StepOutcome.Nothing();
-  }
-
-  private static StepOutcome delete(Resource<?> resource) {
-    resource.delete();
-    return new StepOutcome.Made();
   }
 
   /// Deletes the object only if it has the observed UID, so a recreated object is kept. The cache

@@ -252,7 +252,7 @@ public final class RecordRules {
     if (member.pod() instanceof PodState.Present pod && !pod.terminating()) {
       return DataSafety.withoutPod(member, pod, reason);
     }
-    return new Step.DeleteStoreMember(member.name(), reason);
+    return new Step.DeleteStoreMember(member.name(), member.uid(), reason);
   }
 
   private static Stream<Step> strays(Situation s) {

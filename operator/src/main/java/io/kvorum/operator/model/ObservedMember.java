@@ -5,6 +5,7 @@ import java.time.Instant;
 /// A member that has a StoreMember, with the state of its Pod, its volume and its process.
 public record ObservedMember(
     String name,
+    String uid,
     int serial,
     boolean seed,
     Instant createdAt,

@@ -170,7 +170,7 @@ public sealed interface Step {
       String member, StoreMemberRecord before, StoreMemberRecord record, String reason)
       implements Step {}
 
-  record DeleteStoreMember(String member, String reason) implements Step {}
+  record DeleteStoreMember(String member, String uid, String reason) implements Step {}
 
   /// The claim records the scheme of the member's peer URL, in case the StoreMember is lost.
   record CreateVolume(String member, long bytes, Scheme peerScheme, String reason)

@@ -289,7 +289,7 @@ public final class RecoveryRules {
     Stream<Step> records =
         s.observed().members().stream()
             .filter(member -> member.serial() < first)
-            .map(member -> new Step.DeleteStoreMember(member.name(), reason));
+            .map(member -> new Step.DeleteStoreMember(member.name(), member.uid(), reason));
     Stream<Step> volumes =
         s.observed().leftovers().volumes().keySet().stream()
             .filter(name -> s.naming().serial(name).orElse(first) < first)

@@ -47,6 +47,7 @@ final class BuggyPlanners {
             m.pod() instanceof PodState.Present pod
                 ? new ObservedMember(
                     m.name(),
+                    m.uid(),
                     m.serial(),
                     m.seed(),
                     m.createdAt(),
@@ -77,7 +78,15 @@ final class BuggyPlanners {
   private static ObservedMember with(
       ObservedMember m, StoreMemberRecord record, ReadResult<VolumeState> volume) {
     return new ObservedMember(
-        m.name(), m.serial(), m.seed(), m.createdAt(), record, m.pod(), volume, m.health());
+        m.name(),
+        m.uid(),
+        m.serial(),
+        m.seed(),
+        m.createdAt(),
+        record,
+        m.pod(),
+        volume,
+        m.health());
   }
 
   static ObservedMember asIfItStayed(ObservedMember m) {

@@ -737,6 +737,7 @@ public final class ClusterSimulation {
   private ObservedMember member(String name, Recorded recorded) {
     return new ObservedMember(
         name,
+        recorded.uid(),
         recorded.serial(),
         recorded.seed(),
         recorded.createdAt(),
@@ -862,7 +863,9 @@ public final class ClusterSimulation {
       case Step.CreateStoreMember create -> create(create);
       case Step.UpdateMemberState save -> save(save);
       case Step.UpdateOperationStatus save -> save(save);
-      case Step.DeleteStoreMember(var name, var _) -> kubernetes.records.remove(name);
+      case Step.DeleteStoreMember(var name, var uid, var _) ->
+          kubernetes.records.computeIfPresent(
+              name, (_, there) -> there.uid().equals(uid) ? null : there);
       case Step.CreateVolume create -> create(create);
       case Step.ExpandVolume(var name, var bytes, var _) -> growVolume(name, bytes);
       case Step.DeleteVolume(var name, var uid, var _) -> deleteVolume(name, uid);
@@ -974,7 +977,8 @@ public final class ClusterSimulation {
       volume.peerScheme = Scheme.of(save.record().peerUrl());
     }
     kubernetes.records.put(
-        save.member(), new Recorded(old.serial(), old.seed(), old.createdAt(), save.record()));
+        save.member(),
+        new Recorded(old.uid(), old.serial(), old.seed(), old.createdAt(), save.record()));
   }
 
   private void save(Step.UpdateOperationStatus save) {
@@ -1008,7 +1012,11 @@ public final class ClusterSimulation {
     kubernetes.records.put(
         create.member(),
         new Recorded(
-            create.serial(), create.seed(), now, StoreMemberRecord.announced(create.peerUrl())));
+            kubernetes.newUid(),
+            create.serial(),
+            create.seed(),
+            now,
+            StoreMemberRecord.announced(create.peerUrl())));
   }
 
   private void create(Step.CreatePod create, Map<String, Pod> pods) {

@@ -137,7 +137,8 @@ final class FakeKubernetes {
   }
 
   /// A StoreMember.
-  record Recorded(int serial, boolean seed, Instant createdAt, StoreMemberRecord record) {}
+  record Recorded(
+      String uid, int serial, boolean seed, Instant createdAt, StoreMemberRecord record) {}
 
   final TreeMap<String, Pod> pods = new TreeMap<>();
   final TreeMap<String, Volume> volumes = new TreeMap<>();

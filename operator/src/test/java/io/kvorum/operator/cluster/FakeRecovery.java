@@ -119,6 +119,7 @@ final class FakeRecovery {
     Pod pod = fencedPods.getOrDefault(name, kubernetes.pods.get(name));
     return new ObservedMember(
         name,
+        name,
         world.desired.naming().serial(name).orElseThrow(),
         true,
         Instant.EPOCH,

@@ -187,15 +187,6 @@ final class FaultScenario {
     if (world.desired.replicas() == 0) {
       world.scale(3);
     }
-    // The operator never bootstraps on a volume that it is told to adopt. So the owner deletes one
-    // that has lost its StoreMember before it got any data.
-    if (!world.store.formed()
-        && !world.recoveries.mustRestore
-        && world.kubernetes.records.isEmpty()
-        && !world.kubernetes.clusterRecord.bootstrapped()) {
-      world.kubernetes.pods.clear();
-      world.kubernetes.volumes.clear();
-    }
     world.decide(StorageSpec.ExistingVolumes.ADOPT);
     world.kubernetes.unplaceable.clear();
     world.kubernetes.refused.clear();
@@ -434,6 +425,7 @@ final class FaultScenario {
       members.add(
           new ObservedMember(
               member.name(),
+              member.uid(),
               member.serial(),
               member.seed(),
               member.createdAt(),

@@ -302,6 +302,7 @@ final class PlanScript {
       members.add(
           new ObservedMember(
               name,
+              name,
               naming.serial(name).orElseThrow(),
               line.containsKey("seed"),
               ago(line.getOrDefault("age", "60m")),

@@ -349,6 +349,7 @@ final class PlannerSimulationTest {
       noIds.add(
           new ObservedMember(
               m.name(),
+              m.uid(),
               m.serial(),
               m.seed(),
               m.createdAt(),
@@ -434,7 +435,15 @@ final class PlannerSimulationTest {
 
   static ObservedMember with(ObservedMember m, MemberHealth health) {
     return new ObservedMember(
-        m.name(), m.serial(), m.seed(), m.createdAt(), m.record(), m.pod(), m.volume(), health);
+        m.name(),
+        m.uid(),
+        m.serial(),
+        m.seed(),
+        m.createdAt(),
+        m.record(),
+        m.pod(),
+        m.volume(),
+        health);
   }
 
   static ObservedState with(

@@ -183,6 +183,14 @@ final class RecoverySimulationTest {
 
   private static ObservedMember withPod(ObservedMember m, PodState pod) {
     return new ObservedMember(
-        m.name(), m.serial(), m.seed(), m.createdAt(), m.record(), pod, m.volume(), m.health());
+        m.name(),
+        m.uid(),
+        m.serial(),
+        m.seed(),
+        m.createdAt(),
+        m.record(),
+        pod,
+        m.volume(),
+        m.health());
   }
 }

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 final class RejectedStepsTest {
 
-  private static final Step STEP = new Step.DeleteStoreMember("demo-1", "it left the cluster");
+  private static final Step STEP =
+      new Step.DeleteStoreMember("demo-1", "uid", "it left the cluster");
   private static final StepOutcome CONFLICT = new StepOutcome.Conflict("it has been modified");
 
   private final RejectedSteps refusals = new RejectedSteps();

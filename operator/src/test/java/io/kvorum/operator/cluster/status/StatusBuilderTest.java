@@ -159,6 +159,7 @@ final class StatusBuilderTest {
       int serial, MemberPhase phase, PodState pod, MemberHealth health) {
     return new ObservedMember(
         "demo-" + serial,
+        "demo-" + serial,
         serial,
         serial == 1,
         Instant.EPOCH,
