@@ -73,9 +73,16 @@ enum Image {
   static Map<String, String> environment() {
     return new TreeMap<>(
         Map.of(
-            "LC_ALL", "C.UTF-8",
-            "ROCKSDB_MUSL_LIBC", "false",
-            "PATH", "/usr/local/bin:/usr/bin:/bin:/" + JAVA + "/bin"));
+            "LC_ALL",
+            "C.UTF-8",
+            "MALLOC_MMAP_THRESHOLD_",
+            "4194304",
+            "MALLOC_TRIM_THRESHOLD_",
+            "1048576",
+            "ROCKSDB_MUSL_LIBC",
+            "false",
+            "PATH",
+            "/usr/local/bin:/usr/bin:/bin:/" + JAVA + "/bin"));
   }
 
   /// The last part of its repository's name.
