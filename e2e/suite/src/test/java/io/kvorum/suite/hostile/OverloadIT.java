@@ -144,6 +144,13 @@ final class OverloadIT {
           .sum();
     }
 
+    /// The last connections that the member has closed, and why.
+    String closings() {
+      List<String> lines =
+          member.program().errors().lines().filter(line -> line.contains("closing the")).toList();
+      return lines.reversed().stream().limit(20).collect(Collectors.joining("\n", "\n", ""));
+    }
+
     /// All clients leave, and the member must have given back all that it held for them.
     void requireRecovery() throws IOException {
       while (!crowds.isEmpty()) {
@@ -342,7 +349,7 @@ final class OverloadIT {
       String last = "seed %d, beside %s".formatted(seed, pod.crowds);
       polite.endNanos = System.nanoTime();
       for (Future<Void> done : work) {
-        assertThat(done).as(last).succeedsWithin(BOUND);
+        assertThat(done).as(() -> last + pod.closings()).succeedsWithin(BOUND);
       }
       pod.requireRecovery();
       System.out.printf(

@@ -55,6 +55,9 @@ public final class ClientMemory {
   /// The same reservations, oldest first.
   private final LinkedHashSet<Reservation> waiting = new LinkedHashSet<>();
 
+  /// Those of them that are too large beside what connections keep just now. They hold up nobody.
+  private final LinkedHashSet<Reservation> parked = new LinkedHashSet<>();
+
   private long reserved;
   private long unsent;
   private long kept;
@@ -175,15 +178,24 @@ public final class ClientMemory {
     Invariant.check(connection.reserved >= 0, "memory is given back once", bytes);
   }
 
+  /// Whether a reservation would be too large even if all other clients left.
+  synchronized boolean isEverTooLarge(long bytes) {
+    return bytes > Math.max(capacity - allKept() + kept, capacity / 4) / 8 * 7;
+  }
+
   void enqueue(Reservation reservation) {
     if (!reservation.connection.isGone) {
       waiting.add(reservation);
-      line.add(reservation.connection, reservation);
+      if (reservation.leastBytes() > largest()) {
+        parked.add(reservation);
+      } else {
+        line.add(reservation.connection, reservation);
+      }
     }
   }
 
   void dequeue(Reservation reservation) {
-    if (waiting.remove(reservation)) {
+    if (waiting.remove(reservation) && !parked.remove(reservation)) {
       line.cancel(reservation.connection, reservation);
     }
   }
@@ -228,6 +240,13 @@ public final class ClientMemory {
               dequeue(overdue);
               refused.add(refusal);
             });
+      }
+      for (Reservation large : List.copyOf(parked)) {
+        if (large.leastBytes() <= largest() || now - large.sinceNanos() >= MAX_WAIT.toNanos()) {
+          large.waitedForRoom = large.leastBytes() > largest();
+          parked.remove(large);
+          line.add(large.connection, large);
+        }
       }
       if (!waiting.isEmpty()) {
         closeStalled();

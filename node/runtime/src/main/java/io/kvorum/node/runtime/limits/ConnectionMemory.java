@@ -16,6 +16,7 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +69,9 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// The reservations of requests that have arrived, and whose streams are open.
   private int arrivedRequests;
 
+  /// The part of `kept` that is no reason to close this connection.
+  private final AtomicLong excused = new AtomicLong();
+
   private long movedBytes;
 
   private long movedInAll;
@@ -116,6 +120,10 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   public void keep(long bytes) {
     kept += bytes;
     changed();
+  }
+
+  void excuse(long bytes) {
+    excused.addAndGet(bytes);
   }
 
   /// Counts reserved memory that the client has yet to fill. A negative number ends that.
@@ -261,7 +269,9 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// How much closing this connection would help. What a client is taking leaves by itself.
   double weight() {
-    return reportedKept + reportedUnsent * Math.max(0.01, 4.0 * stalledTicks / patienceTicks);
+    return reportedKept
+        - excused.get()
+        + reportedUnsent * Math.max(0.01, 4.0 * stalledTicks / patienceTicks);
   }
 
   /// Bypasses the handlers, which would wait for the streams to end.

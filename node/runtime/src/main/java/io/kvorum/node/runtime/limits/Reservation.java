@@ -39,7 +39,11 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   private volatile boolean isKnownToAccount;
   private long sinceNanos;
 
-  private record Wait(long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {}
+  /// Whether other clients have left too little room for as long as work waits.
+  volatile boolean waitedForRoom;
+
+  private record Wait(
+      long leastBytes, long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {}
 
   Reservation(ConnectionMemory connection) {
     this.connection = connection;
@@ -62,7 +66,8 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
 
   /// Whether waiting is of no use, because the work would not fit even alone.
   public boolean isTooLarge() {
-    return needed > Math.min(MAX_BYTES, memory.largest());
+    return needed > MAX_BYTES
+        || (waitedForRoom ? needed > memory.largest() : memory.isEverTooLarge(needed));
   }
 
   public boolean isWaiting() {
@@ -128,7 +133,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
 
   /// Like [#await], for work that has not fitted and whose whole size is unknown.
   public void awaitMore(Runnable onTurn, @Nullable Runnable onDeadline) {
-    await(Math.max(GROWTH * needed, MAX_STEP_BYTES), onTurn, onDeadline);
+    await(new Wait(needed, Math.max(GROWTH * needed, MAX_STEP_BYTES), onTurn, onDeadline));
   }
 
   /// Gives back what it has, and waits for this many bytes, or for the most that one piece of work
@@ -137,12 +142,16 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   ///
   /// @param onDeadline runs after [ClientMemory#MAX_WAIT]; null to wait without a deadline
   public void await(long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {
+    await(new Wait(0, bytes, onTurn, onDeadline));
+  }
+
+  private void await(Wait next) {
     needed = 0;
     isKnownToAccount = true;
     memory.change(() -> {
       giveBack();
       if (!closed) {
-        wait = new Wait(bytes, onTurn, onDeadline);
+        wait = next;
         sinceNanos = memory.now();
         memory.enqueue(this);
       }
@@ -194,6 +203,10 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
 
   long wanted() {
     return Objects.requireNonNull(wait).bytes();
+  }
+
+  long leastBytes() {
+    return Objects.requireNonNull(wait).leastBytes();
   }
 
   long sinceNanos() {

@@ -16,9 +16,13 @@ public final class Upload {
   private final ConnectionMemory connection;
   private @Nullable Reservation reservation;
   private @Nullable Future<?> expiry;
+  private @Nullable Future<?> pardon;
   private long length;
   private long kept;
   private long awaited;
+
+  /// The part of `kept` that is the member's fault, because it is slow to answer.
+  private long excused;
 
   public Upload(ConnectionMemory connection) {
     this.connection = connection;
@@ -82,13 +86,30 @@ public final class Upload {
   private void expire() {
     long bytes = length;
     release();
+    excuse(bytes);
     keep(bytes);
+    pardon = connection.schedule(() -> excuse(0), ClientMemory.MAX_WAIT.toMillis());
+  }
+
+  private void excuse(long bytes) {
+    connection.excuse(bytes - excused);
+    excused = bytes;
+  }
+
+  /// The received bytes that are counted here already.
+  public long reservedBytes() {
+    return reservation == null ? 0 : length;
   }
 
   /// Gives the memory back. The next request can follow.
   public void release() {
     length = 0;
     keep(0);
+    if (pardon != null) {
+      pardon.cancel(false);
+      pardon = null;
+      excuse(0);
+    }
     if (reservation != null) {
       expect(0);
       reservation.close();

@@ -182,8 +182,9 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     }
 
     private void countUnconsumed(long bytes) {
-      ConnectionMemory.of(ctx.channel()).keep(bytes - unconsumed);
-      unconsumed = bytes;
+      long uncounted = Math.max(0, bytes - upload.reservedBytes());
+      ConnectionMemory.of(ctx.channel()).keep(uncounted - unconsumed);
+      unconsumed = uncounted;
     }
 
     void close() {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// The account, with a clock and checks that the test drives.
@@ -93,6 +94,41 @@ final class ClientMemoryTest {
     }
 
     assertThat(events).containsExactly("first", "small", "a", "modest", "b");
+  }
+
+  @Test
+  void workThatFitsOnlyWhenOthersLeave_waits_andHoldsUpNobody() {
+    var crowd = new Client();
+    crowd.connection.keep(CAPACITY);
+    Reservation large = new Client().connection.reservation();
+    assertThat(large.maybeTake(8 * MEBIBYTE)).isFalse();
+    assertThat(large.isTooLarge()).isFalse();
+    large.awaitMore(() -> events.add("large"), null);
+    new Client().ask("modest", MEBIBYTE);
+    pass(Duration.ofSeconds(1));
+    assertThat(events).containsExactly("modest");
+
+    crowd.channel.close().syncUninterruptibly();
+    pass(Duration.ofSeconds(1));
+
+    assertThat(events).containsExactly("modest", "large");
+  }
+
+  @Test
+  void overdraft_sparesALargeRequest_thatTheMemberIsSlowToAnswer() {
+    var patient = new Client();
+    var upload = new Upload(patient.connection);
+    assertThat(upload.mayRead(MEBIBYTE, () -> {}, () -> {})).isTrue();
+    upload.arrived(MEBIBYTE);
+    upload.completed();
+    pass(Duration.ofSeconds(20));
+
+    List<Client> crowd = Stream.generate(Client::new).limit(100).toList();
+    crowd.forEach(client -> client.connection.keep(MEBIBYTE / 4));
+    pass(Duration.ZERO);
+
+    assertThat(crowd).anyMatch(client -> !client.channel.isOpen());
+    assertThat(patient.channel.isOpen()).isTrue();
   }
 
   @Test
