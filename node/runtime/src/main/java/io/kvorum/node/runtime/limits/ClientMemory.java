@@ -8,10 +8,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +36,9 @@ public final class ClientMemory {
   /// The heap that a process needs for its own work.
   private static final long OWN_BYTES = 40 << 20;
 
+  /// A connection that holds no more than this is not to blame for an overdraft.
+  private static final long MODEST_BYTES = 512 << 10;
+
   private static final long CHECK_MILLIS = 100;
 
   private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("front"));
@@ -48,7 +49,7 @@ public final class ClientMemory {
   private final ConnectionMemory own = new ConnectionMemory(this, null);
 
   /// This object's lock guards the fields below, and the reported figures of each connection.
-  private final Set<ConnectionMemory> connections = new HashSet<>();
+  private final LinkedHashSet<ConnectionMemory> connections = new LinkedHashSet<>();
 
   private final FairQueue<Reservation> line = new FairQueue<>(Reservation::wanted);
 
@@ -279,11 +280,26 @@ public final class ClientMemory {
         set(connection, keptNow, unsentNow);
       }
       while (unsent + allKept() > capacity / 3 * 4 && kept + unsent > capacity / 3) {
-        close(
-            Collections.max(connections, Comparator.comparingDouble(ConnectionMemory::weight)),
-            "no other holds as much");
+        closeHeaviestOrNewest();
       }
     });
+  }
+
+  /// If no connection holds much, there are too many. Those that were there first then stay.
+  private void closeHeaviestOrNewest() {
+    ConnectionMemory heaviest =
+        Collections.max(connections, Comparator.comparingDouble(ConnectionMemory::weight));
+    if (heaviest.weight() > MODEST_BYTES) {
+      close(heaviest, "no other holds as much");
+    } else {
+      double least = Math.min(heaviest.weight(), ConnectionMemory.STEP_BYTES);
+      close(
+          connections.reversed().stream()
+              .filter(each -> each.weight() >= least)
+              .findFirst()
+              .orElse(heaviest),
+          "it is the newest of too many");
+    }
   }
 
   private void set(ConnectionMemory connection, long keptNow, long unsentNow) {

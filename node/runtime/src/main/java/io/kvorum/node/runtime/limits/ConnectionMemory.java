@@ -33,7 +33,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
       AttributeKey.valueOf(ConnectionMemory.class, "memory");
 
   /// Smaller changes are not reported, so that most requests avoid the shared lock.
-  private static final long STEP_BYTES = 16 << 10;
+  static final long STEP_BYTES = 16 << 10;
 
   /// Longer writes are split, so that a slow client's progress shows.
   private static final int SLICE_BYTES = 128 << 10;

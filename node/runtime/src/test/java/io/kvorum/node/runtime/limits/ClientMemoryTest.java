@@ -132,6 +132,20 @@ final class ClientMemoryTest {
   }
 
   @Test
+  void overdraft_byManySmallConnections_closesTheNewest() {
+    var early = new Client();
+    early.connection.keep(MEBIBYTE / 4);
+
+    List<Client> crowd = Stream.generate(Client::new).limit(200).toList();
+    var probe = new Client();
+    crowd.forEach(client -> client.connection.keep(MEBIBYTE / 8));
+    pass(Duration.ZERO);
+
+    assertThat(crowd.getLast().channel.isOpen()).isFalse();
+    assertThat(List.of(early, crowd.getFirst(), probe)).allMatch(client -> client.channel.isOpen());
+  }
+
+  @Test
   void work_isRefusedOnlyAfterItsDeadline() {
     new Client().ask("holder", CAPACITY);
     new Client().ask("waiter", MEBIBYTE);
