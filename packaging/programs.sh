@@ -84,7 +84,7 @@ run() {
   fi
   # RocksDB would start a shell to detect the C library. The native code in lib/ is built for glibc.
   ! compgen -G "$folder/lib/librocksdbjni-linux*.so" >/dev/null || export ROCKSDB_MUSL_LIBC=false
-  # glibc raises both limits after each large value, and then keeps megabytes at the end of each of its many arenas.
-  export MALLOC_TRIM_THRESHOLD_=1048576 MALLOC_MMAP_THRESHOLD_=4194304
+  # After large values glibc would keep megabytes in each of eight arenas per core, which no trimming gives back.
+  export MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072
   exec "$java/bin/java" "${arguments[@]}" "$@"
 }

@@ -7,7 +7,7 @@
 FROM scratch AS store
 ARG TARGETARCH
 COPY store-${TARGETARCH}/ /
-ENV LC_ALL=C.UTF-8 MALLOC_MMAP_THRESHOLD_=4194304 MALLOC_TRIM_THRESHOLD_=1048576 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
+ENV LC_ALL=C.UTF-8 MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
 USER 0:0
 EXPOSE 2379 2380
 WORKDIR /var/lib/etcd
@@ -16,7 +16,7 @@ ENTRYPOINT ["/opt/kvorum/java/bin/java", "@/opt/kvorum/node.args"]
 FROM scratch AS operator
 ARG TARGETARCH
 COPY operator-${TARGETARCH}/ /
-ENV LC_ALL=C.UTF-8 MALLOC_MMAP_THRESHOLD_=4194304 MALLOC_TRIM_THRESHOLD_=1048576 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
+ENV LC_ALL=C.UTF-8 MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=131072 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
 USER 65532:65532
 WORKDIR /tmp
 ENTRYPOINT ["/opt/kvorum/java/bin/java", "@/opt/kvorum/operator.args"]

@@ -75,10 +75,8 @@ enum Image {
         Map.of(
             "LC_ALL",
             "C.UTF-8",
-            "MALLOC_MMAP_THRESHOLD_",
-            "4194304",
-            "MALLOC_TRIM_THRESHOLD_",
-            "1048576",
+            "MALLOC_ARENA_MAX", "2",
+            "MALLOC_MMAP_THRESHOLD_", "131072",
             "ROCKSDB_MUSL_LIBC",
             "false",
             "PATH",
