@@ -8,7 +8,7 @@ export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sb
 # Programs as command:Debian package.
 smoke_tools=(etcdctl:etcd-client)
 all_tools=("${smoke_tools[@]}" etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
-  script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git)
+  script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git patronictl:python3-etcd patronictl:patroni)
 
 # get_tools COMMAND:PACKAGE...: a program that cannot be had is named, and its tests are skipped later.
 get_tools() {

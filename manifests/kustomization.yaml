@@ -8,5 +8,6 @@ resources:
   - charts/kvorum/files/crds/storemembers.kvorum.io.yaml
   - charts/kvorum/files/crds/storeoperations.kvorum.io.yaml
   - charts/kvorum/files/crds/storestates.kvorum.io.yaml
+  - charts/kvorum/files/crds/storeusers.kvorum.io.yaml
   - rbac.yaml
   - operator.yaml

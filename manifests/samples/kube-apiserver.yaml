@@ -15,6 +15,7 @@
 #   volumes:
 #     - {name: store, secret: {secretName: control-plane-client-app}}
 #
+# With spec.auth it needs a StoreUser with root: true instead, or it may not compact. See docs/use/applications.md.
 # Connect to the Service, not to members: a member that is replaced gets a new name.
 # kube-apiserver reads ca.crt only when it starts. Restart it when the certificate authority changes.
 apiVersion: kvorum.io/v1beta1

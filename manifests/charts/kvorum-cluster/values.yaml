@@ -20,6 +20,11 @@ spec:
       # -- `Retain`: an uninstall keeps the volumes. **With `Delete` it deletes the data.**
       whenDeleted: Retain
 
+# -- Authentication: the fields of `kubectl explain kvc.spec.auth`. `{enabled: true}` turns it on, with a generated password for root.
+auth: {}
+# -- StoreUsers, by name. Each has the fields of `kubectl explain kvu.spec`, apart from `clusterRef`.
+users: {}
+
 networkPolicy:
   # -- Create a NetworkPolicy that admits only other members, the operator, `clients` and `scrapers`.
   enabled: false

@@ -47,8 +47,10 @@ rbac:
     access: All
     # -- With `Named`: the StoreClusters whose certificates the operator manages.
     clusters: []
-    # -- With `Named`: your own Secrets that a `secretRef` refers to. The operator only reads them.
+    # -- With `Named`: your own Secrets with certificates or passwords. The operator only reads them.
     sources: []
+    # -- With `Named`: the Secrets that the operator writes for StoreUsers.
+    users: []
 
 serviceAccount:
   # -- Create the operator's ServiceAccount.

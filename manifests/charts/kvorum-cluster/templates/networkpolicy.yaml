@@ -10,7 +10,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
     # The other members, and the operator. The operator uses the peer port to check the members' certificates.
-    - ports: [{port: 2379, protocol: TCP}, {port: 2380, protocol: TCP}]
+    - ports: [{port: 2379, protocol: TCP}, {port: 2380, protocol: TCP}, {port: 2382, protocol: TCP}]
       from:
         - podSelector:
             matchLabels:
@@ -23,7 +23,7 @@ spec:
               app.kubernetes.io/name: kvorum
               app.kubernetes.io/component: operator
     # The Jobs that make backups.
-    - ports: [{port: 2379, protocol: TCP}]
+    - ports: [{port: 2379, protocol: TCP}, {port: 2382, protocol: TCP}]
       from:
         - podSelector:
             matchLabels:

@@ -1,4 +1,7 @@
 {{- $spec := deepCopy .Values.spec }}
+{{- with .Values.auth }}
+{{- $_ := set $spec "auth" (mergeOverwrite (default dict $spec.auth) .) }}
+{{- end }}
 {{- $_ := set $spec "version" (default .Chart.AppVersion $spec.version) -}}
 apiVersion: kvorum.io/v1beta1
 kind: StoreCluster

@@ -17,8 +17,12 @@
 - apiGroups: [kvorum.io]
   resources: [storeoperations]
   verbs: [get, list, watch, patch, delete]
+# StoreUsers. Patch is needed for the finalizer of keysWhenDeleted: Delete.
 - apiGroups: [kvorum.io]
-  resources: [storeclusters/status, storeoperations/status]
+  resources: [storeusers]
+  verbs: [list, watch, patch]
+- apiGroups: [kvorum.io]
+  resources: [storeclusters/status, storeoperations/status, storeusers/status]
   verbs: [update]
 # StoreBackups and their schedules. Patch is needed for the finalizer of whenDeleted: Delete, and for the copy of a backup's status.
 - apiGroups: [kvorum.io]
@@ -55,7 +59,7 @@
   verbs: [list, create]
 {{- $secrets := .Values.rbac.secrets }}
 {{- if eq $secrets.access "All" }}
-# TLS Secrets, by name.
+# The Secrets of certificates and users, by name.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, create, update{{ $delete }}]
@@ -69,11 +73,14 @@
   verbs: [get, update{{ $delete }}]
   resourceNames:
     {{- range $cluster := $secrets.clusters }}
-    {{- range list "peer-ca" "peer-members" "peer-bundle" "peer-cert-manager" "client-ca" "client-members" "client-bundle" "client-cert-manager" "client-app" }}
+    {{- range list "peer-ca" "peer-members" "peer-bundle" "peer-cert-manager" "client-ca" "client-members" "client-bundle" "client-cert-manager" "client-app" "root" "operator" "backup" }}
     - {{ $cluster }}-{{ . }}
     {{- end }}
     {{- else }}
     {{- fail "rbac.secrets.clusters is empty: with rbac.secrets.access=Named, list the names of your StoreClusters" }}
+    {{- end }}
+    {{- range $secrets.users }}
+    - {{ . }}
     {{- end }}
 {{- with $secrets.sources }}
 - apiGroups: [""]
@@ -82,8 +89,8 @@
   resourceNames: {{ toJson . }}
 {{- end }}
 {{- end }}
-{{- if and (ne $secrets.access "Named") (or $secrets.clusters $secrets.sources) }}
-{{- fail "rbac.secrets.clusters and rbac.secrets.sources have no effect: set rbac.secrets.access=Named" }}
+{{- if and (ne $secrets.access "Named") (or $secrets.clusters $secrets.sources $secrets.users) }}
+{{- fail "rbac.secrets.clusters, sources and users have no effect: set rbac.secrets.access=Named" }}
 {{- end }}
 {{- if and .Values.rbac.certManager (ne $secrets.access "None") }}
 - apiGroups: [cert-manager.io]

@@ -34,7 +34,7 @@ spec:
         - {port: 5353, protocol: UDP}
         - {port: 5353, protocol: TCP}
     # Members. The operator uses the peer port to check their certificates.
-    - ports: [{port: 2379, protocol: TCP}, {port: 2380, protocol: TCP}]
+    - ports: [{port: 2379, protocol: TCP}, {port: 2380, protocol: TCP}, {port: 2382, protocol: TCP}]
       to:
         - podSelector:
             matchExpressions: [{key: kvorum.io/cluster, operator: Exists}]

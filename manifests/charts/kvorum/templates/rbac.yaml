@@ -46,7 +46,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [kvorum.io]
-    resources: [storeclusters, storemembers, storestates, storeoperations, storebackups, storebackupschedules]
+    resources: [storeclusters, storemembers, storestates, storeoperations, storebackups, storebackupschedules, storeusers]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -59,7 +59,7 @@ metadata:
 rules:
   # The `edit` role can already create Pods and read Secrets, so this is no privilege escalation.
   - apiGroups: [kvorum.io]
-    resources: [storeclusters, storeoperations, storebackups, storebackupschedules]
+    resources: [storeclusters, storeoperations, storebackups, storebackupschedules, storeusers]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [kvorum.io]
     resources: [storeclusters/scale]

@@ -54,19 +54,6 @@ spec:
             description: The backup to make. Only whenDeleted and ttlSecondsAfterFinished
               can be changed.
             properties:
-              authSecretRef:
-                description: Secret with the keys username and password of a user
-                  with the role root. It is needed if the store has authentication
-                  enabled and asks for no client certificates.
-                properties:
-                  name:
-                    description: Name of the object.
-                    maxLength: 253
-                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                    type: string
-                required:
-                - name
-                type: object
               clusterRef:
                 description: The StoreCluster to back up. It must be in the same namespace.
                 properties:
@@ -313,9 +300,7 @@ spec:
                 delete it and create another
               rule: self.clusterRef == oldSelf.clusterRef && self.type == oldSelf.type
                 && self.destination == oldSelf.destination && has(self.job) == has(oldSelf.job)
-                && (!has(self.job) || self.job == oldSelf.job) && has(self.authSecretRef)
-                == has(oldSelf.authSecretRef) && (!has(self.authSecretRef) || self.authSecretRef
-                == oldSelf.authSecretRef)
+                && (!has(self.job) || self.job == oldSelf.job)
           status:
             default:
               observedGeneration: -1

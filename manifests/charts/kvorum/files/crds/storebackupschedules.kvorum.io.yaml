@@ -57,19 +57,6 @@ spec:
           spec:
             description: When backups are made, and how long they are kept.
             properties:
-              authSecretRef:
-                description: Secret with the keys username and password of a user
-                  with the role root. It is needed if the store has authentication
-                  enabled and asks for no client certificates.
-                properties:
-                  name:
-                    description: Name of the object.
-                    maxLength: 253
-                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                    type: string
-                required:
-                - name
-                type: object
               clusterRef:
                 description: The StoreCluster to back up. It must be in the same namespace.
                 properties:

@@ -54,6 +54,72 @@ spec:
           spec:
             description: Desired state of the cluster.
             properties:
+              auth:
+                description: 'Authentication. Default: the operator leaves it as it
+                  is, which for a new cluster is off.'
+                properties:
+                  enabled:
+                    default: true
+                    description: Whether clients must authenticate. An edit restarts
+                      no member.
+                    type: boolean
+                  rootPasswordSecretRef:
+                    description: 'Where root''s password comes from. Changing the
+                      Secret changes the password. Default: it is generated. Either
+                      way it is in the Secret NAME-root.'
+                    properties:
+                      key:
+                        default: password
+                        description: Key that holds the password.
+                        maxLength: 253
+                        pattern: ^[-._A-Za-z0-9]+$
+                        type: string
+                      name:
+                        description: Name of the Secret.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  tenants:
+                    description: Other namespaces that may have StoreUsers of this
+                      cluster.
+                    items:
+                      properties:
+                        namespace:
+                          description: Name of the namespace.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        prefix:
+                          description: Its users can reach only keys with this prefix.
+                            It must not overlap that of another tenant.
+                          maxLength: 256
+                          minLength: 1
+                          type: string
+                        quotaBytes:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: 'Its users'' writes are refused when the keys
+                            under the prefix take this much. It needs the engine Kvorum.
+                            Default: no limit.'
+                          minimum: 1.0
+                          pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                          x-kubernetes-int-or-string: true
+                      required:
+                      - namespace
+                      - prefix
+                      type: object
+                    maxItems: 1000
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
+                x-kubernetes-validations:
+                - message: tenants need authentication; without it each could read
+                    the others' keys
+                  rule: self.enabled || !has(self.tenants)
               bootstrap:
                 description: 'The data that a new cluster starts with. It is ignored
                   once the cluster is bootstrapped. Default: none.'
@@ -1057,10 +1123,12 @@ spec:
                         type: string
                       clientAuth:
                         default: Required
-                        description: Whether clients must present a certificate. It
-                          has no effect when source is None.
+                        description: Whether clients must present a certificate, may,
+                          or are not asked for one. It has no effect when source is
+                          None.
                         enum:
                         - Required
+                        - Optional
                         - None
                         type: string
                       extraDNSNames:
@@ -1219,6 +1287,9 @@ spec:
             - message: config.quotaBackendBytes must be less than storage.size; remove
                 it to get a quota that follows the size
               rule: '!has(self.config.quotaBackendBytes) || quantity(string(self.config.quotaBackendBytes)).isLessThan(quantity(string(self.storage.size)))'
+            - message: upstream etcd has no optional client certificates; choose Required
+                or None
+              rule: self.engine != 'Etcd' || self.tls.client.clientAuth != 'Optional'
           status:
             default:
               observedGeneration: -1

@@ -16,6 +16,7 @@ public final class Api {
   static final String DURATION = "^([0-9]{1,5}(h|m|s|ms)){1,4}$";
 
   static final String OBJECT_NAME = "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$";
+  static final String NAMESPACE = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
   static final String CLUSTER_ID = "^[0-9a-f]{1,16}$";
   static final String TIME_ZONE = "^[A-Za-z][A-Za-z0-9_+/-]*$";
 

@@ -25,6 +25,7 @@ public enum Reason implements ApiName {
   DISK_NEARLY_FULL,
   CERTIFICATES_ROTATING,
   AWAITING_APPLICATIONS,
+  CONFIGURING_AUTH,
   TLS_DISABLED,
   RECOVERED,
   ACKNOWLEDGED,
@@ -110,6 +111,13 @@ public enum Reason implements ApiName {
   MEMBER_RETURNED,
   NO_VOLUME,
   NEW_VOLUME_LOST,
+
+  // StoreUsers, and spec.auth.
+  INVALID_SECRET,
+  INVALID_TENANT,
+  INVALID_USER,
+  NOT_ALLOWED,
+  USER_EXISTS,
 
   // Backups and schedules.
   BACKED_UP,

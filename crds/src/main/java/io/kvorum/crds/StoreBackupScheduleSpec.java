@@ -24,9 +24,6 @@ public record StoreBackupScheduleSpec(
         BackupDestination destination,
     @JsonPropertyDescription("Customizes the Jobs, on top of the StoreCluster's spec.job.")
         @Nullable JobSpec job,
-    @JsonPropertyDescription(
-            "Secret with the keys username and password of a user with the role root. It is needed if the store has authentication enabled and asks for no client certificates.")
-        @Nullable ObjectRef authSecretRef,
     @Required
         @Size(max = 128)
         @Pattern(CRON)

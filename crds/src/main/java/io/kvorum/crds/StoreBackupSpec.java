@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 @ApiType
 @ValidationRule(
     value =
-        "self.clusterRef == oldSelf.clusterRef && self.type == oldSelf.type && self.destination == oldSelf.destination && has(self.job) == has(oldSelf.job) && (!has(self.job) || self.job == oldSelf.job) && has(self.authSecretRef) == has(oldSelf.authSecretRef) && (!has(self.authSecretRef) || self.authSecretRef == oldSelf.authSecretRef)",
+        "self.clusterRef == oldSelf.clusterRef && self.type == oldSelf.type && self.destination == oldSelf.destination && has(self.job) == has(oldSelf.job) && (!has(self.job) || self.job == oldSelf.job)",
     message =
         "a backup cannot be changed, except for whenDeleted and ttlSecondsAfterFinished; delete it and create another")
 public record StoreBackupSpec(
@@ -27,9 +27,6 @@ public record StoreBackupSpec(
         BackupDestination destination,
     @JsonPropertyDescription("Customizes the Jobs, on top of the StoreCluster's spec.job.")
         @Nullable JobSpec job,
-    @JsonPropertyDescription(
-            "Secret with the keys username and password of a user with the role root. It is needed if the store has authentication enabled and asks for no client certificates.")
-        @Nullable ObjectRef authSecretRef,
     @Default("Full")
         @JsonPropertyDescription(
             "Full saves the whole store in etcd's format. Delta saves the changes since the newest backup in the destination. Verified is a full backup that is made by restoring the newest backups and comparing the result with the cluster.")

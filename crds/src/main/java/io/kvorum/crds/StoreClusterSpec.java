@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
         "!has(self.config.quotaBackendBytes) || quantity(string(self.config.quotaBackendBytes)).isLessThan(quantity(string(self.storage.size)))",
     message =
         "config.quotaBackendBytes must be less than storage.size; remove it to get a quota that follows the size")
+@ValidationRule(
+    value = "self.engine != 'Etcd' || self.tls.client.clientAuth != 'Optional'",
+    message = "upstream etcd has no optional client certificates; choose Required or None")
 public record StoreClusterSpec(
     @Default("3")
         @SpecReplicas
@@ -83,6 +86,9 @@ public record StoreClusterSpec(
         @JsonPropertyDescription(
             "TLS settings. By default only traffic between members is encrypted.")
         TlsSpec tls,
+    @JsonPropertyDescription(
+            "Authentication. Default: the operator leaves it as it is, which for a new cluster is off.")
+        @Nullable AuthSpec auth,
     @Default("{}") @JsonPropertyDescription("Controls when the operator replaces a failed member.")
         FailurePolicySpec failurePolicy,
     @Size(max = 16)

@@ -30,6 +30,7 @@ public record TlsSpec(
   /// Whether clients must present a certificate.
   public enum ClientAuth implements ApiName {
     REQUIRED,
+    OPTIONAL,
     NONE
   }
 
@@ -88,7 +89,7 @@ public record TlsSpec(
           @Nullable IssuerRef issuerRef,
       @Default("Required")
           @JsonPropertyDescription(
-              "Whether clients must present a certificate. It has no effect when source is None.")
+              "Whether clients must present a certificate, may, or are not asked for one. It has no effect when source is None.")
           ClientAuth clientAuth,
       @Default("168h")
           @Pattern(Api.DURATION)

@@ -37,6 +37,7 @@ final class CrdYamlTest {
           StoreCluster.class,
           StoreMember.class,
           StoreOperation.class,
+          StoreUser.class,
           StoreBackup.class,
           StoreBackupSchedule.class,
           StoreState.class);

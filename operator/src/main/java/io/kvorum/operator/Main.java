@@ -22,6 +22,7 @@ import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.OpenShift;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.SeenRevisions;
+import io.kvorum.operator.users.UserReconciler;
 import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
@@ -156,6 +157,7 @@ public final class Main {
         new Operator(overrider -> configure(overrider.withMetrics(metrics), client, leadership));
     operator.register(reconciler, overrider -> configure(overrider, options));
     operator.register(new OperationReconciler(client), overrider -> configure(overrider, options));
+    operator.register(new UserReconciler(client), overrider -> configure(overrider, options));
     return operator;
   }
 

@@ -78,6 +78,7 @@ public final class Main {
             .addSubcommand(new SuspendCommand.Suspend(api, out))
             .addSubcommand(new SuspendCommand.Resume(api, out))
             .addSubcommand(new BackupCommand(api, out))
+            .addSubcommand(new CtlCommand(api))
             .addSubcommand(new LogsCommand(api, out))
             .addSubcommand(new ReportCommand(api, out))
             .setCaseInsensitiveEnumValuesAllowed(true)

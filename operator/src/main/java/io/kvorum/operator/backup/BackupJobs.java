@@ -29,7 +29,7 @@ final class BackupJobs {
     BackupType type = spec.type();
     CtlJob job =
         job(spec, type == BackupType.VERIFIED ? List.of("backup", "verify") : List.of("backup"));
-    job.connect(source.members(), spec.authSecretRef());
+    job.connect(source.members());
     job.flag("id", backup.getMetadata().getUid());
     job.flag("work-dir", CtlJob.WORK_DIR);
     job.flag("delta", type == BackupType.DELTA ? true : null);
@@ -69,7 +69,7 @@ final class BackupJobs {
 
   CtlJob release(ScheduleSettings schedule) {
     CtlJob job = job(schedule.run(BackupType.FULL), List.of("backup", "release"));
-    job.connect(source.members(), schedule.spec().authSecretRef());
+    job.connect(source.members());
     return job;
   }
 

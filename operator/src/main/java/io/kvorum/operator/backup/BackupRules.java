@@ -8,7 +8,6 @@ import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
-import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
@@ -125,7 +124,7 @@ final class BackupRules {
   /// Adds the object to mend to the command's own words, which know nothing of Kubernetes.
   private static BackupStep failed(StoreBackup backup, JobState.Failed failed) {
     BackupDestination destination = backup.getSpec().destination();
-    ObjectRef login = backup.getSpec().authSecretRef();
+
     Optional<Finding> before =
         ConditionList.finding(SavedStatus.of(backup).conditions(), ConditionType.READY);
     String hint =
@@ -138,11 +137,7 @@ final class BackupRules {
           case NO_SUCH_BUCKET, DESTINATION_UNAVAILABLE -> "check spec.destination";
           case DESTINATION_IN_USE ->
               "if that owner is gone for good, set spec.existingBackups to Adopt in the schedule";
-          case STORE_REFUSED ->
-              login == null
-                  ? "if the store has users, set spec.authSecretRef"
-                  : "check Secret " + login.name();
-          case STORE_UNAVAILABLE ->
+          case STORE_REFUSED, STORE_UNAVAILABLE ->
               "run kubectl kvorum status %s -n %s"
                   .formatted(cluster(backup), backup.getMetadata().getNamespace());
           case DISK_FULL -> "give the Job more room with spec.job.workVolume";

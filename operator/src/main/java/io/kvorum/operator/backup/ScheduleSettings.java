@@ -148,12 +148,6 @@ public final class ScheduleSettings {
   /// The spec of a run. It keeps its data when deleted: retention alone removes backups.
   public StoreBackupSpec run(BackupType type) {
     return new StoreBackupSpec(
-        spec.clusterRef(),
-        spec.destination(),
-        spec.job(),
-        spec.authSecretRef(),
-        type,
-        DataPolicy.RETAIN,
-        null);
+        spec.clusterRef(), spec.destination(), spec.job(), type, DataPolicy.RETAIN, null);
   }
 }

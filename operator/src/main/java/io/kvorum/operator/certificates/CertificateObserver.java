@@ -92,6 +92,36 @@ public final class CertificateObserver {
         plane -> new PlaneSecrets(client, settings, read, plane, lastChecked));
   }
 
+  /// The TLS files of a client: the CAs and, if the operator has the CA's key, a certificate.
+  ///
+  /// @param commonName empty for a certificate that names no user; null for none
+  /// @throws GeneralSecurityException if the cluster's own certificates are not there yet
+  public Map<String, String> forClient(
+      ClusterSettings settings, Certificates stored, @Nullable String commonName, Instant now)
+      throws GeneralSecurityException {
+    var of =
+        new PlaneSecrets(
+            client,
+            settings,
+            Objects.requireNonNullElseGet(secrets, () -> new Secrets(client, settings)),
+            Plane.CLIENT,
+            now);
+    boolean issues = commonName != null && of.hasApplicationSecret();
+    if (!of.bundle().missing().isEmpty()
+        || (issues && !of.secrets().isStored(of.authority().own(), null))) {
+      throw new CertificateException("the cluster's certificates are not ready");
+    }
+    if (commonName == null || !issues) {
+      return Map.of("ca.crt", of.bundle().pem("ca.crt"));
+    }
+    try {
+      return of.forClient(stored, commonName).pems();
+    } catch (CertificateException _) {
+      // Somebody has damaged the client's Secret.
+      return of.forClient(new Certificates(stored.secret(), Map.of()), commonName).pems();
+    }
+  }
+
   /// The state that can be derived without reading any Secret.
   public static CertificateState bySpec(ClusterSettings settings, List<Pod> pods) {
     return !settings.encrypts(Plane.PEER)

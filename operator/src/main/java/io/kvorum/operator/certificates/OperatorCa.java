@@ -58,12 +58,16 @@ record OperatorCa(Certificates own, Instant now) {
 
   /// Returns the stored certificate if this CA issued it for these hosts and it is not due.
   /// Otherwise issues a new one.
+  ///
+  /// @param commonName empty for a certificate that opens a connection and names no user
   Certificates issue(Certificates stored, String commonName, List<String> hosts)
       throws GeneralSecurityException {
     X500Principal name = own.chain("tls.crt").getFirst().getSubjectX500Principal();
+    var holder = new X500Principal(commonName.isEmpty() ? "O=kvorum" : "CN=" + commonName);
     if (stored.missing().isEmpty()) {
       X509Certificate leaf = stored.chain("tls.crt").getFirst();
       if (leaf.getIssuerX500Principal().equals(name)
+          && leaf.getSubjectX500Principal().equals(holder)
           && !isDue(leaf, now)
           && names(leaf).equals(names(hosts))) {
         return stored.with("ca.crt", own.pem("tls.crt"));
@@ -73,10 +77,7 @@ record OperatorCa(Certificates own, Instant now) {
     var issuer = new CertificateIssuer(name, own.privateKey());
     var subject =
         new CertificateIssuer.Subject(
-            new X500Principal("CN=" + commonName),
-            keys.getPublic(),
-            now.minus(SKEW),
-            now.plus(LEAF_VALIDITY));
+            holder, keys.getPublic(), now.minus(SKEW), now.plus(LEAF_VALIDITY));
     return filled(stored, issuer.leaf(subject, hosts), keys, own.pem("tls.crt"));
   }
 

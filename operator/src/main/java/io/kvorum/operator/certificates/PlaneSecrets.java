@@ -73,12 +73,16 @@ record PlaneSecrets(
 
   /// The applications keep their certificate until the members are known to trust its successor.
   Certificates application() throws GeneralSecurityException {
-    Certificates stored = own("app");
+    return forClient(own("app"), "app");
+  }
+
+  Certificates forClient(Certificates stored, String commonName) throws GeneralSecurityException {
     boolean mayChange =
         !stored.missing().isEmpty()
             || bundle().pem("tls.crt").equals(source().pem("tls.crt"))
             || overlapSince().isPresent();
-    return mayChange ? forApplications() : stored.with("ca.crt", bundle().pem("ca.crt"));
+    return (mayChange ? authority().issue(stored, commonName, List.of()) : stored)
+        .with("ca.crt", bundle().pem("ca.crt"));
   }
 
   /// What an overlap begins with, and where that is noted. If the operator makes no Secret for

@@ -5,17 +5,21 @@ import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.crds.MetadataSpec;
+import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -78,6 +82,7 @@ public final class Secrets {
   /// Whether the Secret has this content and this metadata.
   boolean isStored(Certificates wanted, @Nullable MetadataSpec own) throws CertificateException {
     return readOwn(wanted.secret()).equals(wanted)
+        && (!isPeerBundle(wanted) || backupPassword(wanted).isPresent())
         && get(wanted.secret())
             .filter(there -> there.getMetadata().equals(metadata(wanted.secret(), own)))
             .isPresent();
@@ -119,6 +124,16 @@ public final class Secrets {
                 .getData()
                 .put(
                     key, Base64.getEncoder().encodeToString(pem.getBytes(StandardCharsets.UTF_8))));
+    if (isPeerBundle(wanted)) {
+      secret
+          .getData()
+          .put(
+              PodTemplate.BACKUP_PASSWORD,
+              backupPassword(wanted)
+                  .orElseGet(() ->
+                      Base64.getEncoder()
+                          .encodeToString(newPassword().getBytes(StandardCharsets.UTF_8))));
+    }
     seen.put(
         wanted.secret(),
         Optional.of(
@@ -137,5 +152,20 @@ public final class Secrets {
                 .withResourceVersion(
                     get(name).map(old -> old.getMetadata().getResourceVersion()).orElse(null))
                 .build());
+  }
+
+  private boolean isPeerBundle(Certificates of) {
+    return of.secret().equals(Plane.PEER.bundle(settings.naming()));
+  }
+
+  private Optional<String> backupPassword(Certificates of) {
+    return get(of.secret()).map(there -> there.getData().get(PodTemplate.BACKUP_PASSWORD));
+  }
+
+  /// 128 random bits, in characters that need no quoting anywhere.
+  public static String newPassword() {
+    var bits = new byte[16];
+    new SecureRandom().nextBytes(bits);
+    return "k" + HexFormat.of().formatHex(bits);
   }
 }

@@ -18,10 +18,12 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreState;
+import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.kubernetes.RecentWrites;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
+import io.kvorum.operator.users.UserReconciler;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +41,7 @@ public final class Informers implements ObjectCache, RecentWrites {
           StoreMember.class,
           StoreState.class,
           StoreOperation.class,
+          StoreUser.class,
           Pod.class,
           PersistentVolumeClaim.class,
           Service.class,
@@ -65,6 +68,7 @@ public final class Informers implements ObjectCache, RecentWrites {
     sources.put(StoreMember.class, unlabelled(StoreMember.class, context));
     sources.put(StoreState.class, unlabelled(StoreState.class, context));
     sources.put(StoreOperation.class, unlabelled(StoreOperation.class, context));
+    sources.put(StoreUser.class, unlabelled(StoreUser.class, context));
     if (watchesNodes) {
       sources.put(Node.class, nodes(context));
     }
@@ -83,6 +87,9 @@ public final class Informers implements ObjectCache, RecentWrites {
   }
 
   private static <T extends HasMetadata> Set<ResourceID> clusterOf(T object) {
+    if (object instanceof StoreUser user) {
+      return Set.of(UserReconciler.clusterOf(user));
+    }
     String cluster =
         switch (object) {
           case StoreMember member -> member.getSpec().clusterRef().name();
@@ -114,6 +121,13 @@ public final class Informers implements ObjectCache, RecentWrites {
             .withSecondaryToPrimaryMapper(_ -> Set.of())
             .build(),
         context);
+  }
+
+  /// The StoreUsers of a cluster, in all namespaces.
+  List<StoreUser> users(ResourceID cluster) {
+    return source(StoreUser.class)
+        .list(user -> UserReconciler.clusterOf(user).equals(cluster))
+        .toList();
   }
 
   @Override

@@ -18,13 +18,16 @@ import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Decision;
+import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.SeenRevisions;
+import io.kvorum.operator.users.ManagedUsers;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Arrays;
@@ -77,6 +80,7 @@ final class ManagedCluster implements AutoCloseable {
   private final CertificateObserver certificates;
   private final Observer observer;
   private final StepExecutor executor;
+  private final ManagedUsers users;
   private final RejectedSteps refusals = new RejectedSteps();
 
   /// Kept while the spec is the same, because it caches the desired state.
@@ -98,6 +102,9 @@ final class ManagedCluster implements AutoCloseable {
         new Observer(
             client, shared.informers(), new MemberCalls(client, stores), applied, shared.clock());
     this.executor = new StepExecutor(client, stores, shared.informers(), applied, certificates);
+    this.users = new ManagedUsers(client, stores, certificates, shared.informers(), shared.clock());
+    users.resume(cluster);
+    stores.logInWith(() -> users.logins(settings));
   }
 
   boolean manages(StoreCluster cluster) {
@@ -114,7 +121,11 @@ final class ManagedCluster implements AutoCloseable {
     Step step = decision.step();
     StepOutcome outcome =
         refusals.record(step, executor.perform(settings, view, step), shared.clock().instant());
-    var result = new StepResult(decision, outcome, stores.takeAccessDenied().orElse(null));
+    // After a step the observation is out of date, and the next one may be urgent.
+    boolean usersWait = !(outcome instanceof StepOutcome.Made) && users.sync(ofUsers(view));
+    var result =
+        new StepResult(
+            decision, outcome, stores.takeAccessDenied().orElse(null), users.finding(settings));
     StoreClusterStatus before = cluster.getStatus();
     StoreClusterStatus status =
         StatusBuilder.of(cluster, settings, observed, view.details(), result);
@@ -131,7 +142,25 @@ final class ManagedCluster implements AutoCloseable {
     if (!canWait && !report(cluster, status, save)) {
       return WHILE_WAITING;
     }
-    return isStarting(observed, step) ? WHILE_STARTING : pause(step, outcome);
+    return usersWait || isStarting(observed, step) ? WHILE_STARTING : pause(step, outcome);
+  }
+
+  private ManagedUsers.Cluster ofUsers(ClusterView view) {
+    ObservedState observed = view.observed();
+    MemberEndpoint leader =
+        observed.members().stream()
+            .filter(member ->
+                member.health() instanceof MemberHealth.Up up
+                    && up.leaderId().equals(up.memberId()))
+            .findFirst()
+            .map(member -> view.endpoints().get(member.name()))
+            .orElse(null);
+    return new ManagedUsers.Cluster(
+        settings,
+        shared.informers().users(id),
+        shared.informers().list(Pod.class, settings.naming()),
+        leader,
+        observed.certificates().authorities());
   }
 
   private ClusterView observe(StoreCluster cluster) {

@@ -16,7 +16,8 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
 import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.JobSpec;
-import io.kvorum.crds.ObjectRef;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Scheme;
@@ -24,6 +25,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPatch;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.store.MemberEndpoint;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -135,7 +137,9 @@ public final class CtlJob {
         s3.addressingStyle() == BackupDestination.AddressingStyle.PATH ? true : null);
     flag("s3-kms-key", s3.kmsKeyID());
     for (String key : List.of("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")) {
-      variable(key, s3.credentialsSecretRef(), key);
+      if (s3.credentialsSecretRef() != null) {
+        variable(key, s3.credentialsSecretRef().name(), key, false);
+      }
     }
     if (s3.caSecretRef() != null) {
       mountSecret("s3-ca", s3.caSecretRef().name(), S3_CA_MOUNT, List.of("ca.crt"));
@@ -143,27 +147,40 @@ public final class CtlJob {
     }
   }
 
-  /// Adds the endpoints of these members, and the certificate and password that they ask for.
-  public void connect(List<String> members, @Nullable ObjectRef login) {
+  /// Adds the endpoints of these members, and the credentials for backups.
+  public void connect(List<String> members) {
     Naming naming = settings.naming();
+    boolean byAdminPort = settings.hasAdminPort();
     Scheme scheme = settings.scheme(Plane.CLIENT);
     flag(
         "endpoints",
         members.stream()
-            .map(each -> naming.clientUrl(each, scheme))
+            .map(each -> byAdminPort ? naming.adminUrl(each) : naming.clientUrl(each, scheme))
             .collect(Collectors.joining(",")));
-    if (scheme == Scheme.HTTPS) {
-      mountSecret(
-          "client-tls",
-          Plane.CLIENT.bundle(naming),
-          CLIENT_TLS_MOUNT,
-          MemberEndpoint.Certificates.KEYS);
-      flag("cacert", CLIENT_TLS_MOUNT + "/ca.crt");
+    String own = naming.secretOf(BuiltInUser.BACKUP);
+    if (byAdminPort) {
+      trust(Plane.PEER.bundle(naming), List.of("ca.crt"));
+      flag("user", BuiltInUser.BACKUP.username());
+      variable("ETCDCTL_PASSWORD", Plane.PEER.bundle(naming), PodTemplate.BACKUP_PASSWORD, false);
+      return;
+    }
+    if (settings.requiresClientCertificates()) {
+      // Only its own CA gives the operator a certificate other than the members'.
+      boolean hasOwn = settings.tls(Plane.CLIENT).source() == TlsSpec.Source.OPERATOR;
+      trust(hasOwn ? own : Plane.CLIENT.bundle(naming), MemberEndpoint.Certificates.KEYS);
       flag("cert", CLIENT_TLS_MOUNT + "/tls.crt");
       flag("key", CLIENT_TLS_MOUNT + "/tls.key");
+    } else if (scheme == Scheme.HTTPS) {
+      trust(Plane.CLIENT.bundle(naming), List.of("ca.crt"));
     }
-    variable("ETCDCTL_USER", login, "username");
-    variable("ETCDCTL_PASSWORD", login, "password");
+    // The operator may have no right to make that Secret.
+    variable("ETCDCTL_USER", own, "username", true);
+    variable("ETCDCTL_PASSWORD", own, "password", true);
+  }
+
+  private void trust(String secret, List<String> keys) {
+    mountSecret("client-tls", secret, CLIENT_TLS_MOUNT, keys);
+    flag("cacert", CLIENT_TLS_MOUNT + "/ca.crt");
   }
 
   /// Mounts a claim that the operator chose, such as a member's.
@@ -249,16 +266,14 @@ public final class CtlJob {
         .toList();
   }
 
-  private void variable(String name, @Nullable ObjectRef secret, String key) {
-    if (secret != null) {
-      variables.add(
-          new EnvVarBuilder()
-              .withName(name)
-              .withNewValueFrom()
-              .withNewSecretKeyRef(key, secret.name(), null)
-              .endValueFrom()
-              .build());
-    }
+  private void variable(String name, String secret, String key, boolean isOptional) {
+    variables.add(
+        new EnvVarBuilder()
+            .withName(name)
+            .withNewValueFrom()
+            .withNewSecretKeyRef(key, secret, isOptional ? true : null)
+            .endValueFrom()
+            .build());
   }
 
   private void mountSecret(String name, @Nullable String secret, String path, List<String> keys) {

@@ -34,6 +34,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -129,11 +130,17 @@ public final class MemberCalls implements MemberStatusSource {
         String name = pod.getMetadata().getName();
         boolean https = "https".equals(PodMapper.annotation(pod, Labels.CLIENT_SCHEME));
         try {
-          MemberEndpoint.Certificates tls =
-              https ? secrets.read(PodTemplate.secret(pod, Plane.CLIENT).orElseThrow()) : null;
           endpoints.put(
               name,
-              new MemberEndpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
+              adminEndpoint(settings, secrets, pod)
+                  .orElseGet(() ->
+                      new MemberEndpoint(
+                          address,
+                          Naming.CLIENT_PORT,
+                          settings.naming().host(name),
+                          https
+                              ? secrets.read(PodTemplate.secret(pod, Plane.CLIENT).orElseThrow())
+                              : null)));
         } catch (KubernetesClientException e) {
           silent.put(
               name, new StatusOutcome.Silent(ApiRejection.messageOf(e).orElseThrow(() -> e)));
@@ -141,6 +148,26 @@ public final class MemberCalls implements MemberStatusSource {
       }
     }
     return endpoints;
+  }
+
+  /// Without the peers' certificate, the client port is the better chance.
+  private static Optional<MemberEndpoint> adminEndpoint(
+      ClusterSettings settings, Secrets secrets, Pod pod) {
+    try {
+      return PodTemplate.secret(pod, Plane.PEER)
+          .filter(_ -> MemberArguments.hasAdminPort(pod))
+          .map(secrets::read)
+          .filter(tls -> tls.missing().isEmpty())
+          .map(tls ->
+              new MemberEndpoint(
+                  pod.getStatus().getPodIP(),
+                  Naming.ADMIN_PORT,
+                  settings.naming().host(pod.getMetadata().getName()),
+                  tls));
+    } catch (KubernetesClientException e) {
+      var _ = ApiRejection.messageOf(e).orElseThrow(() -> e);
+      return Optional.empty();
+    }
   }
 
   /// Gets the member list from the leader or, failing that, from a voter that has a leader.

@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import java.util.Locale;
 import java.util.OptionalInt;
 
 /// The names of a cluster's objects. A member, its StoreMember, its Pod and its volume claim are
@@ -8,6 +9,7 @@ public record Naming(String cluster, String namespace) {
 
   public static final int PEER_PORT = 2380;
   public static final int CLIENT_PORT = 2379;
+  public static final int ADMIN_PORT = 2382;
 
   public String member(int serial) {
     return cluster + "-" + serial;
@@ -16,6 +18,11 @@ public record Naming(String cluster, String namespace) {
   /// The Job that fills a new member's volume.
   public static String restoreJob(String member) {
     return member + "-restore";
+  }
+
+  /// The Secret of a user that the cluster has for itself.
+  public String secretOf(BuiltInUser user) {
+    return cluster + "-" + user.name().toLowerCase(Locale.ROOT);
   }
 
   public String peerService() {
@@ -41,6 +48,10 @@ public record Naming(String cluster, String namespace) {
 
   public String clientUrl(String member, Scheme scheme) {
     return scheme.text() + "://" + host(member) + ":" + CLIENT_PORT;
+  }
+
+  public String adminUrl(String member) {
+    return "https://" + host(member) + ":" + ADMIN_PORT;
   }
 
   /// Whether the peer URL is one this operator gave to the member, under either scheme.

@@ -26,10 +26,9 @@ public enum Plane {
     return secret(naming, "bundle");
   }
 
-  /// The CN of the members' certificate. The operator presents the client plane's certificate, and
-  /// only root may change membership when authentication is enabled.
+  /// The CN of the members' certificate. It is no user's name, so a server's key has no rights.
   public String commonName() {
-    return this == CLIENT ? "root" : "member";
+    return this == CLIENT ? BuiltInUser.RESERVED + "member" : "member";
   }
 
   /// Puts the plane's field before a message.

@@ -335,10 +335,32 @@ public final class ClusterSettings {
     return encrypts(plane) ? Scheme.HTTPS : Scheme.HTTP;
   }
 
-  /// Whether connections on the plane must present a client certificate.
+  /// Whether members verify the certificates of those who connect on the plane.
   public boolean asksForCertificates(Plane plane) {
     return encrypts(plane)
-        && (plane == Plane.PEER || spec.tls().client().clientAuth() == TlsSpec.ClientAuth.REQUIRED);
+        && (plane == Plane.PEER || spec.tls().client().clientAuth() != TlsSpec.ClientAuth.NONE);
+  }
+
+  /// Whether even a client with a password needs a certificate.
+  public boolean requiresClientCertificates() {
+    return encrypts(Plane.CLIENT)
+        && spec.tls().client().clientAuth() == TlsSpec.ClientAuth.REQUIRED;
+  }
+
+  /// Whether the operator and the Jobs have a port of their own, which depends on no user.
+  public boolean hasAdminPort() {
+    return !runsEtcd() && encrypts(Plane.PEER);
+  }
+
+  public boolean wantsAuth() {
+    return spec.auth() != null && spec.auth().enabled();
+  }
+
+  /// The URL at which applications in any namespace reach the cluster.
+  public String clientUrl() {
+    return "%s://%s.%s.svc:%d"
+        .formatted(
+            scheme(Plane.CLIENT).text(), clientService(), naming.namespace(), Naming.CLIENT_PORT);
   }
 
   /// The DNS names that the members' certificate must include.

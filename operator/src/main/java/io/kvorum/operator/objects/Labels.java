@@ -62,6 +62,15 @@ public final class Labels {
   /// On a StoreBackup: the name of the schedule that created it.
   public static final String SCHEDULE = "kvorum.io/schedule";
 
+  /// On the Secret of a StoreUser: that object's name.
+  public static final String USER = "kvorum.io/user";
+
+  /// On the Secret of a user: when its credentials took the place of others.
+  public static final String ROTATED_AT = "kvorum.io/rotated-at";
+
+  /// Delays the deletion of a StoreUser until its keys are deleted.
+  public static final String KEYS_FINALIZER = "kvorum.io/keys";
+
   /// Delays the deletion of a StoreCluster until the operator has applied the retention policy.
   public static final String FINALIZER = "kvorum.io/volumes";
 

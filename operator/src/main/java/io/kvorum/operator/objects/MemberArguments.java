@@ -25,6 +25,9 @@ public final class MemberArguments {
 
   private static final String LISTEN_TO_PEERS = "--listen-peer-urls=";
 
+  private static final String LISTEN_TO_ADMIN =
+      "--listen-admin-urls=https://0.0.0.0:" + Naming.ADMIN_PORT;
+  private static final String AWAIT_AUTH = "--await-auth=true";
   private static final String QUOTA = "--quota-backend-bytes=";
 
   private final ClusterSettings settings;
@@ -130,6 +133,13 @@ public final class MemberArguments {
       flags.add("--peer-key-file=" + at + "tls.key");
       flags.add("--peer-trusted-ca-file=" + at + "ca.crt");
       flags.add("--peer-client-cert-auth=true");
+      if (settings.hasAdminPort()) {
+        flags.add(LISTEN_TO_ADMIN);
+        flags.add("--backup-password-file=" + at + PodTemplate.BACKUP_PASSWORD);
+        if (settings.wantsAuth()) {
+          flags.add(AWAIT_AUTH);
+        }
+      }
     }
     if (hasFiles(Plane.CLIENT)) {
       String at = PodTemplate.TLS_MOUNT + "client/";
@@ -138,6 +148,9 @@ public final class MemberArguments {
       if (settings.asksForCertificates(Plane.CLIENT)) {
         flags.add("--trusted-ca-file=" + at + "ca.crt");
         flags.add("--client-cert-auth=true");
+        if (!settings.requiresClientCertificates()) {
+          flags.add("--client-cert-optional=true");
+        }
       }
     }
     return flags;
@@ -196,6 +209,20 @@ public final class MemberArguments {
     return pod.getSpec().getContainers().stream()
         .flatMap(container -> container.getArgs().stream())
         .anyMatch(argument -> argument.startsWith(LISTEN_TO_PEERS + Scheme.HTTPS.text()));
+  }
+
+  public static boolean hasAdminPort(Pod pod) {
+    return has(pod, LISTEN_TO_ADMIN);
+  }
+
+  /// Whether the Pod refuses clients until authentication has been enabled or disabled once.
+  public static boolean awaitsAuth(Pod pod) {
+    return has(pod, AWAIT_AUTH);
+  }
+
+  private static boolean has(Pod pod, String flag) {
+    return pod.getSpec().getContainers().stream()
+        .anyMatch(container -> container.getArgs().contains(flag));
   }
 
   /// The quota that the Pod's member runs with; 0 if its arguments do not tell.

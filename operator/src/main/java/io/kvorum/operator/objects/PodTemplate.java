@@ -2,6 +2,7 @@ package io.kvorum.operator.objects;
 
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
+import io.fabric8.kubernetes.api.model.ContainerPortBuilder;
 import io.fabric8.kubernetes.api.model.KeyToPath;
 import io.fabric8.kubernetes.api.model.LocalObjectReference;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
@@ -40,6 +41,10 @@ public final class PodTemplate {
   public static final String DATA_VOLUME = "data";
   public static final String DATA_MOUNT = "/var/lib/kvorum";
   public static final String DATA_DIR = DATA_MOUNT + "/data";
+
+  /// The key of the peer bundle with which Jobs log in on the admin port.
+  public static final String BACKUP_PASSWORD = "backup-password";
+
   static final String TLS_MOUNT = "/etc/kvorum/tls/";
   static final int METRICS_PORT = 2381;
   static final String STATE_KEY = "initial-cluster-state";
@@ -207,6 +212,14 @@ public final class PodTemplate {
         .withName("metrics")
         .withContainerPort(METRICS_PORT)
         .endPort()
+        .addAllToPorts(
+            settings.hasAdminPort()
+                ? List.of(
+                    new ContainerPortBuilder()
+                        .withName("admin")
+                        .withContainerPort(Naming.ADMIN_PORT)
+                        .build())
+                : List.of())
         .withTerminationMessagePolicy("FallbackToLogsOnError")
         .withResources(settings.spec().resources())
         .withVolumeMounts(mounts())
@@ -245,7 +258,13 @@ public final class PodTemplate {
               .withName(name)
               .withNewSecret()
               .withSecretName(plane.bundle(settings.naming()))
-              .withItems(TLS_KEYS.stream().map(key -> new KeyToPath(key, null, key)).toList())
+              .withItems(
+                  Stream.concat(
+                          TLS_KEYS.stream(),
+                          Stream.of(BACKUP_PASSWORD)
+                              .filter(_ -> plane == Plane.PEER && settings.hasAdminPort()))
+                      .map(key -> new KeyToPath(key, null, key))
+                      .toList())
               .endSecret()
               .build());
     }

@@ -4,18 +4,27 @@ import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthRoleListRequest;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DefragmentRequest;
@@ -55,6 +64,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +107,15 @@ public final class AdminClient implements AutoCloseable {
           "etcdserver: user name not found",
           "etcdserver: permission denied");
 
+  private static final Set<String> STALE_TOKEN =
+      Set.of("etcdserver: invalid auth token", "etcdserver: revision of auth store is old");
+
+  private static final Metadata.Key<String> TOKEN = key("token");
+
+  /// A password that is refused is tried again after this time, because each try costs a member
+  /// much.
+  private static final long LOGIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   /// One thread serves all clusters.
   private static final EventLoopGroup LOOP =
       new MultiThreadIoEventLoopGroup(
@@ -108,6 +127,9 @@ public final class AdminClient implements AutoCloseable {
   private final SpaceMemory memory =
       new SpaceMemory(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
   private @Nullable String accessDenied;
+  private Supplier<List<AuthenticateRequest>> logins = List::of;
+  private volatile @Nullable String token;
+  private long nextLoginNanos = System.nanoTime();
 
   /// The result of a Status call: a reply, or the reason why there is none.
   public sealed interface StatusOutcome {
@@ -119,6 +141,11 @@ public final class AdminClient implements AutoCloseable {
   /// `revisions` receives the revisions in the replies to [#statuses].
   public AdminClient(SeenRevisions revisions) {
     this.revisions = revisions;
+  }
+
+  /// Sets the passwords to try, in order, when a client port refuses a call.
+  public void logInWith(Supplier<List<AuthenticateRequest>> passwords) {
+    logins = passwords;
   }
 
   public SpaceMemory memory() {
@@ -143,8 +170,8 @@ public final class AdminClient implements AutoCloseable {
         outcomes.put(name, new StatusOutcome.Silent(String.valueOf(e.getMessage())));
       }
     });
-    calls.forEach(
-        (name, call) -> outcomes.put(name, await(endpoints.getOrDefault(name, NOWHERE), call)));
+    calls.forEach((name, call) ->
+        outcomes.put(name, await(endpoints.getOrDefault(name, NOWHERE), call, true)));
     return outcomes;
   }
 
@@ -171,11 +198,15 @@ public final class AdminClient implements AutoCloseable {
         Runnable::run);
   }
 
-  private StatusOutcome await(MemberEndpoint endpoint, ListenableFuture<StatusReply> call) {
+  private StatusOutcome await(
+      MemberEndpoint endpoint, ListenableFuture<StatusReply> call, boolean mayLogIn) {
     try {
       return new StatusOutcome.Replied(call.get(2 * DEADLINE_MILLIS, TimeUnit.MILLISECONDS));
     } catch (ExecutionException e) {
       Status status = Status.fromThrowable(e);
+      if (mayLogIn && maybeLogIn(endpoint, status)) {
+        return await(endpoint, askStatus(endpoint), false);
+      }
       noteFailure(endpoint, status);
       return new StatusOutcome.Silent(why(status));
     } catch (TimeoutException e) {
@@ -376,11 +407,81 @@ public final class AdminClient implements AutoCloseable {
   }
 
   private <T> T call(MemberEndpoint endpoint, String operation, Function<ManagedChannel, T> call) {
-    try {
-      return call.apply(channel(endpoint));
-    } catch (StatusRuntimeException e) {
-      noteFailure(endpoint, e.getStatus());
-      throw new StoreException(operation, endpoint, why(e.getStatus()));
+    for (boolean mayLogIn = true; ; mayLogIn = false) {
+      try {
+        return call.apply(channel(endpoint));
+      } catch (StatusRuntimeException e) {
+        if (!mayLogIn || !maybeLogIn(endpoint, e.getStatus())) {
+          noteFailure(endpoint, e.getStatus());
+          throw new StoreException(operation, endpoint, why(e.getStatus()));
+        }
+      }
+    }
+  }
+
+  /// Calls any unary method. It allows time for hashing a password.
+  public <Q, S> S call(MemberEndpoint endpoint, MethodDescriptor<Q, S> method, Q request) {
+    return call(
+        endpoint,
+        String.valueOf(method.getBareMethodName()),
+        channel -> unary(channel, method, request));
+  }
+
+  private static <Q, S> S unary(ManagedChannel channel, MethodDescriptor<Q, S> method, Q request) {
+    return ClientCalls.blockingUnaryCall(
+        channel,
+        method,
+        CallOptions.DEFAULT.withDeadlineAfter(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS),
+        request);
+  }
+
+  /// Gets a new token if a call was refused for lack of one. A learner logs nobody in, so the other
+  /// members are asked too. Their tokens are valid for all.
+  private boolean maybeLogIn(MemberEndpoint refusing, Status status) {
+    String why = String.valueOf(status.getDescription());
+    if (!(NOT_ROOT.contains(why) || STALE_TOKEN.contains(why))
+        || System.nanoTime() - nextLoginNanos < 0) {
+      return false;
+    }
+    token = null;
+    for (AuthenticateRequest login : logins.get()) {
+      for (MemberEndpoint endpoint :
+          Stream.concat(Stream.of(refusing), List.copyOf(channels.keySet()).stream())
+              .distinct()
+              .toList()) {
+        try {
+          token = unary(channel(endpoint), AuthGrpc.getAuthenticateMethod(), login).getToken();
+          // The user may have lost its role.
+          var _ =
+              unary(
+                  channel(endpoint),
+                  AuthGrpc.getRoleListMethod(),
+                  AuthRoleListRequest.getDefaultInstance());
+          return true;
+        } catch (StatusRuntimeException e) {
+          token = null;
+          if (Set.of(Status.Code.INVALID_ARGUMENT, Status.Code.PERMISSION_DENIED)
+              .contains(e.getStatus().getCode())) {
+            break;
+          }
+        }
+      }
+    }
+    nextLoginNanos = System.nanoTime() + LOGIN_PAUSE_NANOS;
+    return false;
+  }
+
+  /// Sends the token with every call.
+  private final class WithToken implements ClientInterceptor {
+    @Override
+    public <Q, S> ClientCall<Q, S> interceptCall(
+        MethodDescriptor<Q, S> method, CallOptions options, Channel next) {
+      var headers = new Metadata();
+      Optional.ofNullable(token)
+          .filter(_ -> !method.equals(AuthGrpc.getAuthenticateMethod()))
+          .ifPresent(known -> headers.put(TOKEN, known));
+      return MetadataUtils.newAttachHeadersInterceptor(headers)
+          .interceptCall(method, options, next);
     }
   }
 
@@ -405,6 +506,7 @@ public final class AdminClient implements AutoCloseable {
             .channelType(NioSocketChannel.class)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+            .intercept(new WithToken())
             .directExecutor();
     MemberEndpoint.Certificates tls = endpoint.tls();
     if (tls == null) {

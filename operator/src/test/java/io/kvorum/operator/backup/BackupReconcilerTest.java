@@ -45,7 +45,7 @@ final class BackupReconcilerTest {
         world.backup(
             "once",
             """
-            type: Verified, authSecretRef: {name: login},
+            type: Verified,
               job: {workVolume: {size: 5Gi}, podTemplate: {metadata: {labels: {team: a}}, spec: {serviceAccountName: saver}}},
               destination: {s3: {bucket: safe, prefix: $(AWS_SECRET_ACCESS_KEY)/, endpoint: 'https://s3', addressingStyle: Path,
                 credentialsSecretRef: {name: keys}, caSecretRef: {name: ca}}}

@@ -227,7 +227,7 @@ final class SchedulePlannerTest {
       case 7 -> world.diesBeforeCreating = random.nextInt(3) == 0;
       case 8 -> world.runs.removeIf(_ -> random.nextBoolean());
       case 9 -> world.runSeconds = random.nextInt(30, 1000);
-      default -> world.edit(spec + ", authSecretRef: {name: login}");
+      default -> world.edit(spec + ", job: {activeDeadlineSeconds: 900}");
     }
   }
 }

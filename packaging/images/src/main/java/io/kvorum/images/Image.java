@@ -75,8 +75,10 @@ enum Image {
         Map.of(
             "LC_ALL",
             "C.UTF-8",
-            "MALLOC_ARENA_MAX", "2",
-            "MALLOC_MMAP_THRESHOLD_", "131072",
+            "MALLOC_ARENA_MAX",
+            "2",
+            "MALLOC_MMAP_THRESHOLD_",
+            "131072",
             "ROCKSDB_MUSL_LIBC",
             "false",
             "PATH",

@@ -25,7 +25,7 @@ final class ArgoHealthTest {
   @TestFactory
   Stream<DynamicTest> cases() throws IOException {
     var cases = new ArrayList<DynamicTest>();
-    for (String kind : List.of("StoreCluster", "StoreBackup", "StoreBackupSchedule")) {
+    for (String kind : List.of("StoreCluster", "StoreBackup", "StoreBackupSchedule", "StoreUser")) {
       for (JsonNode each : yaml(kind + "/health_test.yaml").required("tests")) {
         String input = kind + "/" + each.path("inputPath").asText();
         cases.add(DynamicTest.dynamicTest(input, () -> check(kind, input, each)));

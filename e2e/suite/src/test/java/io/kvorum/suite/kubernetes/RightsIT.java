@@ -102,6 +102,10 @@ final class RightsIT {
     awaitAsked("delete :persistentvolumeclaims");
     awaitAsked("delete kvorum.io:storemembers");
     backUp();
+    kubernetes.apply("StoreUser", "app", "clusterRef: {name: demo}, keysWhenDeleted: Delete");
+    awaitAsked("patch kvorum.io:storeusers");
+    awaitAsked("update kvorum.io:storeusers/status");
+    kubernetes.kubectl("delete", "kvu", "app");
     kubernetes.kubectl("delete", "secret", "demo-peer-ca");
     awaitAsked("update :secrets");
   }

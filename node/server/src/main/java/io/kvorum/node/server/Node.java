@@ -218,6 +218,7 @@ final class Node {
     try (EventLoops loops = EventLoops.startSharing("client-io");
         var port = new PeerPort(peers, config.limits().maxRequestBytes(), loops.shared())) {
       var front = new ClientPorts(config, loops, metrics, tls.clients(), early);
+      front.secureAdminPort(tls.admin());
       front.requirePortsFree();
       Bootstrap.Decision decision = decide(directory, new BootstrapPeers(tls, port));
       Member member;

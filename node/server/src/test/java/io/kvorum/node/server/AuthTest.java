@@ -48,6 +48,7 @@ import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.testkit.Await;
@@ -293,7 +294,8 @@ class AuthTest {
               AuthGrpc.getServiceDescriptor(),
               LockGrpc.getServiceDescriptor(),
               ElectionGrpc.getServiceDescriptor(),
-              ArchiveGrpc.getServiceDescriptor())) {
+              ArchiveGrpc.getServiceDescriptor(),
+              TenancyGrpc.getServiceDescriptor())) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           String nobody = new AnyCall<>(node, "", method).end();
           String somebody = new AnyCall<>(node, user, method).end();

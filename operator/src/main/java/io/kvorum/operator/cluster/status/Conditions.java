@@ -124,6 +124,7 @@ final class Conditions {
         .or(() ->
             TlsRotationRules.progress(observed.certificates())
                 .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)))
+        .or(() -> Optional.ofNullable(cluster.result().auth()))
         .or(this::unreadyPod)
         .or(stalls::expandingVolume)
         .or(() -> hasMetThisSpec() ? Optional.empty() : progressing());

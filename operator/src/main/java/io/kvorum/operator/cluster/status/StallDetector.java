@@ -50,6 +50,9 @@ final class StallDetector {
         .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
         .or(members::blockedContainer)
         .or(this::longWithoutQuorum)
+        .or(() ->
+            Optional.ofNullable(cluster.result().auth())
+                .filter(found -> found.reason() != Reason.CONFIGURING_AUTH))
         .or(() -> expandingVolume().filter(_ -> hasLasted(ConditionType.READY, "True")));
   }
 
@@ -123,19 +126,14 @@ final class StallDetector {
     return new Finding(Reason.CORRUPT, "the alarm CORRUPT blocks all writes: " + next);
   }
 
-  /// The operator has no password. It can authenticate only with its client certificate.
+  /// Without an admin port the operator depends on a user, which root can take away.
   private Optional<Finding> lockedOut() {
     return Optional.ofNullable(cluster.result().accessDenied())
         .map(words ->
             new Finding(
                 Reason.AUTHENTICATION_FAILED,
-                ("the operator cannot authenticate as root (%s), so it cannot add, replace"
-                            + " or update members.")
-                        .formatted(words)
-                    + " It needs a client certificate with CN=root. Run etcdctl auth disable, set"
-                    + " spec.tls.client.source to Operator, then run etcdctl auth enable. If you use your own"
-                    + " certificates, require client certificates and give the members one with"
-                    + " CN=root"));
+                "the operator cannot log in (%s), so it cannot add, replace or update members. Put root's password into a Secret, and name that in spec.auth.rootPasswordSecretRef"
+                    .formatted(words)));
   }
 
   private Finding trouble(Stall found) {

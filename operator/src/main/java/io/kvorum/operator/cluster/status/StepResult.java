@@ -1,5 +1,6 @@
 package io.kvorum.operator.cluster.status;
 
+import io.kvorum.crds.Finding;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
@@ -9,10 +10,12 @@ import org.jspecify.annotations.Nullable;
 /// The step of one reconciliation, as the status reports it.
 ///
 /// @param accessDenied the store's message, if it refused the operator as not root
-public record StepResult(Decision decision, StepOutcome outcome, @Nullable String accessDenied) {
+/// @param auth why the store is not as `spec.auth` says
+public record StepResult(
+    Decision decision, StepOutcome outcome, @Nullable String accessDenied, @Nullable Finding auth) {
   /// A step that met no resistance.
   public static StepResult of(Decision decision) {
-    return new StepResult(decision, new StepOutcome.Made(), null);
+    return new StepResult(decision, new StepOutcome.Made(), null, null);
   }
 
   Step step() {

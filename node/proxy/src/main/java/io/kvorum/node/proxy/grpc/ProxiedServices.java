@@ -14,6 +14,7 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -32,6 +33,7 @@ final class ProxiedServices {
           LockGrpc.getServiceDescriptor(),
           ElectionGrpc.getServiceDescriptor(),
           ArchiveGrpc.getServiceDescriptor(),
+          TenancyGrpc.getServiceDescriptor(),
           HealthGrpc.getServiceDescriptor());
 
   private ProxiedServices() {}

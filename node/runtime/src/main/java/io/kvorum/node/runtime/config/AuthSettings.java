@@ -8,9 +8,23 @@ import java.time.Duration;
 /// @param tokenTtl how long an unused simple token stays valid
 /// @param bcryptCost the bcrypt cost, which is logarithmic
 /// @param certificateNames whether the common name of a client certificate is a user name
+/// @param certificatesOptional whether clients may come without one
+/// @param awaited whether clients are refused until authentication is enabled or disabled
+/// @param backupPasswordFile empty if the admin port has no password
 public record AuthSettings(
-    TokenSpec tokens, Duration tokenTtl, int bcryptCost, boolean certificateNames) {
+    TokenSpec tokens,
+    Duration tokenTtl,
+    int bcryptCost,
+    boolean certificateNames,
+    boolean certificatesOptional,
+    boolean awaited,
+    String backupPasswordFile) {
 
   public static final AuthSettings DEFAULT =
       new AuthSettings(new TokenSpec.Simple(), Duration.ofMinutes(5), 10, false);
+
+  public AuthSettings(
+      TokenSpec tokens, Duration tokenTtl, int bcryptCost, boolean certificateNames) {
+    this(tokens, tokenTtl, bcryptCost, certificateNames, false, false, "");
+  }
 }

@@ -84,6 +84,13 @@ final class MemberFlags {
           OPTIONAL_URLS,
           "",
           "URLs to listen on for HTTP only. If set, the client URLs serve only gRPC.");
+  static final Flag<List<Url>> LISTEN_ADMIN_URLS =
+      works(
+          "listen-admin-urls",
+          MEMBER,
+          OPTIONAL_URLS,
+          "",
+          "https URLs on which a peer certificate has all rights, whatever the users are. They serve only gRPC.");
   static final Flag<Boolean> ENABLE_GRPC_GATEWAY =
       works(
           "enable-grpc-gateway",
@@ -181,6 +188,7 @@ final class MemberFlags {
           LISTEN_PEER_URLS,
           LISTEN_CLIENT_URLS,
           LISTEN_CLIENT_HTTP_URLS,
+          LISTEN_ADMIN_URLS,
           noEffect(
               "max-snapshots",
               MEMBER,

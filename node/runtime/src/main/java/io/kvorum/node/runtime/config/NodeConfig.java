@@ -50,17 +50,20 @@ public record NodeConfig(
   /// @param clientUrls gRPC, and also HTTP if `clientHttpUrls` is empty
   /// @param clientHttpUrls HTTP only
   /// @param metricsUrls health and metrics only
+  /// @param adminUrls gRPC under the peers' certificates
   public record Listen(
       List<Url> peerUrls,
       List<Url> clientUrls,
       List<Url> clientHttpUrls,
       List<Url> metricsUrls,
+      List<Url> adminUrls,
       boolean reusePort) {
     public Listen {
       peerUrls = List.copyOf(peerUrls);
       clientUrls = List.copyOf(clientUrls);
       clientHttpUrls = List.copyOf(clientHttpUrls);
       metricsUrls = List.copyOf(metricsUrls);
+      adminUrls = List.copyOf(adminUrls);
     }
   }
 

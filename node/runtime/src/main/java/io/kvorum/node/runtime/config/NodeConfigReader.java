@@ -113,7 +113,31 @@ public final class NodeConfigReader {
         TokenSpec.parse(settings.value(SecurityFlags.AUTH_TOKEN)),
         ttlSeconds == 0 ? AuthSettings.DEFAULT.tokenTtl() : Duration.ofSeconds(ttlSeconds),
         Math.toIntExact(settings.value(SecurityFlags.BCRYPT_COST)),
-        settings.value(SecurityFlags.CLIENT_CERT_AUTH));
+        settings.value(SecurityFlags.CLIENT_CERT_AUTH),
+        settings.value(SecurityFlags.CLIENT_CERT_OPTIONAL),
+        awaitsAuth(),
+        settings.value(SecurityFlags.BACKUP_PASSWORD_FILE));
+  }
+
+  private boolean awaitsAuth() {
+    boolean awaits = settings.value(SecurityFlags.AWAIT_AUTH);
+    if (awaits && adminUrls().isEmpty()) {
+      throw configuration(
+          "--await-auth needs --listen-admin-urls, or nobody could enable authentication");
+    }
+    return awaits;
+  }
+
+  private List<Url> adminUrls() {
+    List<Url> urls = bindable(MemberFlags.LISTEN_ADMIN_URLS);
+    boolean verifies =
+        settings.isSet(SecurityFlags.PEER_CERT_FILE)
+            && !settings.value(SecurityFlags.PEER_TRUSTED_CA_FILE).isEmpty();
+    if (!urls.isEmpty() && !(verifies && urls.stream().allMatch(Url::secure))) {
+      throw configuration(
+          "--listen-admin-urls needs https URLs, --peer-cert-file, --peer-key-file and --peer-trusted-ca-file");
+    }
+    return urls;
   }
 
   private NodeConfig.Listen listen() {
@@ -136,6 +160,7 @@ public final class NodeConfigReader {
         bindable(MemberFlags.LISTEN_CLIENT_URLS),
         bindable(MemberFlags.LISTEN_CLIENT_HTTP_URLS),
         bindable(MonitoringFlags.LISTEN_METRICS_URLS),
+        adminUrls(),
         settings.value(MemberFlags.SOCKET_REUSE_PORT));
   }
 

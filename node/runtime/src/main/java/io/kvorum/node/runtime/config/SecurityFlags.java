@@ -27,6 +27,27 @@ final class SecurityFlags {
       works("key-file", SECURITY, TEXT, "", "PEM file with that certificate's private key.");
   static final Flag<Boolean> CLIENT_CERT_AUTH =
       works("client-cert-auth", SECURITY, SWITCH, "false", "Require client certificates.");
+  static final Flag<Boolean> CLIENT_CERT_OPTIONAL =
+      works(
+          "client-cert-optional",
+          SECURITY,
+          SWITCH,
+          "false",
+          "Also admit clients that present no certificate. They can log in with a password.");
+  static final Flag<Boolean> AWAIT_AUTH =
+      works(
+          "await-auth",
+          SECURITY,
+          SWITCH,
+          "false",
+          "Refuse clients until authentication has been enabled or disabled once, through the admin port.");
+  static final Flag<String> BACKUP_PASSWORD_FILE =
+      works(
+          "backup-password-file",
+          SECURITY,
+          TEXT,
+          "",
+          "File with a password that allows backups on the admin port. It is read again at each use.");
   static final Flag<String> TRUSTED_CA_FILE =
       works(
           "trusted-ca-file",
@@ -199,6 +220,9 @@ final class SecurityFlags {
           noEffect(
               "client-key-file", SECURITY, TEXT, "", "a member never dials its own client port"),
           CLIENT_CERT_AUTH,
+          CLIENT_CERT_OPTIONAL,
+          AWAIT_AUTH,
+          BACKUP_PASSWORD_FILE,
           CLIENT_CRL_FILE,
           CLIENT_CERT_ALLOWED_HOSTNAME,
           TRUSTED_CA_FILE,

@@ -108,13 +108,27 @@ public final class Ports {
   }
 
   /// Opens a port, on its early socket if it has one.
-  public synchronized void listen(Listener listener, Content content, EarlySockets early) {
+  public void listen(Listener listener, Content content, EarlySockets early) {
+    listen(listener, content, early, tls, content.services().isEmpty() ? SPARE_FOR_PROBES : 0);
+  }
+
+  /// Opens a port with a TLS of its own, which stays reachable when clients have all connections.
+  public void listenApart(Listener listener, Content content, ServerTls own) {
+    listen(listener, content, new EarlySockets(), own, 2 * SPARE_FOR_PROBES);
+  }
+
+  private synchronized void listen(
+      Listener listener,
+      Content content,
+      EarlySockets early,
+      @Nullable ServerTls secured,
+      int spare) {
     var protocols =
         new PortProtocols(
             content.pages(),
             clients,
             exchanges,
-            listener.secure() ? tls : null,
+            listener.secure() ? secured : null,
             new HandshakeSteps(handshakeThreads),
             listener.plain(),
             timeouts,
@@ -129,8 +143,7 @@ public final class Ports {
                 limits.calls().maxConcurrent())
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(
-                connections.listeners(sockets, content.services().isEmpty() ? SPARE_FOR_PROBES : 0))
+            .channelFactory(connections.listeners(sockets, spare))
             .directExecutor()
             .addServices(content.services().stream().map(RequestDecoding::of).toList())
             .addStreamTracerFactory(NoCancellations.withoutDeadlines(metrics))

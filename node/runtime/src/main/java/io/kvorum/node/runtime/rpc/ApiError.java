@@ -73,6 +73,12 @@ public enum ApiError {
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: too many archives hold this cluster's history; release one with ctl backup release"),
   /// The response alone exceeds the memory budget for all responses.
+  TENANT_FULL(
+      Status.Code.RESOURCE_EXHAUSTED,
+      "kvorum: the tenant has reached its quota or its limit of leases; delete keys or leases, or ask for a larger quota"),
+  AWAITING_AUTH(
+      Status.Code.UNAVAILABLE,
+      "kvorum: the cluster serves no clients until authentication is set up"),
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the response is too large for this member's memory; read the range"

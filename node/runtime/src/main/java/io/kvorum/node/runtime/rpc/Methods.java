@@ -122,6 +122,9 @@ public final class Methods {
         Changes               ROOT     no   FORWARD
         Hold                  ROOT     no   FORWARD
         Holds                 ROOT     no   FORWARD
+      kvorum.Tenancy
+        Accounts              ROOT     no   FORWARD
+        SetTenant             ROOT     no   CLEAR
       grpc.health.v1.Health
         Check                 ANYONE   yes  FORWARD
         Watch                 ANYONE   yes  FORWARD

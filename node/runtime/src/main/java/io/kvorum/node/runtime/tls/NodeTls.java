@@ -16,18 +16,22 @@ import org.jspecify.annotations.Nullable;
 public final class NodeTls {
 
   private final @Nullable ServerTls clients;
+  private final @Nullable ServerTls admin;
   private final Optional<PeerTls> peers;
 
-  private NodeTls(@Nullable ServerTls clients, Optional<PeerTls> peers) {
+  private NodeTls(@Nullable ServerTls clients, @Nullable ServerTls admin, Optional<PeerTls> peers) {
     this.clients = clients;
+    this.admin = admin;
     this.peers = peers;
   }
 
   public static NodeTls load(NodeConfig config) {
     TlsFiles client = withOwnPair(config.clientTls(), config, "client", clientHosts(config));
-    var clientPlane = new TlsContextFactory("--", client);
     return new NodeTls(
-        client.canListen() ? accepting(client, clientPlane, clientPlane::acceptingClients) : null,
+        acceptingClients("--", client, config.auth().certificatesOptional()),
+        config.listen().adminUrls().isEmpty()
+            ? null
+            : acceptingClients("--peer-", config.peerTls(), true),
         peers(withOwnPair(config.peerTls(), config, "peer", peerHosts(config))));
   }
 
@@ -37,8 +41,19 @@ public final class NodeTls {
   /// @param hosts the names and addresses in that certificate
   public static @Nullable ServerTls listening(TlsFiles files, Path folder, List<String> hosts) {
     TlsFiles client = files.isSelfSigned() ? SelfSigned.within(folder, files, hosts) : files;
-    var plane = new TlsContextFactory("--", client);
-    return client.canListen() ? accepting(client, plane, plane::acceptingClients) : null;
+    return acceptingClients("--", client, false);
+  }
+
+  private static @Nullable ServerTls acceptingClients(
+      String flagPrefix, TlsFiles files, boolean isOptional) {
+    var plane = new TlsContextFactory(flagPrefix, files);
+    return files.canListen()
+        ? accepting(
+            files,
+            plane,
+            isOptional ? plane::acceptingAnybody : plane::acceptingClients,
+            isOptional)
+        : null;
   }
 
   /// Generates a self-signed certificate if requested, at the same path as etcd.
@@ -69,6 +84,11 @@ public final class NodeTls {
     return clients;
   }
 
+  /// Returns the TLS for the admin port, or null if there is none.
+  public @Nullable ServerTls admin() {
+    return admin;
+  }
+
   /// Returns the TLS for peer connections, or empty if no certificate or CA file is set.
   public Optional<PeerTls> peers() {
     return peers;
@@ -79,18 +99,19 @@ public final class NodeTls {
       return Optional.empty();
     }
     var plane = new TlsContextFactory("--peer-", files);
-    ServerTls accepting = files.canListen() ? accepting(files, plane, plane::acceptingPeers) : null;
+    ServerTls accepting =
+        files.canListen() ? accepting(files, plane, plane::acceptingPeers, false) : null;
     return Optional.of(
         new PeerTls(
             Optional.ofNullable(accepting), TlsReloader.ofContext(files(files), plane::dialling)));
   }
 
   private static ServerTls accepting(
-      TlsFiles files, TlsContextFactory plane, Supplier<SslContext> contexts) {
+      TlsFiles files, TlsContextFactory plane, Supplier<SslContext> contexts, boolean isOptional) {
     return new ServerTls(
         TlsReloader.ofContext(files(files), contexts),
         plane.rules(),
-        files.requireClientCertificate());
+        files.requireClientCertificate() && !isOptional);
   }
 
   private static List<String> files(TlsFiles files) {

@@ -54,12 +54,17 @@ final class TlsContextFactory {
 
   /// Returns a context for a port that serves both gRPC and HTTP.
   SslContext acceptingClients() {
-    return accepting(CLIENT_PORT);
+    return accepting(CLIENT_PORT, ClientAuth.REQUIRE);
+  }
+
+  /// The same, for clients that may come without a certificate.
+  SslContext acceptingAnybody() {
+    return accepting(CLIENT_PORT, ClientAuth.OPTIONAL);
   }
 
   /// Returns a context for a gRPC-only port.
   SslContext acceptingPeers() {
-    return accepting(GRPC_ONLY);
+    return accepting(GRPC_ONLY, ClientAuth.REQUIRE);
   }
 
   /// Returns the rules for the other side's certificate.
@@ -82,12 +87,12 @@ final class TlsContextFactory {
         nobodyToTrust ? Trust.anyCertificate(rules::check) : Trust.in(authorities(), rules::check));
   }
 
-  private SslContext accepting(List<String> protocols) {
+  private SslContext accepting(List<String> protocols, ClientAuth demand) {
     ServerNames.ignore();
     KeyPairFiles pair = listenPair();
     return build(
         SslContextBuilder.forServer(pair.key(), pair.chain())
-            .clientAuth(files.requireClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.NONE),
+            .clientAuth(files.requireClientCertificate() ? demand : ClientAuth.NONE),
         protocols,
         Trust.in(files.requireClientCertificate() ? authorities() : List.of(), rules::check));
   }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /// What was last read from some TLS files. A thread of its own follows their changes, so renewed
 /// files need no restart, and a file system that hangs holds up no connection.
-final class TlsReloader<T> implements Supplier<T> {
+public final class TlsReloader<T> implements Supplier<T> {
 
   private static final Logger log = LoggerFactory.getLogger("tls");
 
@@ -67,6 +67,26 @@ final class TlsReloader<T> implements Supplier<T> {
         new TlsReloader<>(List.of(file), () -> Revocations.read(file), Revocations::isReadable);
     follow(new WeakReference<>(reloader), REVOCATIONS_INTERVAL);
     return chain -> reloader.get().check(chain);
+  }
+
+  /// Follows a file with a password. It is empty while the file cannot be read.
+  ///
+  /// @param file empty for none
+  public static Supplier<String> ofText(String file) {
+    if (file.isEmpty()) {
+      return () -> "";
+    }
+    var reloader = new TlsReloader<>(List.of(file), () -> text(file), text -> !text.isEmpty());
+    follow(new WeakReference<>(reloader), CONTEXT_INTERVAL);
+    return reloader;
+  }
+
+  private static String text(String file) {
+    try {
+      return Files.readString(Path.of(file)).strip();
+    } catch (IOException _) {
+      return "";
+    }
   }
 
   @Override

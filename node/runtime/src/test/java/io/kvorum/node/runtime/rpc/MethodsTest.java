@@ -7,6 +7,7 @@ import io.kvorum.node.proto.archive.ArchiveProto;
 import io.kvorum.node.proto.election.ElectionProto;
 import io.kvorum.node.proto.etcd.EtcdProto;
 import io.kvorum.node.proto.lock.LockProto;
+import io.kvorum.node.proto.tenancy.TenancyProto;
 import io.kvorum.node.runtime.rpc.Methods.Callers;
 import io.kvorum.node.runtime.rpc.Methods.Method;
 import java.util.List;
@@ -24,6 +25,7 @@ final class MethodsTest {
                 LockProto.getDescriptor(),
                 ElectionProto.getDescriptor(),
                 ArchiveProto.getDescriptor(),
+                TenancyProto.getDescriptor(),
                 HealthProto.getDescriptor())
             .flatMap(file -> file.getServices().stream())
             .flatMap(service -> service.getMethods().stream())

@@ -29,17 +29,14 @@ public final class Admission {
 
   /// Proposes the command for the current call, or rejects it.
   public void propose(Command command, UnaryCall<?> call) {
-    if (backend.accounts().enabled()) {
-      propose(command, ClientIdentity.Credentials.current(), call);
-    } else {
-      admit(command, call);
-    }
+    propose(command, ClientIdentity.Credentials.current(), call);
   }
 
   /// Proposes the command on behalf of a caller, or rejects it. Permissions are checked when the
   /// command is applied.
   public void propose(Command command, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
     if (!backend.accounts().enabled()) {
+      call.ifAuthBegins = () -> propose(command, credentials, call);
       admit(command, call);
       return;
     }

@@ -53,7 +53,7 @@ public sealed interface ClientIdentity {
   /// or on.
   default @Nullable ApiError laterRefusal(
       Accounts accounts, Function<Access, @Nullable AuthRefusal> want) {
-    if (!(this instanceof Known(Identity(String user, long since))) || user.isEmpty()) {
+    if (!(this instanceof Known(Identity(String user, long since, _))) || user.isEmpty()) {
       return refusal(accounts, want);
     }
     if (accounts.enabled() && !accounts.isTokenValid(user, since)) {

@@ -2,6 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.ResponseHeader;
@@ -29,6 +30,9 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   private long deadlineNanos;
 
+  /// Proposes the request again with its user, if auth is enabled while it is under way without.
+  @Nullable Runnable ifAuthBegins;
+
   protected UnaryCall(Backend backend, StreamObserver<T> client) {
     this.backend = backend;
     this.client = client;
@@ -41,6 +45,15 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   @Override
   protected void answered(Answer answer) {
+    Runnable again = ifAuthBegins;
+    if (again != null
+        && answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
+        && reason == AuthRefusal.USER_EMPTY
+        && backend.accounts().enabled()) {
+      ifAuthBegins = null;
+      again.run();
+      return;
+    }
     switch (answer) {
       case Answer.TooManyRequests _ -> retry();
       case Answer.Refused refused -> {

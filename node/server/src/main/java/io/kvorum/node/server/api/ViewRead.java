@@ -34,7 +34,10 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   /// A read that reaches this size starts again on the slow readers.
   private static final long MAX_BYTES_ON_EVENT_LOOP = 512 << 10;
 
-  private final ClientIdentity caller;
+  private final ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
+
+  /// Null if auth was disabled when the request arrived.
+  private final @Nullable ClientIdentity caller;
 
   /// When the request arrived.
   final long beganNanos = System.nanoTime();
@@ -45,10 +48,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     if (client instanceof ServerCallStreamObserver<T> call) {
       call.setOnCancelHandler(memory::close);
     }
-    caller =
-        backend.accounts().enabled()
-            ? ClientIdentity.Credentials.current().caller()
-            : ClientIdentity.Known.NOBODY;
+    caller = backend.accounts().enabled() ? credentials.caller() : null;
   }
 
   /// The size of the request, if it can be large.
@@ -145,7 +145,8 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     }
     ApiError refusal =
         view.accounts().enabled()
-            ? caller.refusal(view.accounts(), access -> refusal(access, view))
+            ? (caller == null ? credentials.caller() : caller)
+                .refusal(view.accounts(), access -> refusal(access, view))
             : null;
     if (refusal != null) {
       fail(refusal);

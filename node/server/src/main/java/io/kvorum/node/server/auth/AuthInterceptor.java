@@ -11,6 +11,7 @@ import io.grpc.ServerInterceptor;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.net.tls.CommonName;
+import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
@@ -42,23 +43,33 @@ final class AuthInterceptor implements ServerInterceptor {
 
   private final Backend backend;
   private final TokenProvider tokens;
-  private final boolean certificateNames;
+  private final AuthSettings settings;
   private final StateWaiters waits;
 
   AuthInterceptor(
-      Backend backend, TokenProvider tokens, boolean certificateNames, StateWaiters waits) {
+      Backend backend, TokenProvider tokens, AuthSettings settings, StateWaiters waits) {
     this.backend = backend;
     this.tokens = tokens;
-    this.certificateNames = certificateNames;
+    this.settings = settings;
     this.waits = waits;
   }
 
   @Override
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+    if (AdminPort.ADMITTED.get()) {
+      return known(call, headers, next, () -> new ClientIdentity.Known(Identity.CLUSTER));
+    }
+    if (isClosed()) {
+      call.close(ApiError.AWAITING_AUTH.status(), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
     boolean enabled = backend.accounts().enabled();
     if (!enabled && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
-      return next.startCall(call, headers);
+      // Auth may be enabled before the call is served. A certificate then still names its user.
+      return settings.certificateNames()
+          ? known(call, headers, next, () -> certified(call, headers).caller())
+          : next.startCall(call, headers);
     }
     String token = token(headers);
     ClientIdentity.Credentials credentials =
@@ -76,7 +87,11 @@ final class AuthInterceptor implements ServerInterceptor {
         : admitted(call, headers, next, credentials);
   }
 
-  private static String token(Metadata headers) {
+  boolean isClosed() {
+    return settings.awaited() && !backend.accounts().isDecided();
+  }
+
+  static String token(Metadata headers) {
     String token = headers.get(TOKEN);
     if (token == null || token.isEmpty()) {
       token = headers.get(AUTHORIZATION);
@@ -89,21 +104,22 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   private ClientIdentity.Credentials certified(ServerCall<?, ?> call, Metadata headers) {
-    String name = certificateNames && !headers.containsKey(GATEWAY) ? commonName(call) : "";
+    String name =
+        settings.certificateNames() && !headers.containsKey(GATEWAY) ? commonName(call) : "";
     return () -> named(name);
   }
 
   private ClientIdentity named(String name) {
     return name.isEmpty()
         ? ClientIdentity.Known.NOBODY
-        : new ClientIdentity.Known(new Identity(name, backend.accounts().revision()));
+        : new ClientIdentity.Known(new Identity(name, backend.accounts().revision(), true));
   }
 
   /// Identifies the caller of an HTTP page that is not part of the gateway.
   ClientIdentity caller(HttpCall call) {
     String token = withoutScheme(call.header("authorization"));
     return token.isEmpty()
-        ? named(certificateNames ? call.client().commonName() : "")
+        ? named(settings.certificateNames() ? call.client().commonName() : "")
         : caller(token);
   }
 

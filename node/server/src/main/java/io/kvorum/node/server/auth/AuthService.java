@@ -297,7 +297,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         .start();
   }
 
-  private static io.kvorum.node.proto.auth.Permission written(Permission permission) {
+  static io.kvorum.node.proto.auth.Permission written(Permission permission) {
     return io.kvorum.node.proto.auth.Permission.newBuilder()
         .setPermType(
             switch (permission.type()) {

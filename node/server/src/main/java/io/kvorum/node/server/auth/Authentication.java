@@ -38,7 +38,7 @@ public final class Authentication implements AutoCloseable {
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries = new StateWaiters(timeoutNanos, System::nanoTime, simple::processedIndex);
-    interceptor = new AuthInterceptor(backend, tokens, settings.certificateNames(), entries);
+    interceptor = new AuthInterceptor(backend, tokens, settings, entries);
   }
 
   /// The interceptor for all calls.
@@ -48,7 +48,8 @@ public final class Authentication implements AutoCloseable {
 
   /// Whether an HTTP request may do what only root may.
   public boolean isRoot(HttpCall call) {
-    return interceptor.caller(call).refusal(backend.accounts(), Access::root) == null;
+    return !interceptor.isClosed()
+        && interceptor.caller(call).refusal(backend.accounts(), Access::root) == null;
   }
 
   /// The order matters: a token must be stored before the calls that wait for it resume.

@@ -115,7 +115,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
       return BAD;
     }
     known.expiresNanos = now + ttlNanos;
-    return new Resolution.Valid(new Identity(known.user, accounts.revision()));
+    return new Resolution.Valid(new Identity(known.user, accounts.revision(), true));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.front;
 
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
@@ -13,11 +14,13 @@ import io.kvorum.node.runtime.port.EventLoops;
 import io.kvorum.node.runtime.port.Listener;
 import io.kvorum.node.runtime.port.Ports;
 import io.kvorum.node.runtime.tls.ServerTls;
+import io.kvorum.node.server.auth.AdminPort;
 import io.kvorum.node.server.gateway.JsonGateway;
 import io.kvorum.node.server.metrics.MemberMetrics;
 import io.kvorum.node.server.status.LocalStatus;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,7 @@ public final class ClientPorts implements ClientFront {
   private final MemberMetrics metrics;
   private final Ports ports;
   private final EarlySockets early;
+  private @Nullable ServerTls adminTls;
 
   /// @param tls null if no listener uses TLS
   public ClientPorts(
@@ -66,6 +70,11 @@ public final class ClientPorts implements ClientFront {
     metrics.observe(ports.memory());
   }
 
+  /// Sets the TLS of the admin port, before that opens.
+  public synchronized void secureAdminPort(@Nullable ServerTls tls) {
+    adminTls = tls;
+  }
+
   /// Lets clients connect while the member starts. A port that other processes may share stays
   /// closed, because those can serve the clients meanwhile.
   public static void listenEarly(NodeConfig.Listen listen, EarlySockets early) throws IOException {
@@ -84,7 +93,8 @@ public final class ClientPorts implements ClientFront {
                 listen.clientUrls(),
                 listen.clientHttpUrls(),
                 listen.metricsUrls(),
-                listen.peerUrls())
+                listen.peerUrls(),
+                listen.adminUrls())
             .flatMap(List::stream)
             .toList();
     for (Listener listener : listen.reusePort() ? List.<Listener>of() : Listener.of(urls)) {
@@ -131,6 +141,17 @@ public final class ClientPorts implements ClientFront {
                 gateway,
                 config.http().v2() ? v2 : null,
                 isRoot));
+    for (Listener listener : Listener.of(config.listen().adminUrls())) {
+      var admin = new AdminPort(config.auth().backupPasswordFile());
+      ports.listenApart(
+          listener,
+          new Ports.Content(
+              services.stream()
+                  .map(service -> ServerInterceptors.intercept(service, admin))
+                  .toList(),
+              null),
+          Objects.requireNonNull(adminTls));
+    }
     boolean apart = !config.listen().clientHttpUrls().isEmpty();
     listen(config.listen().clientUrls(), new Ports.Content(services, apart ? null : pages));
     listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages));

@@ -43,6 +43,7 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The Lease service: grant, revoke, keep-alive, time to live and list.
@@ -126,8 +127,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> client) {
-    ClientIdentity caller = ClientIdentity.Credentials.current().caller();
-    ApiError refusal = caller.refusal(backend.accounts(), Access::anyUser);
+    ApiError refusal =
+        refusal(
+            ClientIdentity.Credentials.current(),
+            (access, view) -> access.use(request.getID(), view));
     if (refusal != null) {
       client.onError(refusal.exception());
       return;
@@ -174,7 +177,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     @Override
     protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
-      return access.readAll(request.getID(), view::allAttached);
+      return access.readAll(request.getID(), view);
     }
 
     @Override
@@ -204,6 +207,17 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
   }
 
+  private @Nullable ApiError refusal(
+      ClientIdentity.Credentials credentials,
+      BiFunction<Access, ReadView, @Nullable AuthRefusal> want) {
+    if (!backend.accounts().enabled()) {
+      return null;
+    }
+    try (ReadView view = backend.retainView()) {
+      return credentials.caller().refusal(view.accounts(), access -> want.apply(access, view));
+    }
+  }
+
   private static EventExecutor home() {
     EventExecutor current = ThreadExecutorMap.currentExecutor();
     return current == null ? ImmediateEventExecutor.INSTANCE : current;
@@ -212,6 +226,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> client) {
     new ViewRead<>(backend, client) {
+      // What a tenant sees; null for other callers.
+      private @Nullable List<Long> own;
+
       // There may be any number of leases and attached keys.
       @Override
       protected long maxRows(ReadView view) {
@@ -220,7 +237,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
       @Override
       protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
-        return refusalOfList(access, view);
+        if (access.tenant() == null) {
+          return refusalOfList(access, view);
+        }
+        own =
+            view.leases().stream()
+                .map(Lease::id)
+                .filter(id -> access.readAll(id, view) == null)
+                .toList();
+        return access.anyUser();
       }
 
       @Override
@@ -233,7 +258,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       @Override
       protected LeaseLeasesResponse response(Outcome.Success success) {
         var response = LeaseLeasesResponse.newBuilder().setHeader(header(success.revision()));
-        lessor.ids().forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
+        (own == null ? lessor.ids() : own)
+            .forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
         return response.build();
       }
     }.start(true);
@@ -246,7 +272,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
     AuthRefusal reason = access.anyUser();
     for (Lease lease : reason == null ? view.leases() : List.<Lease>of()) {
-      reason = reason == null ? access.readAll(lease.id(), view::allAttached) : reason;
+      reason = reason == null ? access.readAll(lease.id(), view) : reason;
     }
     return reason;
   }
@@ -294,7 +320,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void onNext(LeaseKeepAliveRequest request) {
       busy = true;
-      ApiError refusal = refusal(request.getID());
+      // Renewing a lease keeps its keys alive, so it requires write permission for them.
+      ApiError refusal =
+          refusal(credentials, (access, view) -> access.writeAll(request.getID(), view));
       if (refusal != null) {
         end(refusal.status());
         return;
@@ -315,18 +343,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 }
               },
               home);
-    }
-
-    /// Renewing a lease keeps its keys alive, so it requires write permission for them.
-    private @Nullable ApiError refusal(long id) {
-      if (!backend.accounts().enabled()) {
-        return null;
-      }
-      try (ReadView view = backend.retainView()) {
-        return credentials
-            .caller()
-            .refusal(view.accounts(), access -> access.writeAll(id, view::allAttached));
-      }
     }
 
     private void answer(LeaseKeepAliveRequest request, ResponseHeader header, long seconds) {

@@ -278,7 +278,9 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public boolean certificatesAreUsers() {
-    return config.auth().certificateNames() && accounts().enabled();
+    return config.auth().certificateNames()
+        && !config.auth().certificatesOptional()
+        && accounts().enabled();
   }
 
   @Override

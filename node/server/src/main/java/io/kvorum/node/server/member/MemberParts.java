@@ -37,6 +37,7 @@ import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
+import io.kvorum.node.server.auth.TenancyService;
 import io.kvorum.node.server.backup.ArchiveService;
 import io.kvorum.node.server.comparison.StateComparison;
 import io.kvorum.node.server.comparison.StateHashes;
@@ -418,6 +419,7 @@ final class MemberParts {
                             () -> stateHolder.current().store().defragment(), backend.counters())),
                     new StatusTrailers(Version.product(), backend)),
             new ArchiveService(backend, admission),
+            new TenancyService(backend, admission),
             authentication.service(admission),
             new HealthStatusManager().getHealthService());
     return Stream.concat(own, concurrency.services().stream())

@@ -18,19 +18,22 @@ import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.TenantUsage;
 import io.kvorum.node.core.kv.v2.V2Store;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the entries of one batch to a [Workspace], in order. A command's effect depends only on
 /// the log: never on the time, the member or the batch boundaries.
-final class CommandApplier {
+final class CommandApplier implements Access.Leases {
 
   private final Workspace workspace;
   private final ArchiveChanges archive;
@@ -54,6 +57,7 @@ final class CommandApplier {
     this.accounts = accounts;
     this.answerBytes = answerBytes;
     this.alarms = new TreeSet<>(alarms);
+    workspace.countFor(accounts);
   }
 
   AppliedState state() {
@@ -146,8 +150,9 @@ final class CommandApplier {
 
   private Outcome apply(Command command, Identity identity, Committed.CommandEntry entry) {
     Outcome.Failure refusal = refusalByAlarm(command);
+    Access access = Access.of(accounts, identity);
     if (refusal == null && accounts.enabled()) {
-      refusal = refusalByAccounts(command, identity);
+      refusal = refusalByAccounts(command, access);
     }
     if (refusal != null) {
       return refusal;
@@ -157,7 +162,7 @@ final class CommandApplier {
       case Command.DeleteRange delete -> delete(delete, entry);
       case Command.Txn txn -> txn(txn, entry);
       case Command.Compact(long revision) -> compact(revision);
-      case Command.LeaseGrant(long id, long ttlSeconds) -> grant(id, ttlSeconds);
+      case Command.LeaseGrant(long id, long ttlSeconds) -> grant(id, ttlSeconds, access.tenant());
       case Command.LeaseRevoke(long id) -> revoke(id, entry);
       case Command.LeaseCheckpoint checkpoint -> checkpoint(checkpoint);
       case Command.AlarmRequest(Alarm.Action action, long memberId, Alarm.Type type) ->
@@ -179,21 +184,44 @@ final class CommandApplier {
     };
   }
 
-  private Outcome.@Nullable Failure refusalByAccounts(Command command, Identity identity) {
-    AuthRefusal reason = Access.of(accounts, identity).command(command, this::allAttached);
-    return reason == null ? null : new Outcome.Unauthorized(reason);
+  private Outcome.@Nullable Failure refusalByAccounts(Command command, Access access) {
+    AuthRefusal reason = access.command(command, this);
+    if (reason != null) {
+      return new Outcome.Unauthorized(reason);
+    }
+    Tenant tenant = access.tenant();
+    long cost = tenant == null ? 0 : Quota.cost(command);
+    if (tenant == null || cost == 0) {
+      return null;
+    }
+    TenantUsage usage = workspace.usage(tenant);
+    boolean isFull =
+        command instanceof Command.LeaseGrant
+            ? usage.leases() >= Tenant.MAX_LEASES
+            : tenant.quotaBytes() > 0 && usage.bytes() + cost > tenant.quotaBytes();
+    return isFull ? new Outcome.TenantFull() : null;
   }
 
-  private boolean allAttached(long lease, Predicate<Bytes> predicate) {
+  @Override
+  public Optional<Lease> lease(long id) {
+    return Optional.ofNullable(workspace.lease(id));
+  }
+
+  @Override
+  public boolean allAttached(long lease, Predicate<Bytes> predicate) {
     workspace.commitAttachments(state);
     return workspace.allAttached(lease, predicate);
   }
 
   private Outcome changeAccounts(AuthCommand command, long index) {
+    if (command instanceof AuthCommand.SetTenant) {
+      workspace.commit(state);
+    }
     var changes = new AccountChanges(accounts, workspace.batch());
     return switch (changes.apply(command)) {
       case AccountChanges.Result.Changed(Accounts changed) -> {
         accounts = changed;
+        workspace.countFor(changed);
         yield new Outcome.AccountsChanged(state.revision());
       }
       case AccountChanges.Result.Unchanged _ ->
@@ -291,11 +319,12 @@ final class CommandApplier {
     return new Outcome.Compacted(state.revision(), revision);
   }
 
-  private Outcome grant(long id, long ttlSeconds) {
+  private Outcome grant(long id, long ttlSeconds, @Nullable Tenant tenant) {
     if (workspace.lease(id) != null) {
       return new Outcome.LeaseExists(id);
     }
-    var lease = new Lease(id, ttlSeconds, 0);
+    var lease = new Lease(id, ttlSeconds, 0, tenant == null ? Bytes.EMPTY : tenant.prefix());
+    workspace.charge(lease, 1);
     workspace.putLease(lease);
     return new Outcome.LeaseGranted(state.revision(), lease);
   }
@@ -321,7 +350,8 @@ final class CommandApplier {
     for (Command.LeaseCheckpoint.Remaining remaining : checkpoint.leases()) {
       Lease lease = workspace.lease(remaining.id());
       if (lease != null) {
-        var shortened = new Lease(lease.id(), lease.ttlSeconds(), remaining.seconds());
+        var shortened =
+            new Lease(lease.id(), lease.ttlSeconds(), remaining.seconds(), lease.tenant());
         workspace.putLease(shortened);
         changed.add(shortened);
       }

@@ -1,6 +1,7 @@
 package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
@@ -8,6 +9,7 @@ import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.read.KeyCounts;
 import io.kvorum.node.core.kv.read.KeyWalk;
 import io.kvorum.node.core.kv.read.Keyspace;
@@ -21,6 +23,7 @@ import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
+import io.kvorum.node.core.kv.store.TenantUsage;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.kv.v2.V2Store;
 import java.util.ArrayList;
@@ -77,6 +80,12 @@ final class Workspace implements Keyspace {
   private final TreeMap<Bytes, Cell> cells = new TreeMap<>();
   private final Map<Long, Optional<Lease>> leases = new HashMap<>();
   private final KeyCounts.Edit counts;
+
+  /// The tenants whose usage has changed since the last commit, by prefix.
+  private final Map<Bytes, TenantUsage> usages = new TreeMap<>();
+
+  private @Nullable Accounts accounts;
+
   private final V2Store v2;
   private @Nullable CachedReader cached;
   private KvStore.Batch batch;
@@ -190,6 +199,8 @@ final class Workspace implements Keyspace {
   private void complete(AppliedState state) {
     writeChangedCells();
     v2.drainTo(batch);
+    usages.forEach((prefix, usage) -> usage.write(batch, prefix));
+    usages.clear();
     committed = counts.write(batch, this);
     withBytes(state).write(batch);
   }
@@ -308,12 +319,72 @@ final class Workspace implements Keyspace {
       keepVersion(key, old);
     }
     moveLease(key, old == null ? 0 : old.lease(), next.lease());
+    charge(key, old, next);
     HistoryRow.Kind kind = old == null ? HistoryRow.Kind.CREATE : HistoryRow.Kind.UPDATE;
     recordChange(key, next.mod(), next.sub(), kind, next.value().length());
     cell.set(next, next.mod());
     heldBytes += size(key, next);
     KeyValue previous = old == null ? null : previous(key, cell);
     emit(new Event(Event.Kind.PUT, next.of(key), previous));
+  }
+
+  /// From now on it counts what the tenants of these accounts use. A new prefix needs a commit
+  /// first.
+  void countFor(Accounts next) {
+    Accounts before = accounts;
+    accounts = next;
+    if (before != null) {
+      before.tenants().stream()
+          .filter(tenant -> !hasPrefix(next, tenant))
+          .forEach(tenant -> usages.put(tenant.prefix(), TenantUsage.NONE));
+      next.tenants().stream().filter(tenant -> !hasPrefix(before, tenant)).forEach(this::recount);
+    }
+  }
+
+  private static boolean hasPrefix(Accounts accounts, Tenant tenant) {
+    Tenant found = accounts.tenantOf(tenant.prefix());
+    return found != null && found.prefix().equals(tenant.prefix());
+  }
+
+  private void recount(Tenant tenant) {
+    var usage =
+        new TenantUsage(
+            0,
+            0,
+            MetaRows.leases(stored()).stream()
+                .filter(lease -> lease.tenant().equals(tenant.prefix()))
+                .count());
+    try (KeyWalk walk = walk(new KeyRange(tenant.prefix(), null))) {
+      while (walk.next() && tenant.contains(walk.key())) {
+        usage = usage.plus(1, cost(walk.key(), walk.stored()), 0);
+      }
+    }
+    usages.put(tenant.prefix(), usage);
+  }
+
+  TenantUsage usage(Tenant tenant) {
+    TenantUsage changed = usages.get(tenant.prefix());
+    return changed != null ? changed : TenantUsage.read(stored(), tenant.prefix());
+  }
+
+  private void charge(Bytes key, @Nullable StoredVersion old, @Nullable StoredVersion next) {
+    Tenant tenant = accounts == null ? null : accounts.tenantOf(key);
+    if (tenant != null) {
+      int keys = (old == null ? 1 : 0) - (next == null ? 1 : 0);
+      usages.put(tenant.prefix(), usage(tenant).plus(keys, cost(key, next) - cost(key, old), 0));
+    }
+  }
+
+  private static long cost(Bytes key, @Nullable StoredVersion stored) {
+    return stored == null ? 0 : Rows.cost(key, stored.value().length());
+  }
+
+  /// Counts a lease for its tenant, or takes it off with -1.
+  void charge(Lease lease, int leases) {
+    Tenant tenant = accounts == null ? null : accounts.tenantOf(lease.tenant());
+    if (tenant != null && tenant.prefix().equals(lease.tenant())) {
+      usages.put(tenant.prefix(), usage(tenant).plus(0, 0, leases));
+    }
   }
 
   private void emit(Event event) {
@@ -341,6 +412,7 @@ final class Workspace implements Keyspace {
     keepVersion(key, old);
     keepDeletion(key, main, sub);
     moveLease(key, old.lease(), 0);
+    charge(key, old, null);
     cell.set(null, main);
     KeyValue deleted = KeyValue.deleted(key, main);
     heldBytes += size(key, null);
@@ -397,6 +469,7 @@ final class Workspace implements Keyspace {
   }
 
   void removeLease(long id) {
+    Optional.ofNullable(lease(id)).ifPresent(lease -> charge(lease, -1));
     leases.put(id, Optional.empty());
     batch.delete(Space.LEASE, Rows.leaseKey(id));
   }

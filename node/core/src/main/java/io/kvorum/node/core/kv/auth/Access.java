@@ -9,11 +9,15 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.V2Command;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +30,7 @@ public final class Access {
   private final boolean unlimited;
   private final boolean isRoot;
   private final Grants grants;
+  private final @Nullable Tenant tenant;
 
   /// The reason to refuse any access to keys.
   private final @Nullable AuthRefusal general;
@@ -37,21 +42,28 @@ public final class Access {
       boolean unlimited,
       boolean isRoot,
       Grants grants,
+      @Nullable Tenant tenant,
       @Nullable AuthRefusal general,
       @Nullable AuthRefusal administrative) {
     this.unlimited = unlimited;
     this.isRoot = isRoot;
     this.grants = grants;
+    this.tenant = tenant;
     this.general = general;
     this.administrative = administrative;
   }
 
-  private static final Access UNLIMITED = new Access(true, true, Grants.NONE, null, null);
+  private static final Access UNLIMITED = new Access(true, true, Grants.NONE, null, null, null);
   private static final Access NOBODY =
-      new Access(false, false, Grants.NONE, AuthRefusal.USER_EMPTY, AuthRefusal.USER_EMPTY);
+      new Access(false, false, Grants.NONE, null, AuthRefusal.USER_EMPTY, AuthRefusal.USER_EMPTY);
   private static final Access STRANGER =
       new Access(
-          false, false, Grants.NONE, AuthRefusal.PERMISSION_DENIED, AuthRefusal.PERMISSION_DENIED);
+          false,
+          false,
+          Grants.NONE,
+          null,
+          AuthRefusal.PERMISSION_DENIED,
+          AuthRefusal.PERMISSION_DENIED);
 
   public static Access of(Accounts accounts, Identity identity) {
     if (!accounts.enabled() || identity.isCluster()) {
@@ -60,20 +72,33 @@ public final class Access {
     if (identity.authRevision() == 0) {
       return NOBODY;
     }
-    boolean stale = identity.authRevision() < accounts.revision();
+    boolean stale =
+        identity.authRevision() < accounts.revision()
+            && !(identity.outlastsChanges()
+                && accounts.isTokenValid(identity.user(), identity.authRevision()));
     User user = accounts.maybeUser(identity.user());
     if (user == null) {
       return stale
           ? new Access(
-              false, false, Grants.NONE, AuthRefusal.OLD_REVISION, AuthRefusal.PERMISSION_DENIED)
+              false,
+              false,
+              Grants.NONE,
+              null,
+              AuthRefusal.OLD_REVISION,
+              AuthRefusal.PERMISSION_DENIED)
           : STRANGER;
     }
     return new Access(
         false,
         user.isRoot(),
         user.isRoot() ? Grants.NONE : accounts.grants(user),
+        user.isRoot() ? null : accounts.tenantOf(user),
         stale ? AuthRefusal.OLD_REVISION : null,
         user.isRoot() ? null : AuthRefusal.PERMISSION_DENIED);
+  }
+
+  public @Nullable Tenant tenant() {
+    return tenant;
   }
 
   /// Requires any authenticated user.
@@ -100,45 +125,61 @@ public final class Access {
     return granted ? null : AuthRefusal.PERMISSION_DENIED;
   }
 
-  /// The keys that are attached to leases.
-  @FunctionalInterface
-  public interface Attached {
+  /// The leases, and the keys that are attached to them.
+  public interface Leases {
+    Optional<Lease> lease(long id);
 
     /// Whether all keys of a lease match the predicate.
-    boolean all(long lease, Predicate<Bytes> predicate);
+    boolean allAttached(long lease, Predicate<Bytes> predicate);
+  }
+
+  /// Keeps tenants apart. A backup does not say whose a lease is, so a restored one belongs to the
+  /// tenant that may write its keys.
+  public @Nullable AuthRefusal use(long id, Leases leases) {
+    if (general != null || isRoot) {
+      return general;
+    }
+    Bytes owner = leases.lease(id).map(Lease::tenant).orElse(null);
+    if (owner == null || tenant == null) {
+      return keys(owner == null || owner.isEmpty());
+    }
+    return keys(
+        owner.isEmpty()
+            ? !leases.allAttached(id, _ -> false) && leases.allAttached(id, tenant::contains)
+            : owner.equals(tenant.prefix()));
   }
 
   /// Requires read permission on every key of a lease.
-  public @Nullable AuthRefusal readAll(long lease, Attached attached) {
-    return general != null || isRoot
-        ? general
-        : keys(attached.all(lease, key -> grants.mayRead(KeyRange.single(key))));
+  public @Nullable AuthRefusal readAll(long lease, Leases leases) {
+    return all(lease, leases, grants::mayRead);
   }
 
   /// Requires write permission on every key of a lease.
-  public @Nullable AuthRefusal writeAll(long lease, Attached attached) {
-    return general != null || isRoot
-        ? general
-        : keys(attached.all(lease, key -> grants.mayWrite(KeyRange.single(key))));
+  public @Nullable AuthRefusal writeAll(long lease, Leases leases) {
+    return all(lease, leases, grants::mayWrite);
   }
 
-  public @Nullable AuthRefusal command(Command command, Attached attached) {
+  private @Nullable AuthRefusal all(long lease, Leases leases, Predicate<KeyRange> may) {
+    AuthRefusal refusal = use(lease, leases);
+    return refusal != null || isRoot
+        ? refusal
+        : keys(leases.allAttached(lease, key -> may.test(KeyRange.single(key))));
+  }
+
+  public @Nullable AuthRefusal command(Command command, Leases leases) {
     if (unlimited) {
       return null;
     }
     return switch (command) {
-      case Command.Put put -> put(put, attached);
+      case Command.Put put -> put(put, lease -> writeAll(lease, leases));
       case Command.DeleteRange delete -> delete(delete);
       case Command.Txn txn -> {
         // Check each lease only once, because it may have many keys.
-        var writable = new HashMap<Long, Boolean>();
-        yield transaction(
-            txn,
-            (lease, predicate) ->
-                writable.computeIfAbsent(lease, _ -> attached.all(lease, predicate)));
+        var checked = new HashSet<Long>();
+        yield transaction(txn, lease -> checked.add(lease) ? writeAll(lease, leases) : null);
       }
       case Command.LeaseGrant _ -> anyUser();
-      case Command.LeaseRevoke(long id) -> writeAll(id, attached);
+      case Command.LeaseRevoke(long id) -> writeAll(id, leases);
       case Command.Compact _ -> root();
       case Command.AlarmRequest(Alarm.Action action, _, _) ->
           action == Alarm.Action.GET ? anyUser() : root();
@@ -150,17 +191,17 @@ public final class Access {
           null;
       case AuthCommand.Authenticate _ -> null;
       case ArchiveCommand _, AuthCommand _, V2Command _ -> root();
-      case Command.OnBehalf(_, Command inner) -> command(inner, attached);
+      case Command.OnBehalf(_, Command inner) -> command(inner, leases);
     };
   }
 
-  private @Nullable AuthRefusal put(Command.Put put, Attached attached) {
+  private @Nullable AuthRefusal put(Command.Put put, LongFunction<@Nullable AuthRefusal> attached) {
     KeyRange key = KeyRange.single(put.key());
     AuthRefusal refusal = write(key);
     if (refusal == null && put.previousWanted()) {
       refusal = read(key);
     }
-    return refusal == null && put.lease() != 0 ? writeAll(put.lease(), attached) : refusal;
+    return refusal == null && put.lease() != 0 ? attached.apply(put.lease()) : refusal;
   }
 
   private @Nullable AuthRefusal delete(Command.DeleteRange delete) {
@@ -174,11 +215,12 @@ public final class Access {
 
   /// Checks a read-only transaction.
   public @Nullable AuthRefusal readOnly(Command.Txn txn) {
-    return transaction(txn, (_, _) -> true);
+    return transaction(txn, _ -> null);
   }
 
   /// Checks both branches, so that a refusal does not reveal which one would be taken.
-  private @Nullable AuthRefusal transaction(Command.Txn txn, Attached attached) {
+  private @Nullable AuthRefusal transaction(
+      Command.Txn txn, LongFunction<@Nullable AuthRefusal> attached) {
     AuthRefusal refusal = general;
     for (Compare compare : txn.compares()) {
       refusal = refusal == null ? read(compare.range()) : refusal;
@@ -191,7 +233,8 @@ public final class Access {
     return refusal;
   }
 
-  private @Nullable AuthRefusal operation(Operation operation, Attached attached) {
+  private @Nullable AuthRefusal operation(
+      Operation operation, LongFunction<@Nullable AuthRefusal> attached) {
     return switch (operation) {
       case RangeQuery query -> query(query);
       case Command.Put put -> put(put, attached);

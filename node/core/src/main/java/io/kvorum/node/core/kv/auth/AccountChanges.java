@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.KvStore;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,10 @@ public final class AccountChanges {
     return switch (command) {
       case AuthCommand.Enable _ -> enable();
       case AuthCommand.Disable _ ->
-          accounts.enabled() ? new Result.Changed(edit().disabled()) : UNCHANGED;
+          accounts.enabled() || !accounts.isDecided()
+              ? new Result.Changed(edit().disabled())
+              : UNCHANGED;
+      case AuthCommand.SetTenant(String role, Tenant tenant) -> setTenant(role, tenant);
       case AuthCommand.Authenticate authenticate -> authenticate(authenticate);
       case AuthCommand.UserAdd add -> add(add);
       case AuthCommand.UserDelete(String name) -> deleteUser(name);
@@ -182,5 +186,18 @@ public final class AccountChanges {
     return changed.permissions().size() == role.permissions().size()
         ? refused(AuthRefusal.PERMISSION_NOT_GRANTED)
         : new Result.Changed(edit().put(changed).done());
+  }
+
+  private Result setTenant(String name, Tenant tenant) {
+    AuthRole role = accounts.maybeRole(name);
+    if (role == null) {
+      return refused(AuthRefusal.ROLE_NOT_FOUND);
+    }
+    boolean overlaps =
+        accounts.tenants().stream()
+            .anyMatch(other -> !other.equals(role.tenant()) && other.overlaps(tenant));
+    return overlaps || tenant.prefix().isEmpty() || tenant.quotaBytes() < 0
+        ? refused(AuthRefusal.INVALID_MANAGEMENT)
+        : new Result.Changed(edit().put(new AuthRole(name, role.permissions(), tenant)).done());
   }
 }

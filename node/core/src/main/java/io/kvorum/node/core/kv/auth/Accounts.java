@@ -5,10 +5,13 @@ import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -47,6 +50,9 @@ public final class Accounts {
 
   private final NavigableMap<Bytes, AuthRole> roles;
 
+  /// By prefix. No two overlap.
+  private final NavigableMap<Bytes, Tenant> tenants = new TreeMap<>();
+
   /// Caches each user's combined permissions.
   private final Map<String, Grants> grants = new ConcurrentHashMap<>();
 
@@ -60,10 +66,41 @@ public final class Accounts {
     this.policy = policy;
     this.users = users;
     this.roles = roles;
+    for (AuthRole role : roles.values()) {
+      if (role.tenant() != null) {
+        tenants.put(role.tenant().prefix(), role.tenant());
+      }
+    }
   }
 
   public boolean enabled() {
     return policy.enabled();
+  }
+
+  /// Whether auth was ever enabled or disabled, since the store was made or restored.
+  public boolean isDecided() {
+    return policy.enabled() || policy.disabledAt() > 0;
+  }
+
+  public Collection<Tenant> tenants() {
+    return Collections.unmodifiableCollection(tenants.values());
+  }
+
+  /// The tenant whose prefix a key has.
+  public @Nullable Tenant tenantOf(Bytes key) {
+    Map.Entry<Bytes, Tenant> below = tenants.floorEntry(key);
+    return below != null && below.getValue().contains(key) ? below.getValue() : null;
+  }
+
+  /// The tenant of the user's first role that is one.
+  @Nullable Tenant tenantOf(User user) {
+    for (String name : tenants.isEmpty() ? List.<String>of() : user.roles()) {
+      AuthRole role = maybeRole(name);
+      if (role != null && role.tenant() != null) {
+        return role.tenant();
+      }
+    }
+    return null;
   }
 
   /// The auth revision.
@@ -188,7 +225,8 @@ public final class Accounts {
     }
 
     Accounts disabled() {
-      return with(new Policy(false, revision, revision));
+      long at = before.enabled() ? revision : before.revision();
+      return with(new Policy(false, at, at));
     }
 
     private Accounts with(Policy policy) {
@@ -282,6 +320,9 @@ public final class Accounts {
     for (Permission permission : role.permissions()) {
       writer.constant(permission.type()).bytes(permission.key()).bytes(permission.rangeEnd());
     }
+    if (role.tenant() != null) {
+      writer.bytes(role.tenant().prefix()).i64(role.tenant().quotaBytes());
+    }
     return writer.toArray();
   }
 
@@ -291,8 +332,9 @@ public final class Accounts {
     for (int left = reader.count(); left > 0; left--) {
       permissions.add(new Permission(reader.constant(TYPES), reader.bytes(), reader.bytes()));
     }
+    Tenant tenant = reader.remaining() > 0 ? new Tenant(reader.bytes(), reader.i64()) : null;
     reader.end();
-    return new AuthRole(name, permissions);
+    return new AuthRole(name, permissions, tenant);
   }
 
   private static ByteReader checked(byte[] row) {

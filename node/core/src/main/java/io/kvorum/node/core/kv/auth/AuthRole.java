@@ -2,14 +2,22 @@ package io.kvorum.node.core.kv.auth;
 
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
+import io.kvorum.node.core.kv.model.Tenant;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// A named set of permissions, sorted by key and then by the order of granting.
-public record AuthRole(String name, List<Permission> permissions) {
+///
+/// @param tenant null unless its users are a tenant
+public record AuthRole(String name, List<Permission> permissions, @Nullable Tenant tenant) {
 
   public AuthRole {
     permissions = List.copyOf(permissions);
+  }
+
+  public AuthRole(String name, List<Permission> permissions) {
+    this(name, permissions, null);
   }
 
   /// Adds the permission, or replaces the one on the same range.
@@ -18,7 +26,7 @@ public record AuthRole(String name, List<Permission> permissions) {
     for (int i = 0; i < changed.size(); i++) {
       if (changed.get(i).isOn(granted.key(), granted.rangeEnd())) {
         changed.set(i, granted);
-        return new AuthRole(name, changed);
+        return new AuthRole(name, changed, tenant);
       }
     }
     int at = 0;
@@ -26,12 +34,14 @@ public record AuthRole(String name, List<Permission> permissions) {
       at++;
     }
     changed.add(at, granted);
-    return new AuthRole(name, changed);
+    return new AuthRole(name, changed, tenant);
   }
 
   /// Removes the permission on exactly this range.
   AuthRole without(Bytes key, Bytes rangeEnd) {
     return new AuthRole(
-        name, permissions.stream().filter(permission -> !permission.isOn(key, rangeEnd)).toList());
+        name,
+        permissions.stream().filter(permission -> !permission.isOn(key, rangeEnd)).toList(),
+        tenant);
   }
 }

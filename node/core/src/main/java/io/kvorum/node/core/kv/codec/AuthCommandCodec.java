@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.codec.CommandCodec.Kind;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
+import io.kvorum.node.core.kv.model.Tenant;
 
 /// Encodes the commands that change users and roles, for [CommandCodec].
 final class AuthCommandCodec {
@@ -28,6 +29,8 @@ final class AuthCommandCodec {
           writer.constant(Kind.GRANT_ROLE).text(user).text(role);
       case AuthCommand.RevokeRole(String user, String role) ->
           writer.constant(Kind.REVOKE_ROLE).text(user).text(role);
+      case AuthCommand.SetTenant(String role, Tenant(Bytes prefix, long quotaBytes)) ->
+          writer.constant(Kind.SET_TENANT).text(role).bytes(prefix).i64(quotaBytes);
       case AuthCommand.RoleAdd(String name) -> writer.constant(Kind.ROLE_ADD).text(name);
       case AuthCommand.RoleDelete(String name) -> writer.constant(Kind.ROLE_DELETE).text(name);
       case AuthCommand.GrantPermission(String role, Permission permission) ->
@@ -53,6 +56,8 @@ final class AuthCommandCodec {
       case CHANGE_PASSWORD -> new AuthCommand.ChangePassword(reader.text(), reader.text());
       case GRANT_ROLE -> new AuthCommand.GrantRole(reader.text(), reader.text());
       case REVOKE_ROLE -> new AuthCommand.RevokeRole(reader.text(), reader.text());
+      case SET_TENANT ->
+          new AuthCommand.SetTenant(reader.text(), new Tenant(reader.bytes(), reader.i64()));
       case ROLE_ADD -> new AuthCommand.RoleAdd(reader.text());
       case ROLE_DELETE -> new AuthCommand.RoleDelete(reader.text());
       case GRANT_PERMISSION ->

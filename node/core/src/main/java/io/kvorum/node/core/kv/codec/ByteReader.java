@@ -142,7 +142,7 @@ public final class ByteReader {
     return at;
   }
 
-  int remaining() {
+  public int remaining() {
     return array.length - at;
   }
 

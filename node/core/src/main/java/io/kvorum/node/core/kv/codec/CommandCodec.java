@@ -80,7 +80,8 @@ public final class CommandCodec {
     V2_EXPIRE,
     NOTE_TIME,
     PLACE_HOLD,
-    RELEASE_HOLD
+    RELEASE_HOLD,
+    SET_TENANT
   }
 
   private static final Kind[] KINDS = Kind.values();
@@ -139,7 +140,13 @@ public final class CommandCodec {
           writer.constant(Kind.CHANGE_RECORDS).list(changes, change -> record(writer, change));
       case Command.OnBehalf(Identity identity, Command inner) ->
           write(
-              writer.constant(Kind.ON_BEHALF).text(identity.user()).i64(identity.authRevision()),
+              writer
+                  .constant(Kind.ON_BEHALF)
+                  .text(identity.user())
+                  .i64(
+                      identity.outlastsChanges()
+                          ? -identity.authRevision()
+                          : identity.authRevision()),
               inner);
       case ArchiveCommand.NoteTime(TimeNote(long revision, long unixMillis)) ->
           writer.constant(Kind.NOTE_TIME).i64(revision).i64(unixMillis);
@@ -230,7 +237,8 @@ public final class CommandCodec {
           ROLE_ADD,
           ROLE_DELETE,
           GRANT_PERMISSION,
-          REVOKE_PERMISSION ->
+          REVOKE_PERMISSION,
+          SET_TENANT ->
           AuthCommandCodec.read(reader, kind);
       case V2_SET,
           V2_CREATE,
@@ -244,7 +252,10 @@ public final class CommandCodec {
   }
 
   private static Command onBehalf(ByteReader reader) {
-    var identity = new Identity(reader.text(), reader.i64());
+    String user = reader.text();
+    long revision = reader.i64();
+    // The sign saves a byte in every write of a user.
+    var identity = new Identity(user, revision < 0 ? -revision : revision, revision < 0);
     Kind inner = reader.constant(KINDS);
     if (inner == Kind.ON_BEHALF
         || inner == Kind.MEMBER_ATTRIBUTES

@@ -29,4 +29,6 @@ public sealed interface AuthCommand extends Command {
   record GrantPermission(String role, Permission permission) implements AuthCommand {}
 
   record RevokePermission(String role, Bytes key, Bytes rangeEnd) implements AuthCommand {}
+
+  record SetTenant(String role, Tenant tenant) implements AuthCommand {}
 }

@@ -2,10 +2,16 @@ package io.kvorum.node.core.kv.model;
 
 /// A lease as the log records it: its TTL, and the time remaining at the last checkpoint (0 if
 /// there was none). Only the leader tracks deadlines.
-public record Lease(long id, long ttlSeconds, long remainingSeconds) {
+///
+/// @param tenant the prefix of the [Tenant] that was granted it; empty if there is none
+public record Lease(long id, long ttlSeconds, long remainingSeconds, Bytes tenant) {
 
   /// The longest time to live that may be granted, as in etcd.
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
+
+  public Lease(long id, long ttlSeconds, long remainingSeconds) {
+    this(id, ttlSeconds, remainingSeconds, Bytes.EMPTY);
+  }
 
   /// The time that a new leader gives the lease.
   public long effectiveSeconds() {

@@ -115,6 +115,9 @@ public sealed interface Outcome {
   /// A member has raised NO_SPACE.
   record NoSpace() implements Failure {}
 
+  /// A [Tenant] has reached its quota, or its limit of leases.
+  record TenantFull() implements Failure {}
+
   /// A member has raised CORRUPT.
   record Corrupt() implements Failure {}
 

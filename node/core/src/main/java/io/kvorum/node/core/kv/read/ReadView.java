@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -15,6 +16,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
@@ -22,6 +24,7 @@ import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.store.TenantUsage;
 import io.kvorum.node.core.kv.v2.V2Store;
 import io.kvorum.node.core.kv.v2.V2View;
 import java.util.ArrayList;
@@ -37,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Views are reference-counted: a reader retains the view, reads, and closes it. `maybeRetain`
 /// fails if the last reader has closed it; the reader then takes the newer view.
-public final class ReadView implements AutoCloseable {
+public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// A store without a single key still has rows of its own.
   private static final long BASE_BYTES = 4_096;
@@ -306,6 +309,7 @@ public final class ReadView implements AutoCloseable {
     return new Outcome.Hashed(revision(), upTo, compactRevision(), hash);
   }
 
+  @Override
   public Optional<Lease> lease(long id) {
     byte[] key = Rows.leaseKey(id);
     return Optional.ofNullable(snapshot.get(Space.LEASE, key)).map(row -> Rows.lease(key, row));
@@ -327,6 +331,7 @@ public final class ReadView implements AutoCloseable {
   }
 
   /// Whether all keys attached to a lease match the predicate.
+  @Override
   public boolean allAttached(long lease, Predicate<Bytes> predicate) {
     return MetaRows.allAttached(snapshot, lease, predicate);
   }
@@ -339,6 +344,10 @@ public final class ReadView implements AutoCloseable {
   /// The users and roles, and whether auth is enabled.
   public Accounts accounts() {
     return facts.accounts();
+  }
+
+  public TenantUsage usage(Tenant tenant) {
+    return TenantUsage.read(snapshot, tenant.prefix());
   }
 
   public Optional<Bytes> record(Bytes name) {

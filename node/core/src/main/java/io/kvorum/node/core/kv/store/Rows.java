@@ -14,9 +14,9 @@ import java.util.Arrays;
 /// | LIVE | user key | mod, sub, create, version, lease as varints; the value |
 /// | VERSIONS | escaped user key, 00 00, inverted main (8), inverted sub (4) | create, version, lease as varints; the value. Nothing: a tombstone |
 /// | HISTORY | main (8), sub (4) | kind (1); user key |
-/// | LEASE | id (8) | granted and remaining seconds as varints |
+/// | LEASE | id (8) | granted and remaining seconds as varints; the tenant's prefix |
 /// | LEASE_KEYS | id (8), user key | nothing |
-/// | META | one letter, name | see `AppliedState`, `CompactionProgress`, `KeyCounts`, `Accounts`, `ArchiveRows`, `HoldProgress` |
+/// | META | one letter, name | see `AppliedState`, `CompactionProgress`, `KeyCounts`, `Accounts`, `ArchiveRows`, `HoldProgress`, `TenantUsage` |
 /// | V2 | | see `V2Rows` |
 ///
 /// A zero byte of a user key is escaped as 00 FF, so 00 00 ends the key and sorts below every
@@ -192,14 +192,13 @@ public final class Rows {
     return new ByteWriter(ROW_OVERHEAD)
         .varint(lease.ttlSeconds())
         .varint(lease.remainingSeconds())
+        .raw(lease.tenant().array())
         .toArray();
   }
 
   public static Lease lease(byte[] key, byte[] row) {
     var reader = new ByteReader(row);
-    var lease = new Lease(new ByteReader(key).i64(), reader.varint(), reader.varint());
-    reader.end();
-    return lease;
+    return new Lease(new ByteReader(key).i64(), reader.varint(), reader.varint(), reader.rest());
   }
 
   public static byte[] attachment(long lease, Bytes key) {

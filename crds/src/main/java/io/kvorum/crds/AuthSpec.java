@@ -1,0 +1,45 @@
+package io.kvorum.crds;
+
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Default;
+import io.fabric8.generator.annotation.Pattern;
+import io.fabric8.generator.annotation.Required;
+import io.fabric8.generator.annotation.Size;
+import io.fabric8.generator.annotation.ValidationRule;
+import io.fabric8.kubernetes.api.model.Quantity;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// `spec.auth`: authentication, root's password and the tenants.
+@ApiType
+@ValidationRule(
+    value = "self.enabled || !has(self.tenants)",
+    message = "tenants need authentication; without it each could read the others' keys")
+public record AuthSpec(
+    @Default("true")
+        @JsonPropertyDescription("Whether clients must authenticate. An edit restarts no member.")
+        Boolean enabled,
+    @JsonPropertyDescription(
+            "Where root's password comes from. Changing the Secret changes the password. Default: it is generated. Either way it is in the Secret NAME-root.")
+        @Nullable SecretKeyRef rootPasswordSecretRef,
+    @Size(max = 1000)
+        @JsonPropertyDescription("Other namespaces that may have StoreUsers of this cluster.")
+        @Nullable List<Allotment> tenants) {
+
+  /// What one namespace gets.
+  @ApiType
+  public record Allotment(
+      @Required
+          @Size(max = 63)
+          @Pattern(Api.NAMESPACE)
+          @JsonPropertyDescription("Name of the namespace.")
+          String namespace,
+      @Required
+          @Size(min = 1, max = 256)
+          @JsonPropertyDescription(
+              "Its users can reach only keys with this prefix. It must not overlap that of another tenant.")
+          String prefix,
+      @JsonPropertyDescription(
+              "Its users' writes are refused when the keys under the prefix take this much. It needs the engine Kvorum. Default: no limit.")
+          @Nullable Quantity quotaBytes) {}
+}

@@ -1,0 +1,28 @@
+package io.kvorum.crds;
+
+import com.fasterxml.jackson.annotation.JsonClassDescription;
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.kubernetes.api.model.Condition;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The state of a user.
+@JsonClassDescription("State of the user.")
+@ApiType
+public record StoreUserStatus(
+    @JsonPropertyDescription(
+            "Generation of the spec that this status describes. It is -1 until the operator has seen the object.")
+        @Nullable Long observedGeneration,
+    @JsonPropertyDescription(
+            "Ready is true when the store and the Secret match the spec, Stalled if somebody has to act, and Reconciling otherwise.")
+        @Nullable List<Condition> conditions,
+    @JsonPropertyDescription("Name of the user in the store.") @Nullable String username,
+    @JsonPropertyDescription("Name of the Secret for applications.") @Nullable String secretName,
+    @JsonPropertyDescription("Number of keys under a tenant's prefix.") @Nullable Long keys,
+    @JsonPropertyDescription(
+            "Bytes that those keys count against the quota. History is not counted.")
+        @Nullable Long bytes,
+    @JsonPropertyDescription("The tenant's quota, if it has one.") @Nullable Long quotaBytes) {
+  public static final StoreUserStatus EMPTY =
+      new StoreUserStatus(null, null, null, null, null, null, null);
+}

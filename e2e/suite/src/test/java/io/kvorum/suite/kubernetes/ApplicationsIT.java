@@ -1,0 +1,269 @@
+package io.kvorum.suite.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Loopback;
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/// What docs/use/applications.md says.
+@ExtendWith(SharedKubernetes.class)
+@Tag("kubernetes")
+final class ApplicationsIT {
+  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final int API_PORT = 6443;
+
+  /// Takes and keeps the leader's lock with Patroni's own code, which needs no PostgreSQL.
+  private static final String PATRONI =
+      """
+      from patroni.config import Config
+      from patroni.dcs import get_dcs
+      dcs = get_dcs(Config('', validator=None))
+      dcs.get_cluster()
+      assert dcs.initialize(sysid='1')
+      assert dcs.touch_member({'state': 'running', 'role': 'master', 'conn_url': 'postgres://first:5432/postgres'})
+      assert dcs.attempt_to_acquire_leader()
+      while not dcs.get_cluster().leader:
+          dcs.watch(None, 1)
+      assert dcs.update_leader(1)
+      print('leader:', dcs.get_cluster().leader.name)
+      """;
+
+  private final LocalKubernetes kubernetes;
+  private final BackupTrial trial;
+  @TempDir private Path folder;
+
+  ApplicationsIT(LocalKubernetes kubernetes) {
+    this.kubernetes = kubernetes;
+    this.trial = new BackupTrial(kubernetes);
+  }
+
+  @AfterEach
+  void deleteEverything() {
+    trial.deleteEverything();
+  }
+
+  @Test
+  void twoApiServers_shareACluster_andOneThatIsFullStopsNoOther() throws Exception {
+    try (var red = kubernetes.withNamespace("red");
+        var blue = kubernetes.withNamespace("blue")) {
+      String user =
+          "clusterRef: {name: planes, namespace: %s}, credentials: {type: Certificate}"
+              .formatted(kubernetes.namespace());
+      trial.applyCluster(
+          "planes",
+          "tls: {client: {source: Operator}}",
+          "auth: {tenants: [{namespace: red, prefix: /red/, quotaBytes: 1Mi}]}");
+      red.apply("StoreUser", "apiserver", user);
+      blue.apply("StoreUser", "apiserver", user);
+      new BackupTrial(blue).awaitReason("storeusers/apiserver", "NotAllowed");
+      trial.awaitEndpoint("planes");
+      String address = kubernetes.service("planes");
+      kubernetes.patch(
+          "planes",
+          """
+          {"tls": {"client": {"extraIPAddresses": ["%s"]}}, "auth": {"tenants": [
+            {"namespace": "red", "prefix": "/red/", "quotaBytes": "1Mi"}, {"namespace": "blue", "prefix": "/blue/"}]}}\
+          """
+              .formatted(address.substring(0, address.indexOf(':'))));
+      kubernetes.awaitCondition("planes", "Ready", "");
+      try (var first = new ApiServer(red, address);
+          var second = new ApiServer(blue, address);
+          var hostile = new UserClient(UserClient.awaitSecret(red, "apiserver"), address)) {
+        Kubernetes.mustSucceed(first.kubectl("create", "configmap", "only-red"));
+        assertThat(Kubernetes.mustSucceed(second.kubectl("get", "configmaps")))
+            .doesNotContain("only-red");
+        assertThat(hostile.get("/blue/namespaces/default"))
+            .isEqualTo("etcdserver: permission denied");
+
+        for (int size = 100_000, key = 0; size > 0; key++) {
+          size = hostile.put("/red/" + key, "v".repeat(size)).equals("OK") ? size : size / 10;
+        }
+        assertThat(first.kubectl("create", "configmap", "more").run(BOUND).errors())
+            .contains("the tenant has reached its quota");
+        Kubernetes.mustSucceed(second.kubectl("create", "configmap", "more"));
+        new BackupTrial(red)
+            .await(
+                "storeusers/apiserver",
+                "it is full",
+                object ->
+                    object.at("/status/bytes").asLong() > 1_040_000
+                        && object.at("/status/keys").asLong() > 10);
+        Kubernetes.mustSucceed(first.kubectl("delete", "configmap", "only-red"));
+        assertThat(second.program.errors()).doesNotContain("permission denied");
+
+        kubernetes.patch("planes", "{\"auth\": {\"tenants\": null}}");
+        new BackupTrial(red).awaitReason("storeusers/apiserver", "NotAllowed");
+        assertThat(hostile.get("/red/0")).isEqualTo("etcdserver: permission denied");
+      }
+    }
+  }
+
+  /// A real kube-apiserver, ready to serve.
+  private final class ApiServer implements AutoCloseable {
+    private final String host = Loopback.next(API_PORT);
+    private final Program program;
+
+    ApiServer(Kubernetes tenant, String store) throws IOException {
+      Path own = Files.createDirectory(folder.resolve(tenant.namespace()));
+      for (var file : UserClient.awaitSecret(tenant, "apiserver").entrySet()) {
+        Files.writeString(own.resolve(file.getKey()), file.getValue());
+      }
+      Files.writeString(own.resolve("tokens"), "secret,admin,1,system:masters");
+      program =
+          Program.command(
+                  KubernetesTools.folder().resolve("kube-apiserver").toString(),
+                  "--etcd-servers=https://" + store,
+                  "--etcd-cafile=ca.crt",
+                  "--etcd-certfile=tls.crt",
+                  "--etcd-keyfile=tls.key",
+                  "--etcd-prefix=/" + tenant.namespace(),
+                  "--etcd-compaction-interval=0",
+                  "--bind-address=" + host,
+                  "--advertise-address=" + host,
+                  "--endpoint-reconciler-type=none",
+                  "--cert-dir=.",
+                  "--token-auth-file=tokens",
+                  "--service-cluster-ip-range=10.0.0.0/24",
+                  "--service-account-issuer=test",
+                  "--service-account-key-file=tls.key",
+                  "--service-account-signing-key-file=tls.key")
+              .in(own)
+              .start();
+      try {
+        program.awaitWhileAlive(
+            "it listens", BOUND, () -> program.errors().contains("Serving securely"));
+        Await.until(
+            "it is ready",
+            BOUND,
+            Duration.ofSeconds(1),
+            () -> kubectl("get", "--raw=/readyz").run(BOUND).exitCode() == 0);
+      } catch (AssertionError e) {
+        program.close();
+        throw new AssertionError(program.errors(), e);
+      }
+    }
+
+    Program.Launch kubectl(String... arguments) {
+      return KubernetesTools.kubectl(
+              "--kubeconfig=/dev/null",
+              "--cache-dir=" + folder.resolve("cache"),
+              "--insecure-skip-tls-verify",
+              "--token=secret",
+              "--server=https://" + host + ":" + API_PORT)
+          .with(arguments);
+    }
+
+    @Override
+    public void close() {
+      program.kill();
+      program.close();
+    }
+  }
+
+  @Test
+  void patroni_andTheCallsOfApisix_workWithPasswords() throws Exception {
+    trial.applyCluster("demo", "auth: {}");
+    kubernetes.apply(
+        "StoreUser", "patroni", "clusterRef: {name: demo}, permissions: [{prefix: /service/}]");
+    kubernetes.apply(
+        "StoreUser", "apisix", "clusterRef: {name: demo}, permissions: [{prefix: /apisix}]");
+    trial.awaitEndpoint("demo");
+    patroni(UserClient.awaitSecret(kubernetes, "patroni"));
+    apisix("http");
+
+    kubernetes.patch("demo", "{\"tls\": {\"client\": {\"source\": \"Operator\"}}}");
+    kubernetes.awaitCondition("demo", "Ready", "");
+    Kubernetes.await(
+        "the Secret has a certificate",
+        BOUND,
+        () -> UserClient.secret(kubernetes, "apisix-credentials").containsKey("tls.key"));
+    apisix("https");
+  }
+
+  /// An unpacked package has its modules beside its programs.
+  private void patroni(Map<String, String> secret) {
+    Program.needs("patronictl");
+    String script =
+        "usr=$(dirname $(command -v patronictl))/..; PYTHONPATH=$usr/lib/python3/dist-packages exec $(command -v $usr/bin/python3 /usr/bin/python3 | head -1) -";
+    assertThat(
+            Kubernetes.mustSucceed(
+                Program.command("bash", "-c", script)
+                    .environment("PATRONI_SCOPE", "db")
+                    .environment("PATRONI_NAME", "first")
+                    .environment("PATRONI_ETCD3_HOSTS", kubernetes.service("demo"))
+                    .environment("PATRONI_ETCD3_USE_PROXIES", "true")
+                    .environment("PATRONI_ETCD3_USERNAME", secret.getOrDefault("username", ""))
+                    .environment("PATRONI_ETCD3_PASSWORD", secret.getOrDefault("password", "")),
+                PATRONI))
+        .contains("leader: first");
+  }
+
+  /// It logs in, lists, watches over HTTP/1.1, and logs in again when its token has ended.
+  private void apisix(String scheme) throws IOException {
+    Map<String, String> secret = UserClient.awaitSecret(kubernetes, "apisix");
+    for (var file : secret.entrySet()) {
+      Files.writeString(folder.resolve(file.getKey()), file.getValue());
+    }
+    BiFunction<String, String, Program.Launch> post =
+        (path, body) ->
+            Program.command(
+                    "curl",
+                    "-sSN",
+                    "--http1.1",
+                    "--retry-all-errors",
+                    "--retry=20",
+                    "--retry-delay=1",
+                    "--connect-to",
+                    "::" + kubernetes.service("demo"),
+                    "-d",
+                    body,
+                    scheme + "://demo-client:2379/v3/" + path)
+                .with(
+                    scheme.equals("https")
+                        ? "--cacert ca.crt --cert tls.crt --key tls.key".split(" ", -1)
+                        : new String[0])
+                .in(folder);
+    String login = "{\"name\": \"apisix\", \"password\": \"%s\"}".formatted(secret.get("password"));
+    String token =
+        "Authorization: "
+            + new ObjectMapper()
+                .readTree(Kubernetes.mustSucceed(post.apply("auth/authenticate", login)))
+                .path("token")
+                .asText();
+    String range = "{\"key\": \"L2FwaXNpeA==\", \"range_end\": \"L2FwaXNpeQ==\"}";
+    try (Program watch =
+        post.apply("watch", "{\"create_request\": %s}".formatted(range))
+            .with("-H", token)
+            .start()) {
+      watch.awaitLine("\"created\":true", BOUND);
+      Kubernetes.mustSucceed(post.apply("kv/put", "{\"key\": \"L2FwaXNpeC9h\"}").with("-H", token));
+      watch.awaitLine("L2FwaXNpeC9h", BOUND);
+    }
+    assertThat(Kubernetes.mustSucceed(post.apply("kv/range", range).with("-H", token)))
+        .contains("L2FwaXNpeC9h");
+    assertThat(
+            Kubernetes.mustSucceed(
+                post.apply("kv/range", range)
+                    .with("-H", "Authorization: endedendedendedx.1", "-w", "%{http_code}")))
+        .contains("invalid auth token")
+        .endsWith("401");
+    assertThat(
+            Kubernetes.mustSucceed(
+                post.apply("auth/authenticate", login)
+                    .with("-H", "Authorization: endedendedendedx.1")))
+        .contains("\"token\"");
+  }
+}

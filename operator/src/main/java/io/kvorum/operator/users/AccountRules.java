@@ -1,0 +1,204 @@
+package io.kvorum.operator.users;
+
+import io.grpc.MethodDescriptor;
+import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.etcd.AuthDisableRequest;
+import io.kvorum.node.proto.etcd.AuthEnableRequest;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
+import io.kvorum.node.proto.etcd.AuthUserAddRequest;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
+import io.kvorum.node.proto.etcd.DeleteRangeRequest;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.tenancy.ListedRole;
+import io.kvorum.node.proto.tenancy.ListedUser;
+import io.kvorum.node.proto.tenancy.SetTenantRequest;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.node.proto.tenancy.TenantLimits;
+import io.kvorum.operator.model.BuiltInUser;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// The calls that bring a store's accounts to what is wanted. What is right needs none.
+final class AccountRules {
+  private AccountRules() {}
+
+  /// One call.
+  record Change<Q>(MethodDescriptor<Q, ?> method, Q request) {
+    /// A request may hold a password.
+    @Override
+    public String toString() {
+      return String.valueOf(method.getBareMethodName());
+    }
+  }
+
+  /// Deletes the operator's users and tenants that nothing asks for any more. The role goes last,
+  /// because it is the mark.
+  static List<Change<?>> revoke(
+      StoredAccounts store, Set<String> names, Map<String, TenantLimits> tenants) {
+    var changes = new ArrayList<Change<?>>();
+    for (String name : store.marked(Grant.USER_ROLE)) {
+      if (!names.contains(name) && !name.equals(BuiltInUser.ROOT.username())) {
+        store.family(name).forEach(user -> changes.add(deleteUser(user.getName())));
+        changes.add(deleteRole(Grant.USER_ROLE + name));
+      }
+    }
+    for (String namespace : store.marked(Grant.TENANT_ROLE)) {
+      ListedRole role = Objects.requireNonNull(store.roles().get(Grant.TENANT_ROLE + namespace));
+      TenantLimits wanted = tenants.get(namespace);
+      // Another tenant may be about to get its former prefix.
+      if (wanted == null
+          || (role.hasTenant() && !role.getTenant().getPrefix().equals(wanted.getPrefix()))) {
+        changes.add(deleteRole(role.getName()));
+      }
+    }
+    return changes;
+  }
+
+  /// @param hasLimits false for upstream etcd, where a tenant is only a role
+  static List<Change<?>> tenant(
+      StoredAccounts store, String namespace, TenantLimits wanted, boolean hasLimits) {
+    String name = Grant.TENANT_ROLE + namespace;
+    List<Change<?>> changes = role(store, name, List.of());
+    if (hasLimits
+        && !wanted.equals(
+            store.roles().getOrDefault(name, ListedRole.getDefaultInstance()).getTenant())) {
+      changes.add(
+          new Change<>(
+              TenancyGrpc.getSetTenantMethod(),
+              SetTenantRequest.newBuilder().setRole(name).setTenant(wanted).build()));
+    }
+    return changes;
+  }
+
+  /// The role of a grant, and the roles of those of its users that exist.
+  static List<Change<?>> rights(StoredAccounts store, Grant grant) {
+    List<Change<?>> changes = role(store, Grant.USER_ROLE + grant.name(), grant.permissions());
+    store.family(grant.name()).forEach(user -> changes.addAll(roles(user, grant)));
+    return changes;
+  }
+
+  private static List<Change<?>> role(StoredAccounts store, String name, List<Permission> wanted) {
+    var changes = new ArrayList<Change<?>>();
+    ListedRole role = store.roles().get(name);
+    if (role == null) {
+      changes.add(
+          new Change<>(
+              AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(name).build()));
+    }
+    List<Permission> has = role == null ? List.of() : role.getPermissionsList();
+    // New permissions go first, so that widening a prefix interrupts nobody.
+    wanted.stream()
+        .filter(each -> !has.contains(each))
+        .forEach(each ->
+            changes.add(
+                new Change<>(
+                    AuthGrpc.getRoleGrantPermissionMethod(),
+                    AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName(name)
+                        .setPerm(each)
+                        .build())));
+    has.stream()
+        .filter(each ->
+            wanted.stream()
+                .noneMatch(other ->
+                    other.getKey().equals(each.getKey())
+                        && other.getRangeEnd().equals(each.getRangeEnd())))
+        .forEach(each ->
+            changes.add(
+                new Change<>(
+                    AuthGrpc.getRoleRevokePermissionMethod(),
+                    AuthRoleRevokePermissionRequest.newBuilder()
+                        .setRole(name)
+                        .setKey(each.getKey())
+                        .setRangeEnd(each.getRangeEnd())
+                        .build())));
+    return changes;
+  }
+
+  /// A tenant's role is granted before the one with the permissions, so that the quota always
+  /// holds.
+  private static List<Change<?>> roles(ListedUser user, Grant grant) {
+    var changes = new ArrayList<Change<?>>();
+    user.getRolesList().stream()
+        .filter(role -> !grant.roles().contains(role))
+        .forEach(role ->
+            changes.add(
+                new Change<>(
+                    AuthGrpc.getUserRevokeRoleMethod(),
+                    AuthUserRevokeRoleRequest.newBuilder()
+                        .setName(user.getName())
+                        .setRole(role)
+                        .build())));
+    grant.roles().stream()
+        .sorted()
+        .filter(role -> !user.getRolesList().contains(role))
+        .forEach(role ->
+            changes.add(
+                new Change<>(
+                    AuthGrpc.getUserGrantRoleMethod(),
+                    AuthUserGrantRoleRequest.newBuilder()
+                        .setUser(user.getName())
+                        .setRole(role)
+                        .build())));
+    return changes;
+  }
+
+  /// @param password null for a user with a certificate
+  static List<Change<?>> addUser(Grant grant, String name, @Nullable String password) {
+    var request =
+        AuthUserAddRequest.newBuilder()
+            .setName(name)
+            .setPassword(Objects.requireNonNullElse(password, ""));
+    request.getOptionsBuilder().setNoPassword(password == null);
+    List<Change<?>> changes = roles(ListedUser.newBuilder().setName(name).build(), grant);
+    changes.addFirst(new Change<>(AuthGrpc.getUserAddMethod(), request.build()));
+    return changes;
+  }
+
+  static Change<?> setPassword(String name, String password) {
+    return new Change<>(
+        AuthGrpc.getUserChangePasswordMethod(),
+        AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build());
+  }
+
+  static Change<?> deleteUser(String name) {
+    return new Change<>(
+        AuthGrpc.getUserDeleteMethod(), AuthUserDeleteRequest.newBuilder().setName(name).build());
+  }
+
+  private static Change<?> deleteRole(String name) {
+    return new Change<>(
+        AuthGrpc.getRoleDeleteMethod(), AuthRoleDeleteRequest.newBuilder().setRole(name).build());
+  }
+
+  static Change<?> setAuth(boolean enabled) {
+    return enabled
+        ? new Change<>(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance())
+        : new Change<>(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+  }
+
+  /// Deletes the keys that a grant may write.
+  static List<Change<?>> deleteKeys(Grant grant) {
+    return grant.permissions().stream()
+        .filter(each -> each.getPermType() != Permission.Type.READ)
+        .<Change<?>>map(each ->
+            new Change<>(
+                KVGrpc.getDeleteRangeMethod(),
+                DeleteRangeRequest.newBuilder()
+                    .setKey(each.getKey())
+                    .setRangeEnd(each.getRangeEnd())
+                    .build()))
+        .toList();
+  }
+}

@@ -1,0 +1,30 @@
+package io.kvorum.operator.users;
+
+import io.kvorum.node.proto.auth.Permission;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// What a user is to have in the store.
+///
+/// @param name without the number of a rotation
+/// @param tenant the namespace of a tenant; null for the cluster's own
+record Grant(String name, boolean root, List<Permission> permissions, @Nullable String tenant) {
+  /// The operator's roles begin with these. A user's role also marks the user as the operator's,
+  /// and unlike a status it is in every backup.
+  static final String USER_ROLE = "kvorum:user:";
+
+  static final String TENANT_ROLE = "kvorum:tenant:";
+
+  Set<String> roles() {
+    return root
+        ? Set.of(USER_ROLE + name, "root")
+        : tenant == null
+            ? Set.of(USER_ROLE + name)
+            : Set.of(USER_ROLE + name, TENANT_ROLE + tenant);
+  }
+
+  String username(int rotation) {
+    return rotation == 0 ? name : name + "~" + rotation;
+  }
+}
