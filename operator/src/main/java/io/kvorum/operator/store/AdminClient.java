@@ -116,6 +116,9 @@ public final class AdminClient implements AutoCloseable {
   /// much.
   private static final long LOGIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /// The list of accounts has every permission of every user.
+  private static final int MAX_RESPONSE_BYTES = 64 << 20;
+
   /// One thread serves all clusters.
   private static final EventLoopGroup LOOP =
       new MultiThreadIoEventLoopGroup(
@@ -506,6 +509,7 @@ public final class AdminClient implements AutoCloseable {
             .channelType(NioSocketChannel.class)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+            .maxInboundMessageSize(MAX_RESPONSE_BYTES)
             .intercept(new WithToken())
             .directExecutor();
     MemberEndpoint.Certificates tls = endpoint.tls();

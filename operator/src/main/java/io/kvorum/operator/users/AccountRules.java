@@ -23,14 +23,17 @@ import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.model.BuiltInUser;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The calls that bring a store's accounts to what is wanted. What is right needs none.
 final class AccountRules {
+  private static final int MAX_FORMER = 3;
+
   private AccountRules() {}
 
   /// One call.
@@ -44,8 +47,7 @@ final class AccountRules {
 
   /// Deletes the operator's users and tenants that nothing asks for any more. The role goes last,
   /// because it is the mark.
-  static List<Change<?>> revoke(
-      StoredAccounts store, Set<String> names, Map<String, TenantLimits> tenants) {
+  static List<Change<?>> revoke(StoredAccounts store, Set<String> names, Set<String> tenantRoles) {
     var changes = new ArrayList<Change<?>>();
     for (String name : store.marked(Grant.USER_ROLE)) {
       if (!names.contains(name) && !name.equals(BuiltInUser.ROOT.username())) {
@@ -53,22 +55,16 @@ final class AccountRules {
         changes.add(deleteRole(Grant.USER_ROLE + name));
       }
     }
-    for (String namespace : store.marked(Grant.TENANT_ROLE)) {
-      ListedRole role = Objects.requireNonNull(store.roles().get(Grant.TENANT_ROLE + namespace));
-      TenantLimits wanted = tenants.get(namespace);
-      // Another tenant may be about to get its former prefix.
-      if (wanted == null
-          || (role.hasTenant() && !role.getTenant().getPrefix().equals(wanted.getPrefix()))) {
-        changes.add(deleteRole(role.getName()));
-      }
-    }
+    store.marked(Grant.TENANT_ROLE).stream()
+        .map(rest -> Grant.TENANT_ROLE + rest)
+        .filter(role -> !tenantRoles.contains(role))
+        .forEach(role -> changes.add(deleteRole(role)));
     return changes;
   }
 
   /// @param hasLimits false for upstream etcd, where a tenant is only a role
   static List<Change<?>> tenant(
-      StoredAccounts store, String namespace, TenantLimits wanted, boolean hasLimits) {
-    String name = Grant.TENANT_ROLE + namespace;
+      StoredAccounts store, String name, TenantLimits wanted, boolean hasLimits) {
     List<Change<?>> changes = role(store, name, List.of());
     if (hasLimits
         && !wanted.equals(
@@ -100,30 +96,34 @@ final class AccountRules {
     // New permissions go first, so that widening a prefix interrupts nobody.
     wanted.stream()
         .filter(each -> !has.contains(each))
-        .forEach(each ->
-            changes.add(
-                new Change<>(
-                    AuthGrpc.getRoleGrantPermissionMethod(),
-                    AuthRoleGrantPermissionRequest.newBuilder()
-                        .setName(name)
-                        .setPerm(each)
-                        .build())));
-    has.stream()
-        .filter(each ->
-            wanted.stream()
-                .noneMatch(other ->
-                    other.getKey().equals(each.getKey())
-                        && other.getRangeEnd().equals(each.getRangeEnd())))
-        .forEach(each ->
-            changes.add(
-                new Change<>(
-                    AuthGrpc.getRoleRevokePermissionMethod(),
-                    AuthRoleRevokePermissionRequest.newBuilder()
-                        .setRole(name)
-                        .setKey(each.getKey())
-                        .setRangeEnd(each.getRangeEnd())
-                        .build())));
+        .forEach(each -> changes.add(grant(name, each)));
+    for (Permission stale : has.stream().filter(each -> !wanted.contains(each)).toList()) {
+      Optional<Permission> successor =
+          wanted.stream()
+              .filter(other ->
+                  other.getKey().equals(stale.getKey())
+                      && other.getRangeEnd().equals(stale.getRangeEnd()))
+              .findFirst();
+      // A grant replaces the permission on its range, but upstream etcd sometimes keeps both.
+      if (successor.map(has::contains).orElse(true)) {
+        changes.add(
+            new Change<>(
+                AuthGrpc.getRoleRevokePermissionMethod(),
+                AuthRoleRevokePermissionRequest.newBuilder()
+                    .setRole(name)
+                    .setKey(stale.getKey())
+                    .setRangeEnd(stale.getRangeEnd())
+                    .build()));
+        successor.ifPresent(each -> changes.add(grant(name, each)));
+      }
+    }
     return changes;
+  }
+
+  private static Change<?> grant(String role, Permission permission) {
+    return new Change<>(
+        AuthGrpc.getRoleGrantPermissionMethod(),
+        AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build());
   }
 
   /// A tenant's role is granted before the one with the permissions, so that the quota always
@@ -164,6 +164,20 @@ final class AccountRules {
     List<Change<?>> changes = roles(ListedUser.newBuilder().setName(name).build(), grant);
     changes.addFirst(new Change<>(AuthGrpc.getUserAddMethod(), request.build()));
     return changes;
+  }
+
+  /// Deletes the users of earlier rotations: all, or those beyond the newest few.
+  static List<Change<?>> retire(StoredAccounts store, Grant grant, String current, boolean all) {
+    return store.family(grant.name()).stream()
+        .map(ListedUser::getName)
+        .filter(name -> !name.equals(current))
+        .sorted(
+            Comparator.comparingInt(String::length)
+                .thenComparing(Comparator.naturalOrder())
+                .reversed())
+        .skip(all ? 0 : MAX_FORMER)
+        .<Change<?>>map(AccountRules::deleteUser)
+        .toList();
   }
 
   static Change<?> setPassword(String name, String password) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// What a user is to have in the store.
 ///
 /// @param name without the number of a rotation
-/// @param tenant the namespace of a tenant; null for the cluster's own
+/// @param tenant the name of a tenant's role; null for the cluster's own
 record Grant(String name, boolean root, List<Permission> permissions, @Nullable String tenant) {
   /// The operator's roles begin with these. A user's role also marks the user as the operator's,
   /// and unlike a status it is in every backup.
@@ -16,12 +16,15 @@ record Grant(String name, boolean root, List<Permission> permissions, @Nullable 
 
   static final String TENANT_ROLE = "kvorum:tenant:";
 
+  /// It has the prefix, because upstream etcd has no other place for that.
+  static String tenantRole(String namespace, String prefix) {
+    return TENANT_ROLE + namespace + ":" + prefix;
+  }
+
   Set<String> roles() {
     return root
         ? Set.of(USER_ROLE + name, "root")
-        : tenant == null
-            ? Set.of(USER_ROLE + name)
-            : Set.of(USER_ROLE + name, TENANT_ROLE + tenant);
+        : tenant == null ? Set.of(USER_ROLE + name) : Set.of(USER_ROLE + name, tenant);
   }
 
   String username(int rotation) {

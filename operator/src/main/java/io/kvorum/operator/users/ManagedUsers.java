@@ -34,6 +34,7 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -42,6 +43,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -91,6 +93,10 @@ public final class ManagedUsers {
   private Instant lastReread = Instant.EPOCH;
   private Instant lastReached;
   private boolean isFinished;
+
+  /// Users take turns across rounds, so that one that always has work starves no other.
+  private int nextTurn;
+
   private @Nullable AuthSpec applied;
   private @Nullable Finding finding;
 
@@ -138,7 +144,7 @@ public final class ManagedUsers {
   public List<AuthenticateRequest> logins(ClusterSettings settings) {
     return Stream.of(BuiltInUser.OPERATOR, BuiltInUser.ROOT)
         .flatMap(user ->
-            UserSecret.of(settings, user).currentPassword(client).stream()
+            UserSecret.of(settings, user, true).currentPassword(client).stream()
                 .map(password ->
                     AuthenticateRequest.newBuilder()
                         .setName(user.username())
@@ -251,6 +257,12 @@ public final class ManagedUsers {
               user.getMetadata().getNamespace(),
               user.getMetadata().getName(),
               ApiRejection.message(e));
+    } catch (StoreException e) {
+      LOG.warn(
+          "cannot update StoreUser {}/{}: {}",
+          user.getMetadata().getNamespace(),
+          user.getMetadata().getName(),
+          e.getMessage());
     }
   }
 
@@ -288,24 +300,28 @@ public final class ManagedUsers {
             .sorted(Comparator.comparing(each -> each.readAt))
             .limit(REREAD_USERS)
             .forEach(reread::add);
+        builtIn()
+            .forEach(
+                user -> Optional.ofNullable(known.get(user.username())).ifPresent(reread::add));
       }
-      perform(AccountRules.revoke(store, names, rules.tenants()));
+      perform(AccountRules.revoke(store, names, rules.tenantRoles().keySet()));
       refresh();
       Finding fault = applyAuth();
       rules
-          .tenants()
-          .forEach((namespace, limits) ->
-              perform(AccountRules.tenant(store, namespace, limits, !settings.runsEtcd())));
+          .tenantRoles()
+          .forEach((role, limits) ->
+              perform(AccountRules.tenant(store, role, limits, !settings.runsEtcd())));
       refresh();
       applied = settings.spec().auth();
       finding = fault != null ? fault : rules.fault();
       // Reading the store may take long, and must leave time for progress.
       lastRound = clock.instant();
-      verdicts.forEach((user, verdict) -> {
-        if (hasTime()) {
-          unlessRefused(user, () -> apply(user, verdict, rules));
-        }
-      });
+      var turns = new ArrayList<>(verdicts.entrySet());
+      for (int left = turns.size(); left > 0 && hasTime(); left--) {
+        nextTurn = (nextTurn + 1) % turns.size();
+        var turn = turns.get(nextTurn);
+        unlessRefused(turn.getKey(), () -> apply(turn.getKey(), turn.getValue(), rules));
+      }
       known.values().forEach(this::notePasswordRevision);
     }
 
@@ -338,7 +354,7 @@ public final class ManagedUsers {
         Finding own =
             provide(
                 new Grant(user.username(), true, List.of(), null),
-                UserSecret.of(settings, user),
+                UserSecret.of(settings, user, settings.wantsAuth() || store.enabled()),
                 Duration.ZERO);
         fault = fault != null ? fault : own;
       }
@@ -375,7 +391,7 @@ public final class ManagedUsers {
             user, Objects.requireNonNull(verdict.fault()), StoreUserStatus.EMPTY, clock.instant());
         return;
       }
-      TenantLimits tenant = rules.tenants().get(Objects.requireNonNullElse(grant.tenant(), ""));
+      TenantLimits tenant = rules.tenants().get(user.getMetadata().getNamespace());
       UserSecret secret =
           UserSecret.of(user, grant, tenant == null ? "" : tenant.getPrefix().toStringUtf8());
       Finding fault =
@@ -405,8 +421,9 @@ public final class ManagedUsers {
       ListedRole role =
           store
               .roles()
-              .getOrDefault(Grant.TENANT_ROLE + grant.tenant(), ListedRole.getDefaultInstance());
-      if (grant.tenant() == null || !role.hasTenant()) {
+              .getOrDefault(
+                  Objects.requireNonNullElse(grant.tenant(), ""), ListedRole.getDefaultInstance());
+      if (!role.hasTenant()) {
         return new StoreUserStatus(
             null, null, secret.username(), user.secretName(), null, null, null);
       }
@@ -449,13 +466,14 @@ public final class ManagedUsers {
           if (reads) {
             draft.write(client);
           }
-          if (user.fault == null && !clock.instant().isBefore(draft.rotatedAt().plus(overlap))) {
+          if (user.fault == null) {
             perform(
-                store.family(grant.name()).stream()
-                    .map(ListedUser::getName)
-                    .filter(name -> !name.equals(secret.username()))
-                    .<AccountRules.Change<?>>map(AccountRules::deleteUser)
-                    .toList());
+                AccountRules.retire(
+                    store,
+                    grant,
+                    secret.username(),
+                    Duration.between(draft.rotatedAt(), clock.instant()).abs().compareTo(overlap)
+                        >= 0));
           }
           return user.fault;
         }
@@ -486,11 +504,16 @@ public final class ManagedUsers {
       ListedUser listed = store.users().get(name);
       List<?> wanted = Arrays.asList(name, password);
       long revision = listed == null ? JUST_SET : listed.getPasswordRevision();
+      // Upstream etcd does not tell whether a user that is being adopted can have a password.
+      boolean mayBeOfOtherKind =
+          listed != null
+              && (settings.runsEtcd()
+                  ? !store.roles().containsKey(Grant.USER_ROLE + grant.name())
+                      && !name.startsWith(BuiltInUser.RESERVED)
+                  : listed.getNoPassword() != (password == null));
       if (listed == null) {
         perform(AccountRules.addUser(grant, name, password));
-      } else if (!settings.runsEtcd()
-          && listed.getNoPassword() != (password == null)
-          && !name.equals(BuiltInUser.ROOT.username())) {
+      } else if (mayBeOfOtherKind && !name.equals(BuiltInUser.ROOT.username())) {
         perform(List.of(AccountRules.deleteUser(name)));
         perform(AccountRules.addUser(grant, name, password));
         revision = JUST_SET;

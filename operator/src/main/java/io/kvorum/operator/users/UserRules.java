@@ -7,7 +7,6 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.node.proto.auth.Permission;
-import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Plane;
@@ -22,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Decides what each StoreUser of a cluster gets. A message names no other tenant.
@@ -31,11 +31,18 @@ final class UserRules {
   /// With the number of a rotation, it must fit into a certificate's common name.
   private static final int MAX_CERTIFIED_NAME = 55;
 
+  /// Members and the operator keep all accounts in memory. A tenant may have about 500 users with a
+  /// few permissions each, counted in bytes.
+  private static final int MAX_TENANT_COST = 300_000;
+
+  private static final int USER_COST = 500;
+
   private final ClusterSettings settings;
   private final StoredAccounts store;
   private final Map<String, TenantLimits> tenants = new TreeMap<>();
   private final Set<String> refusedTenants = new HashSet<>();
   private final Map<String, String> holders = new HashMap<>();
+  private final Map<String, Integer> costs = new HashMap<>();
   private @Nullable Finding fault;
 
   /// @param grant null if the user gets nothing
@@ -53,10 +60,7 @@ final class UserRules {
   }
 
   private boolean isEstablished(AuthSpec.Allotment allotment) {
-    ListedRole role = store.roles().get(Grant.TENANT_ROLE + allotment.namespace());
-    return role != null
-        && (!role.hasTenant()
-            || role.getTenant().getPrefix().toStringUtf8().equals(allotment.prefix()));
+    return store.roles().containsKey(Grant.tenantRole(allotment.namespace(), allotment.prefix()));
   }
 
   private void admit(AuthSpec.Allotment allotment) {
@@ -94,6 +98,15 @@ final class UserRules {
   /// By namespace.
   Map<String, TenantLimits> tenants() {
     return tenants;
+  }
+
+  /// The same, by the names of their roles.
+  Map<String, TenantLimits> tenantRoles() {
+    return tenants.entrySet().stream()
+        .collect(
+            Collectors.toMap(
+                each -> Grant.tenantRole(each.getKey(), each.getValue().getPrefix().toStringUtf8()),
+                Map.Entry::getValue));
   }
 
   /// What is wrong with the list of tenants.
@@ -141,7 +154,16 @@ final class UserRules {
     if (!user.isMarkedForDeletion() || hadUser(user)) {
       holders.put(name, own);
     }
-    return grant(user.getSpec(), name, namespace, tenant);
+    Verdict verdict = grant(user.getSpec(), name, namespace, tenant);
+    int cost =
+        Objects.requireNonNull(verdict.grant()).permissions().stream()
+            .mapToInt(Permission::getSerializedSize)
+            .reduce(USER_COST, Integer::sum);
+    return isTenant && costs.merge(namespace, cost, Integer::sum) > MAX_TENANT_COST
+        ? refused(
+            Reason.NOT_ALLOWED,
+            "this namespace has too many StoreUsers or permissions; delete or shorten some")
+        : verdict;
   }
 
   private @Nullable Verdict refusal(StoreUser user, String name, boolean isTenant) {
@@ -240,7 +262,7 @@ final class UserRules {
             spec.permissions() == null
                 ? List.of(allotted.toBuilder().setPermType(Permission.Type.READWRITE).build())
                 : List.copyOf(granted.values()),
-            namespace),
+            Grant.tenantRole(namespace, tenant.getPrefix().toStringUtf8())),
         fault);
   }
 

@@ -106,14 +106,14 @@ record UserSecret(
 
   /// Without an admin port only these passwords open the volumes that a deleted cluster leaves, so
   /// they stay too.
-  static UserSecret of(ClusterSettings settings, BuiltInUser user) {
+  static UserSecret of(ClusterSettings settings, BuiltInUser user, boolean isEnabled) {
     ObjectMeta metadata =
         new ObjectMetaBuilder()
             .withName(settings.naming().secretOf(user))
             .withNamespace(settings.naming().namespace())
             .addToAnnotations(Labels.USER, settings.naming().cluster() + "/" + user.username())
             .withOwnerReferences(
-                settings.wantsAuth()
+                isEnabled
                         && !settings.hasAdminPort()
                         && settings.spec().storage().retention().whenDeleted() == DataPolicy.RETAIN
                     ? List.of()

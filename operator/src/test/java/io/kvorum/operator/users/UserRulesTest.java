@@ -2,7 +2,6 @@ package io.kvorum.operator.users;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.StoreCluster;
@@ -14,11 +13,11 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Seeds;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class UserRulesTest {
@@ -76,7 +75,7 @@ final class UserRulesTest {
                                   .formatted(random.nextBoolean(), asked)))
                       .grant());
 
-          assertThat(grant.roles()).containsOnly("kvorum:user:a/app", "kvorum:tenant:a");
+          assertThat(grant.roles()).containsOnly("kvorum:user:a/app", "kvorum:tenant:a:b");
           for (Permission granted : grant.permissions()) {
             assertThat(granted.getKey().toStringUtf8()).as(asked).startsWith("b");
             assertThat(granted.getRangeEnd().toStringUtf8()).as(asked).matches("|c|b.*");
@@ -94,11 +93,9 @@ final class UserRulesTest {
   @Test
   void ofTwoPrefixesThatOverlap_theOneInUseStays_andItsTenantIsNotNamedToTheOther() {
     assertThat(rules(TENANTS).tenants()).containsOnlyKeys("a");
-    store
-        .addRolesBuilder()
-        .setName("kvorum:tenant:c")
-        .getTenantBuilder()
-        .setPrefix(ByteString.copyFromUtf8("bc"));
+    store.addRolesBuilder().setName("kvorum:tenant:c:bc");
+    // The first one had another prefix so far.
+    store.addRolesBuilder().setName("kvorum:tenant:a:x");
 
     UserRules rules = rules(TENANTS);
 
@@ -119,7 +116,7 @@ final class UserRulesTest {
     assertThat(refusal(rules(TENANTS).judge(user("a", "old", "existingUser: Adopt"))))
         .contains("did not make");
     assertThat(rules("").judge(user("own", "old", "existingUser: Adopt")).grant()).isNotNull();
-    assertThat(AccountRules.revoke(StoredAccounts.of(store.build()), Set.of(), Map.of())).isEmpty();
+    assertThat(AccountRules.revoke(StoredAccounts.of(store.build()), Set.of(), Set.of())).isEmpty();
   }
 
   @Test
@@ -129,7 +126,7 @@ final class UserRulesTest {
     List.of("root", "app", "app~12", "app~1x", "apple")
         .forEach(name -> store.addUsersBuilder().setName(name));
 
-    assertThat(AccountRules.revoke(StoredAccounts.of(store.build()), Set.of(), Map.of()))
+    assertThat(AccountRules.revoke(StoredAccounts.of(store.build()), Set.of(), Set.of()))
         .map(change -> change.request().toString().strip())
         .containsExactly("name: \"app\"", "name: \"app~12\"", "role: \"kvorum:user:app\"");
   }
@@ -145,5 +142,48 @@ final class UserRulesTest {
     assertThat(refusal(rules.judge(user("own", "kvorum-member", "")))).contains("reserved");
     assertThat(refusal(rules.judge(user("own", "b", "credentials: {type: Certificate}"))))
         .contains("asks for no client certificates");
+  }
+
+  @Test
+  void tenant_cannotHaveAccountsWithoutEnd() {
+    UserRules rules = rules(TENANTS);
+    String wide = "permissions: [{key: b%s}]".formatted("x".repeat(1_000));
+
+    assertThat(
+            IntStream.range(0, 300)
+                .filter(i -> rules.judge(user("a", "u" + i, wide)).grant() != null)
+                .count())
+        .isBetween(100L, 200L);
+    assertThat(rules.judge(user("own", "app", wide)).grant()).isNotNull();
+
+    IntStream.rangeClosed(7, 12)
+        .forEach(rotation -> store.addUsersBuilder().setName("app~" + rotation));
+    assertThat(
+            AccountRules.retire(
+                StoredAccounts.of(store.build()),
+                new Grant("app", false, List.of(), null),
+                "app~12",
+                false))
+        .map(change -> change.request().toString().strip())
+        .containsExactly("name: \"app~8\"", "name: \"app~7\"");
+  }
+
+  @Test
+  void secondPermissionOnARange_whichUpstreamEtcdKeeps_isRevoked() {
+    Grant grant =
+        Objects.requireNonNull(
+            rules("")
+                .judge(user("own", "app", "permissions: [{prefix: a, access: Read}]"))
+                .grant());
+    Permission read = grant.permissions().getFirst();
+    store
+        .addRolesBuilder()
+        .setName("kvorum:user:app")
+        .addPermissions(read.toBuilder().setPermType(Permission.Type.READWRITE))
+        .addPermissions(read);
+
+    assertThat(AccountRules.rights(StoredAccounts.of(store.build()), grant))
+        .map(Object::toString)
+        .containsExactly("RoleRevokePermission", "RoleGrantPermission");
   }
 }

@@ -47,7 +47,7 @@ final class SecurityFlags {
           SECURITY,
           TEXT,
           "",
-          "File with a password that allows backups on the admin port. It is read again at each use.");
+          "File with a password that allows backups on the admin port. It may change while the member runs.");
   static final Flag<String> TRUSTED_CA_FILE =
       works(
           "trusted-ca-file",

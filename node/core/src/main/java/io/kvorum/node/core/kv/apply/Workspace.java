@@ -352,7 +352,7 @@ final class Workspace implements Keyspace {
             0,
             0,
             MetaRows.leases(stored()).stream()
-                .filter(lease -> lease.tenant().equals(tenant.prefix()))
+                .filter(lease -> tenant.contains(lease.tenant()))
                 .count());
     try (KeyWalk walk = walk(new KeyRange(tenant.prefix(), null))) {
       while (walk.next() && tenant.contains(walk.key())) {
@@ -382,7 +382,7 @@ final class Workspace implements Keyspace {
   /// Counts a lease for its tenant, or takes it off with -1.
   void charge(Lease lease, int leases) {
     Tenant tenant = accounts == null ? null : accounts.tenantOf(lease.tenant());
-    if (tenant != null && tenant.prefix().equals(lease.tenant())) {
+    if (tenant != null) {
       usages.put(tenant.prefix(), usage(tenant).plus(0, 0, leases));
     }
   }

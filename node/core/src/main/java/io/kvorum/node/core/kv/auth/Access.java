@@ -146,7 +146,7 @@ public final class Access {
     return keys(
         owner.isEmpty()
             ? !leases.allAttached(id, _ -> false) && leases.allAttached(id, tenant::contains)
-            : owner.equals(tenant.prefix()));
+            : tenant.contains(owner));
   }
 
   /// Requires read permission on every key of a lease.
