@@ -26,10 +26,9 @@ template:
       - "--s3-endpoint=https://s3"
       - "--s3-path-style=true"
       - "--s3-cacert=/etc/kvorum/tls/s3/ca.crt"
-      - "--endpoints=https://demo-1.demo-peer.test.svc:2379,https://demo-2.demo-peer.test.svc:2379"
+      - "--endpoints=https://demo-1.demo-peer.test.svc:2382,https://demo-2.demo-peer.test.svc:2382"
       - "--cacert=/etc/kvorum/tls/client/ca.crt"
-      - "--cert=/etc/kvorum/tls/client/tls.crt"
-      - "--key=/etc/kvorum/tls/client/tls.key"
+      - "--user=kvorum-backup"
       - "--id=UID"
       - "--work-dir=/var/lib/kvorum-work"
       - "--hold-bytes=0"
@@ -47,16 +46,11 @@ template:
           secretKeyRef:
             key: "AWS_SECRET_ACCESS_KEY"
             name: "keys"
-      - name: "ETCDCTL_USER"
-        valueFrom:
-          secretKeyRef:
-            key: "username"
-            name: "login"
       - name: "ETCDCTL_PASSWORD"
         valueFrom:
           secretKeyRef:
-            key: "password"
-            name: "login"
+            key: "backup-password"
+            name: "demo-peer-bundle"
       image: "ghcr.io/kvorum/store:1"
       imagePullPolicy: "IfNotPresent"
       name: "store"
@@ -123,9 +117,5 @@ template:
         items:
         - key: "ca.crt"
           path: "ca.crt"
-        - key: "tls.crt"
-          path: "tls.crt"
-        - key: "tls.key"
-          path: "tls.key"
-        secretName: "demo-client-bundle"
+        secretName: "demo-peer-bundle"
 ttlSecondsAfterFinished: 86400

@@ -1,5 +1,7 @@
 package io.kvorum.operator.users;
 
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleGetRequest;
 import io.kvorum.node.proto.etcd.AuthRoleListRequest;
@@ -8,6 +10,7 @@ import io.kvorum.node.proto.etcd.AuthStatusResponse;
 import io.kvorum.node.proto.etcd.AuthUserGetRequest;
 import io.kvorum.node.proto.etcd.AuthUserListRequest;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.tenancy.AccountsRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
@@ -133,7 +136,20 @@ final class AccountCalls {
     return String.valueOf(failure.getMessage()).contains(words);
   }
 
-  <Q> void perform(MemberEndpoint member, AccountRules.Change<Q> change) {
-    var _ = stores.call(member, change.method(), change.request());
+  @SuppressWarnings("unchecked") // The method is chosen by the request's class.
+  void perform(MemberEndpoint member, AccountRules.Change change) {
+    MethodDescriptor<?, ?> method =
+        Stream.of(
+                AuthGrpc.getServiceDescriptor(),
+                TenancyGrpc.getServiceDescriptor(),
+                KVGrpc.getServiceDescriptor())
+            .flatMap(service -> service.getMethods().stream())
+            .filter(each ->
+                ((MethodDescriptor.PrototypeMarshaller<?>) each.getRequestMarshaller())
+                    .getMessageClass()
+                    .isInstance(change.request()))
+            .findFirst()
+            .orElseThrow();
+    var _ = stores.call(member, (MethodDescriptor<Message, ?>) method, change.request());
   }
 }

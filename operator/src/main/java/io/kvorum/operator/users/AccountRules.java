@@ -1,10 +1,9 @@
 package io.kvorum.operator.users;
 
-import io.grpc.MethodDescriptor;
+import com.google.protobuf.Message;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AuthDisableRequest;
 import io.kvorum.node.proto.etcd.AuthEnableRequest;
-import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
@@ -15,11 +14,9 @@ import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
-import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
-import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.model.BuiltInUser;
 import java.util.ArrayList;
@@ -36,19 +33,19 @@ final class AccountRules {
 
   private AccountRules() {}
 
-  /// One call.
-  record Change<Q>(MethodDescriptor<Q, ?> method, Q request) {
+  /// One call, by its request.
+  record Change(Message request) {
     /// A request may hold a password.
     @Override
     public String toString() {
-      return String.valueOf(method.getBareMethodName());
+      return request.getDescriptorForType().getName();
     }
   }
 
   /// Deletes the operator's users and tenants that nothing asks for any more. The role goes last,
   /// because it is the mark.
-  static List<Change<?>> revoke(StoredAccounts store, Set<String> names, Set<String> tenantRoles) {
-    var changes = new ArrayList<Change<?>>();
+  static List<Change> revoke(StoredAccounts store, Set<String> names, Set<String> tenantRoles) {
+    var changes = new ArrayList<Change>();
     for (String name : store.marked(Grant.USER_ROLE)) {
       if (!names.contains(name) && !name.equals(BuiltInUser.ROOT.username())) {
         store.family(name).forEach(user -> changes.add(deleteUser(user.getName())));
@@ -63,34 +60,30 @@ final class AccountRules {
   }
 
   /// @param hasLimits false for upstream etcd, where a tenant is only a role
-  static List<Change<?>> tenant(
+  static List<Change> tenant(
       StoredAccounts store, String name, TenantLimits wanted, boolean hasLimits) {
-    List<Change<?>> changes = role(store, name, List.of());
+    List<Change> changes = role(store, name, List.of());
     if (hasLimits
         && !wanted.equals(
             store.roles().getOrDefault(name, ListedRole.getDefaultInstance()).getTenant())) {
       changes.add(
-          new Change<>(
-              TenancyGrpc.getSetTenantMethod(),
-              SetTenantRequest.newBuilder().setRole(name).setTenant(wanted).build()));
+          new Change(SetTenantRequest.newBuilder().setRole(name).setTenant(wanted).build()));
     }
     return changes;
   }
 
   /// The role of a grant, and the roles of those of its users that exist.
-  static List<Change<?>> rights(StoredAccounts store, Grant grant) {
-    List<Change<?>> changes = role(store, Grant.USER_ROLE + grant.name(), grant.permissions());
+  static List<Change> rights(StoredAccounts store, Grant grant) {
+    List<Change> changes = role(store, Grant.USER_ROLE + grant.name(), grant.permissions());
     store.family(grant.name()).forEach(user -> changes.addAll(roles(user, grant)));
     return changes;
   }
 
-  private static List<Change<?>> role(StoredAccounts store, String name, List<Permission> wanted) {
-    var changes = new ArrayList<Change<?>>();
+  private static List<Change> role(StoredAccounts store, String name, List<Permission> wanted) {
+    var changes = new ArrayList<Change>();
     ListedRole role = store.roles().get(name);
     if (role == null) {
-      changes.add(
-          new Change<>(
-              AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(name).build()));
+      changes.add(new Change(AuthRoleAddRequest.newBuilder().setName(name).build()));
     }
     List<Permission> has = role == null ? List.of() : role.getPermissionsList();
     // New permissions go first, so that widening a prefix interrupts nobody.
@@ -107,8 +100,7 @@ final class AccountRules {
       // A grant replaces the permission on its range, but upstream etcd sometimes keeps both.
       if (successor.map(has::contains).orElse(true)) {
         changes.add(
-            new Change<>(
-                AuthGrpc.getRoleRevokePermissionMethod(),
+            new Change(
                 AuthRoleRevokePermissionRequest.newBuilder()
                     .setRole(name)
                     .setKey(stale.getKey())
@@ -120,22 +112,20 @@ final class AccountRules {
     return changes;
   }
 
-  private static Change<?> grant(String role, Permission permission) {
-    return new Change<>(
-        AuthGrpc.getRoleGrantPermissionMethod(),
+  private static Change grant(String role, Permission permission) {
+    return new Change(
         AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build());
   }
 
   /// A tenant's role is granted before the one with the permissions, so that the quota always
   /// holds.
-  private static List<Change<?>> roles(ListedUser user, Grant grant) {
-    var changes = new ArrayList<Change<?>>();
+  private static List<Change> roles(ListedUser user, Grant grant) {
+    var changes = new ArrayList<Change>();
     user.getRolesList().stream()
         .filter(role -> !grant.roles().contains(role))
         .forEach(role ->
             changes.add(
-                new Change<>(
-                    AuthGrpc.getUserRevokeRoleMethod(),
+                new Change(
                     AuthUserRevokeRoleRequest.newBuilder()
                         .setName(user.getName())
                         .setRole(role)
@@ -145,8 +135,7 @@ final class AccountRules {
         .filter(role -> !user.getRolesList().contains(role))
         .forEach(role ->
             changes.add(
-                new Change<>(
-                    AuthGrpc.getUserGrantRoleMethod(),
+                new Change(
                     AuthUserGrantRoleRequest.newBuilder()
                         .setUser(user.getName())
                         .setRole(role)
@@ -155,19 +144,19 @@ final class AccountRules {
   }
 
   /// @param password null for a user with a certificate
-  static List<Change<?>> addUser(Grant grant, String name, @Nullable String password) {
+  static List<Change> addUser(Grant grant, String name, @Nullable String password) {
     var request =
         AuthUserAddRequest.newBuilder()
             .setName(name)
             .setPassword(Objects.requireNonNullElse(password, ""));
     request.getOptionsBuilder().setNoPassword(password == null);
-    List<Change<?>> changes = roles(ListedUser.newBuilder().setName(name).build(), grant);
-    changes.addFirst(new Change<>(AuthGrpc.getUserAddMethod(), request.build()));
+    List<Change> changes = roles(ListedUser.newBuilder().setName(name).build(), grant);
+    changes.addFirst(new Change(request.build()));
     return changes;
   }
 
   /// Deletes the users of earlier rotations: all, or those beyond the newest few.
-  static List<Change<?>> retire(StoredAccounts store, Grant grant, String current, boolean all) {
+  static List<Change> retire(StoredAccounts store, Grant grant, String current, boolean all) {
     return store.family(grant.name()).stream()
         .map(ListedUser::getName)
         .filter(name -> !name.equals(current))
@@ -176,39 +165,35 @@ final class AccountRules {
                 .thenComparing(Comparator.naturalOrder())
                 .reversed())
         .skip(all ? 0 : MAX_FORMER)
-        .<Change<?>>map(AccountRules::deleteUser)
+        .map(AccountRules::deleteUser)
         .toList();
   }
 
-  static Change<?> setPassword(String name, String password) {
-    return new Change<>(
-        AuthGrpc.getUserChangePasswordMethod(),
+  static Change setPassword(String name, String password) {
+    return new Change(
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build());
   }
 
-  static Change<?> deleteUser(String name) {
-    return new Change<>(
-        AuthGrpc.getUserDeleteMethod(), AuthUserDeleteRequest.newBuilder().setName(name).build());
+  static Change deleteUser(String name) {
+    return new Change(AuthUserDeleteRequest.newBuilder().setName(name).build());
   }
 
-  private static Change<?> deleteRole(String name) {
-    return new Change<>(
-        AuthGrpc.getRoleDeleteMethod(), AuthRoleDeleteRequest.newBuilder().setRole(name).build());
+  private static Change deleteRole(String name) {
+    return new Change(AuthRoleDeleteRequest.newBuilder().setRole(name).build());
   }
 
-  static Change<?> setAuth(boolean enabled) {
+  static Change setAuth(boolean enabled) {
     return enabled
-        ? new Change<>(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance())
-        : new Change<>(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+        ? new Change(AuthEnableRequest.getDefaultInstance())
+        : new Change(AuthDisableRequest.getDefaultInstance());
   }
 
   /// Deletes the keys that a grant may write.
-  static List<Change<?>> deleteKeys(Grant grant) {
+  static List<Change> deleteKeys(Grant grant) {
     return grant.permissions().stream()
         .filter(each -> each.getPermType() != Permission.Type.READ)
-        .<Change<?>>map(each ->
-            new Change<>(
-                KVGrpc.getDeleteRangeMethod(),
+        .map(each ->
+            new Change(
                 DeleteRangeRequest.newBuilder()
                     .setKey(each.getKey())
                     .setRangeEnd(each.getRangeEnd())

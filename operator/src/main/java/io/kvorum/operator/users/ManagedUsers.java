@@ -528,8 +528,8 @@ public final class ManagedUsers {
       user.verifiedRevision = revision;
     }
 
-    private void perform(List<AccountRules.Change<?>> changes) {
-      for (AccountRules.Change<?> change : changes) {
+    private void perform(List<AccountRules.Change> changes) {
+      for (AccountRules.Change change : changes) {
         calls.perform(leader, change);
         hasChanged = true;
       }

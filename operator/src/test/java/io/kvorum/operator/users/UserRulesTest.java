@@ -184,6 +184,6 @@ final class UserRulesTest {
 
     assertThat(AccountRules.rights(StoredAccounts.of(store.build()), grant))
         .map(Object::toString)
-        .containsExactly("RoleRevokePermission", "RoleGrantPermission");
+        .containsExactly("AuthRoleRevokePermissionRequest", "AuthRoleGrantPermissionRequest");
   }
 }

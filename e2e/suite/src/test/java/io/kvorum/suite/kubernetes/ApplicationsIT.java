@@ -3,6 +3,7 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
@@ -32,12 +33,12 @@ final class ApplicationsIT {
       from patroni.dcs import get_dcs
       dcs = get_dcs(Config('', validator=None))
       dcs.get_cluster()
-      assert dcs.initialize(sysid='1')
-      assert dcs.touch_member({'state': 'running', 'role': 'master', 'conn_url': 'postgres://first:5432/postgres'})
-      assert dcs.attempt_to_acquire_leader()
+      dcs.initialize(sysid='1') or exit(1)
+      dcs.touch_member({'state': 'running', 'role': 'master', 'conn_url': 'postgres://first:5432/postgres'}) or exit(1)
+      dcs.attempt_to_acquire_leader() or exit(1)
       while not dcs.get_cluster().leader:
           dcs.watch(None, 1)
-      assert dcs.update_leader(1)
+      dcs.update_leader(1) or exit(1)
       print('leader:', dcs.get_cluster().leader.name)
       """;
 

@@ -96,7 +96,7 @@ final class StatusBuilderTest {
                     Map.of(),
                     refused.why())))
         .startsWith("True Authentication")
-        .contains("etcdctl auth disable");
+        .contains("spec.auth.rootPasswordSecretRef");
   }
 
   @Test
