@@ -36,8 +36,12 @@ rules:
   - apiGroups: [kvorum.io]
     resources: [storeoperations]
     verbs: [get, list, watch, patch, delete]
+  # StoreUsers. Patch is needed for the finalizer of keysWhenDeleted: Delete.
   - apiGroups: [kvorum.io]
-    resources: [storeclusters/status, storeoperations/status]
+    resources: [storeusers]
+    verbs: [list, watch, patch]
+  - apiGroups: [kvorum.io]
+    resources: [storeclusters/status, storeoperations/status, storeusers/status]
     verbs: [update]
   # StoreBackups and their schedules. Patch is needed for the finalizer of whenDeleted: Delete, and for the copy of a backup's status.
   - apiGroups: [kvorum.io]
@@ -72,7 +76,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list, create]
-  # TLS Secrets, by name.
+  # The Secrets of certificates and users, by name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, update]
@@ -96,7 +100,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [kvorum.io]
-    resources: [storeclusters, storemembers, storestates, storeoperations, storebackups, storebackupschedules]
+    resources: [storeclusters, storemembers, storestates, storeoperations, storebackups, storebackupschedules, storeusers]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -112,7 +116,7 @@ metadata:
 rules:
   # The `edit` role can already create Pods and read Secrets, so this is no privilege escalation.
   - apiGroups: [kvorum.io]
-    resources: [storeclusters, storeoperations, storebackups, storebackupschedules]
+    resources: [storeclusters, storeoperations, storebackups, storebackupschedules, storeusers]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [kvorum.io]
     resources: [storeclusters/scale]

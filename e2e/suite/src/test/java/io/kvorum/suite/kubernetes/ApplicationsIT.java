@@ -139,7 +139,7 @@ final class ApplicationsIT {
                   "--token-auth-file=tokens",
                   "--service-cluster-ip-range=10.0.0.0/24",
                   "--service-account-issuer=test",
-                  "--service-account-key-file=tls.key",
+                  "--service-account-key-file=tls.crt",
                   "--service-account-signing-key-file=tls.key")
               .in(own)
               .start();
@@ -225,8 +225,8 @@ final class ApplicationsIT {
                     "-sSN",
                     "--http1.1",
                     "--retry-all-errors",
-                    "--retry=20",
-                    "--retry-delay=1",
+                    "--retry",
+                    "8",
                     "--connect-to",
                     "::" + kubernetes.service("demo"),
                     "-d",

@@ -133,7 +133,7 @@ final class UserClient implements AutoCloseable {
     }
   }
 
-  private void logIn() {
+  void logIn() {
     var request =
         AuthenticateRequest.newBuilder()
             .setName(field("username"))

@@ -247,6 +247,7 @@ final class UsersIT {
     kubernetes.awaitCondition("late", "Stalled", "Secret chart does not exist");
     try (var anybody = client("late", Map.of("endpoints", "http://late-client:2379"))) {
       assertThat(anybody.put("/open", "value")).contains("until authentication is set up");
+      checkAdminPort();
       applyPassword("chart", "roots");
       applyPassword("given", "");
       assertThat(trial.awaitReason("storeusers/app", "InvalidSecret")).contains("Secret given");
@@ -292,6 +293,28 @@ final class UsersIT {
       }
       assertThat(app.get("/app/key")).contains("authentication failed");
       assertThat(root.get("/app/key")).isEmpty();
+    }
+  }
+
+  /// While authentication is off, it admits nobody but a Job, and that only to read.
+  private void checkAdminPort() throws IOException {
+    Map<String, String> bundle = UserClient.secret(kubernetes, "late-peer-bundle");
+    Map<String, String> ofJob =
+        Map.of(
+            "endpoints",
+            "https://late-1.late-peer.%s.svc:2382".formatted(kubernetes.namespace()),
+            "ca.crt",
+            bundle.getOrDefault("ca.crt", ""),
+            "username",
+            "any",
+            "password",
+            bundle.getOrDefault("backup-password", ""));
+    try (var job =
+        new UserClient(ofJob, kubernetes.pod("late-1").at("/status/podIP").asText() + ":2382")) {
+      assertThat(job.get("/open")).isEqualTo(DENIED);
+      job.logIn();
+      assertThat(job.get("/open")).isEmpty();
+      assertThat(job.put("/open", "value")).isEqualTo(DENIED);
     }
   }
 
