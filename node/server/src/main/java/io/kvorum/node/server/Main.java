@@ -17,10 +17,14 @@ import java.util.List;
 /// The entry point of `kvorum node`, `kvorum grpc-proxy` and `kvorum gateway`.
 public final class Main {
 
+  /// The heap of a process with a memory limit of about 400Mi.
+  private static final long SMALL_HEAP_BYTES = 120 << 20;
+
   private Main() {}
 
   public static void main(String[] args) {
     rememberNoNames();
+    maybePoolNoBuffers();
     LogProvider.use();
     Signals.listen(ProcessExit::bySignal);
     ExitCode code;
@@ -40,6 +44,14 @@ public final class Main {
   private static void rememberNoNames() {
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     Security.setProperty("networkaddress.cache.ttl", "0");
+  }
+
+  /// After a peak, the pools of Netty and gRPC hold tens of megabytes that a small process lacks.
+  private static void maybePoolNoBuffers() {
+    if (Runtime.getRuntime().maxMemory() < SMALL_HEAP_BYTES) {
+      System.getProperties().putIfAbsent("io.grpc.netty.useCustomAllocator", "false");
+      System.getProperties().putIfAbsent("io.netty.allocator.type", "unpooled");
+    }
   }
 
   private static ExitCode run(List<String> arguments) {

@@ -34,7 +34,7 @@ public final class ClientMemory {
   public static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   /// The heap that a process needs for its own work.
-  private static final long OWN_BYTES = 40 << 20;
+  private static final long OWN_BYTES = 46 << 20;
 
   /// A connection that holds no more than this is not to blame for an overdraft.
   private static final long MODEST_BYTES = 512 << 10;
