@@ -29,8 +29,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/// An application that has read a user's Secret. Like etcd's Go client, it logs in when a call is
-/// refused for lack of a valid token, and repeats that call once.
+/// An application that has read a user's Secret. Like etcd's Go client, it logs in at first, and
+/// again when a call is refused for lack of a valid token. It repeats that call once.
 final class UserClient implements AutoCloseable {
   private static final Set<String> NEEDS_LOGIN =
       Set.of("etcdserver: user name is empty", "etcdserver: invalid auth token");
@@ -38,6 +38,7 @@ final class UserClient implements AutoCloseable {
   private final Map<String, String> secret;
   private final ManagedChannel channel;
   private Channel loggedIn;
+  private boolean isNew = true;
 
   /// @param address the `host:port` behind the Secret's endpoint
   UserClient(Map<String, String> secret, String address) throws IOException {
@@ -116,6 +117,14 @@ final class UserClient implements AutoCloseable {
   }
 
   <Q, S> String call(MethodDescriptor<Q, S> method, Q request, Function<S, String> result) {
+    if (isNew && secret.containsKey("password")) {
+      try {
+        logIn();
+        isNew = false;
+      } catch (StatusRuntimeException e) {
+        isNew = !"etcdserver: authentication is not enabled".equals(e.getStatus().getDescription());
+      }
+    }
     for (boolean mayLogIn = secret.containsKey("password"), logsIn = false;
         ;
         logsIn = true, mayLogIn = false) {
@@ -133,7 +142,7 @@ final class UserClient implements AutoCloseable {
     }
   }
 
-  void logIn() {
+  private void logIn() {
     var request =
         AuthenticateRequest.newBuilder()
             .setName(field("username"))

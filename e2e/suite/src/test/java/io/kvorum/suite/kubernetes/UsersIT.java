@@ -299,22 +299,23 @@ final class UsersIT {
   /// While authentication is off, it admits nobody but a Job, and that only to read.
   private void checkAdminPort() throws IOException {
     Map<String, String> bundle = UserClient.secret(kubernetes, "late-peer-bundle");
-    Map<String, String> ofJob =
-        Map.of(
-            "endpoints",
-            "https://late-1.late-peer.%s.svc:2382".formatted(kubernetes.namespace()),
-            "ca.crt",
-            bundle.getOrDefault("ca.crt", ""),
-            "username",
-            "any",
-            "password",
-            bundle.getOrDefault("backup-password", ""));
-    try (var job =
-        new UserClient(ofJob, kubernetes.pod("late-1").at("/status/podIP").asText() + ":2382")) {
-      assertThat(job.get("/open")).isEqualTo(DENIED);
-      job.logIn();
-      assertThat(job.get("/open")).isEmpty();
-      assertThat(job.put("/open", "value")).isEqualTo(DENIED);
+    String address = kubernetes.pod("late-1").at("/status/podIP").asText() + ":2382";
+    for (String password : List.of("wrong", bundle.getOrDefault("backup-password", ""))) {
+      try (var job =
+          new UserClient(
+              Map.of(
+                  "endpoints",
+                  "https://late-1.late-peer.%s.svc:2382".formatted(kubernetes.namespace()),
+                  "ca.crt",
+                  bundle.getOrDefault("ca.crt", ""),
+                  "username",
+                  "any",
+                  "password",
+                  password),
+              address)) {
+        assertThat(job.get("/open")).isEqualTo(password.equals("wrong") ? DENIED : "");
+        assertThat(job.put("/open", "value")).isEqualTo(DENIED);
+      }
     }
   }
 
