@@ -104,13 +104,8 @@ final class OrdinaryDays {
 
   private void breakOne(Consumer<Volume> fault) {
     String name = scenario.pickName();
-    // A learner that fails only later becomes a voter first, so it counts as one.
-    long broken =
-        kubernetes.volumes.values().stream()
-            .filter(volume -> volume.failsWith != 0 || volume.cutOff || volume.damaged)
-            .count();
     if (!name.isEmpty()
-        && 2 * (broken + 1) < world.store.voters().size()
+        && world.store.voters().size() > 2
         && scenario.quorumKeepsData(List.of(name))) {
       fault.accept(Objects.requireNonNull(kubernetes.volumes.get(name)));
     }
