@@ -150,8 +150,8 @@ spec:
                 items:
                   properties:
                     access:
-                      default: ReadWrite
-                      description: What the user may do with these keys.
+                      description: 'What the user may do with these keys. Default:
+                        ReadWrite.'
                       enum:
                       - Read
                       - Write

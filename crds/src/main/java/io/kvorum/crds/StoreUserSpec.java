@@ -90,7 +90,8 @@ public record StoreUserSpec(
               "Its namespace. Default: that of this object. Another one must list this namespace in spec.auth.tenants.")
           @Nullable String namespace) {}
 
-  /// A prefix, a key or a range, and the access to it.
+  /// A prefix, a key or a range, and the access to it. The API server fills in no default here, or
+  /// `kubectl apply` would find a difference each time.
   @ApiType
   @ValidationRule(
       value = "has(self.prefix) != has(self.key) && (has(self.key) || !has(self.rangeEnd))",
@@ -103,8 +104,8 @@ public record StoreUserSpec(
           @Nullable String key,
       @Size(min = 1, max = 1024) @JsonPropertyDescription("The key after the range.")
           @Nullable String rangeEnd,
-      @Default("ReadWrite") @JsonPropertyDescription("What the user may do with these keys.")
-          KeyAccess access) {}
+      @JsonPropertyDescription("What the user may do with these keys. Default: ReadWrite.")
+          @Nullable KeyAccess access) {}
 
   /// `spec.credentials`.
   @ApiType

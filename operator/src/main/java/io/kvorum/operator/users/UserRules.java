@@ -266,8 +266,8 @@ final class UserRules {
         fault);
   }
 
-  private static Permission.Type type(StoreUserSpec.KeyAccess access) {
-    return switch (access) {
+  private static Permission.Type type(StoreUserSpec.@Nullable KeyAccess access) {
+    return switch (Objects.requireNonNullElse(access, StoreUserSpec.KeyAccess.READ_WRITE)) {
       case READ -> Permission.Type.READ;
       case WRITE -> Permission.Type.WRITE;
       case READ_WRITE -> Permission.Type.READWRITE;
