@@ -135,20 +135,24 @@ public final class MembershipRules {
   /// its replacement to start. Next is one whose replacement has begun.
   public static Optional<Step> replaceFailed(Situation s) {
     return s.ownVoters().stream()
-        .filter(listed -> !listed.healthy() && !s.isSuspended(listed.member()) && due(s, listed))
+        .filter(listed -> !s.isSuspended(listed.member()) && due(s, listed))
         .min(
             Comparator.comparing((ListedMember listed) -> !s.diagnose(listed).dataIsLost())
                 .thenComparing(listed -> !s.wasReplaced(listed.name())))
         .map(listed -> replace(s, listed));
   }
 
-  /// Whether to replace the voter now. A StoreOperation overrides the failure policy, and waits
-  /// only for a learner that is about to replace the voter anyway.
+  /// Whether to replace the voter now. One that endangers the quorum is not waited for, even if it
+  /// runs just now: once it is down, nothing can be changed. A StoreOperation overrides the failure
+  /// policy, and waits only for a learner that is about to replace the voter anyway.
   private static boolean due(Situation s, ListedMember listed) {
-    if (s.isToBeReplaced(listed) && s.learners().stream().allMatch(each -> each.member() == null)) {
+    ObservedMember member = Objects.requireNonNull(listed.member());
+    if (s.endangersQuorum(listed) && s.outlook(member).mayBeReplaced()) {
       return true;
     }
-    return s.outlook(Objects.requireNonNull(listed.member())).isDue();
+    boolean requested =
+        s.isToBeReplaced(listed) && s.learners().stream().allMatch(each -> each.member() == null);
+    return !listed.healthy() && (requested || s.outlook(member).isDue());
   }
 
   /// Names the new member first. If the old member's data may be intact, the new Pod must also
@@ -178,8 +182,12 @@ public final class MembershipRules {
     }
     return Optional.of(successor.get())
         .filter(_ -> !diagnosis.dataIsLost())
-        .flatMap(name -> holdsCapacity(failed) ? prepare(s, name) : place(s, name))
-        .orElseGet(() -> new Step.RemoveMember(failed.name(), failed.entry().id(), why));
+        .flatMap(
+            name -> failed.healthy() || holdsCapacity(failed) ? prepare(s, name) : place(s, name))
+        .orElseGet(() ->
+            s.leads(failed)
+                ? moveLeader(s, failed, why)
+                : new Step.RemoveMember(failed.name(), failed.entry().id(), why));
   }
 
   /// Whether its container is running but not ready. The replacement may need the capacity that its

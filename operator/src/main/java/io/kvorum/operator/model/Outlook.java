@@ -50,7 +50,7 @@ public record Outlook(Situation s, ObservedMember member, MemberDiagnosis diagno
     return replacementTime().filter(time -> !now().isBefore(time)).isPresent();
   }
 
-  private boolean mayBeReplaced() {
+  public boolean mayBeReplaced() {
     return s.desired().failurePolicy().replaceAutomatically()
         && !s.desired().paused()
         && !s.hibernates()

@@ -212,10 +212,33 @@ public final class Situation {
     return voters / 2 + 1;
   }
 
-  /// Whether a quorum of the remaining voters is healthy after this voter is removed.
+  /// Whether a quorum of the remaining voters is healthy after this voter is removed. While one is
+  /// down, a healthy voter does not leave for others that have only just returned from a crash.
   public boolean mayLose(ListedMember voter) {
-    int healthyWithout = healthyVoters() - (voter.healthy() ? 1 : 0);
-    return hasQuorum() && healthyWithout >= quorum(voters().size() - 1);
+    boolean wary = voter.healthy() && healthyVoters() < voters().size();
+    long staying =
+        voters().stream()
+            .filter(
+                other -> other.healthy() && !other.equals(voter) && !(wary && restarts(other) > 0))
+            .count();
+    return hasQuorum() && staying >= quorum(voters().size() - 1);
+  }
+
+  /// Whether there is a quorum only while a crash-looping voter runs, and would be a steady one
+  /// without this voter. A single voter does not count as steady.
+  public boolean endangersQuorum(ListedMember voter) {
+    int limit = desired.failurePolicy().crashLoopRestarts();
+    long steady =
+        voters().stream().filter(each -> each.healthy() && restarts(each) < limit).count();
+    return restarts(voter) >= limit
+        && steady < quorum(voters().size())
+        && steady >= Math.max(2, quorum(voters().size() - 1));
+  }
+
+  private static int restarts(ListedMember listed) {
+    return listed.member() != null && listed.member().pod() instanceof PodState.Present pod
+        ? pod.restarts()
+        : 0;
   }
 
   /// The leader, according to the first healthy voter.

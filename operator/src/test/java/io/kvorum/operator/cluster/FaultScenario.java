@@ -359,13 +359,14 @@ final class FaultScenario {
   }
 
   /// Only the owner can know that data is damaged which a new template can't read. Called by the
-  /// status, they delete Pod and claim.
+  /// status, they delete Pod and claim. They keep sound data that the quorum needs.
   private void discardDamaged() {
     world.kubernetes.volumes.forEach((name, volume) -> {
       Pod pod = world.kubernetes.pods.get(name);
       if ((volume.damaged || volume.cutOff || volume.failsWith != 0)
           && pod != null
-          && status.callsFor(name)) {
+          && status.callsFor(name)
+          && (volume.damaged || world.hasQuorum())) {
         volume.terminating = true;
         pod.terminating = true;
       }

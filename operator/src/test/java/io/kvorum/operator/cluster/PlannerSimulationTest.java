@@ -74,6 +74,15 @@ final class PlannerSimulationTest {
                 new FaultScenario(random, PlannerSimulationTest::sound, o -> o)));
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {202_219, 202_418, 203_725})
+  void votersThatKeepCrashing_neverCostTheQuorumForGood(long seed) {
+    var random = new SplittableRandom(seed);
+    OrdinaryDays.run(
+        new SplittableRandom(random.nextLong()),
+        new FaultScenario(random, PlannerSimulationTest::sound, o -> o));
+  }
+
   @Test
   void members_trustEachOtherWhileTheCaChanges() {
     Seeds.forEach(SEEDS / 2, random -> runWithCertificates(random, PlannerSimulationTest::sound));
