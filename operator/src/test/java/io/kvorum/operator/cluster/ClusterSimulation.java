@@ -1146,8 +1146,9 @@ public final class ClusterSimulation {
         && kubernetes.pods.values().stream().filter(p -> kubernetes.nodeAlive(p)).count()
             == replicas
         && kubernetes.clusterRecord.operation() == null
-        && kubernetes.volumes.values().stream()
-            .allMatch(volume -> volume.failsWith == 0 || volume.terminating)
+        && kubernetes.records.keySet().stream()
+            .map(kubernetes.volumes::get)
+            .allMatch(volume -> volume == null || volume.failsWith == 0 || volume.terminating)
         && kubernetes.pods.values().stream()
             .allMatch(pod ->
                 pod.restarts < desired.failurePolicy().crashLoopRestarts()

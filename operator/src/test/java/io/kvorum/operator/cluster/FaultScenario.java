@@ -9,6 +9,7 @@ import io.kvorum.operator.cluster.FakeKubernetes.Volume;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.Move;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.OperationRequest;
@@ -373,8 +374,16 @@ final class FaultScenario {
     });
   }
 
+  /// Whether a move has failed, and the operator has announced another attempt.
+  boolean awaitsMove() {
+    return Move.nextAttempt(new Situation(world.desired, world.observe())).isPresent();
+  }
+
   /// A cluster that is as desired costs no writes.
   private void requireRest() {
+    if (awaitsMove()) {
+      awaitHealthyVoters(step -> isDone(step) && !awaitsMove());
+    }
     for (int pass = 0; pass < 10; pass++) {
       world.tick(Duration.ofMinutes(1));
       Step step = planner.apply(world.desired, world.observe());

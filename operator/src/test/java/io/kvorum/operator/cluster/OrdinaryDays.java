@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
-import io.kvorum.operator.model.Move;
-import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.StoreAlarm;
 import java.time.Duration;
 import java.time.Instant;
@@ -114,9 +112,7 @@ final class OrdinaryDays {
   /// Waits for all moves, also those that have failed before, and then for a quiet time.
   private void settle() {
     scenario.idle = Duration.ofSeconds(20);
-    scenario.awaitHealthyVoters(step ->
-        scenario.isDone(step)
-            && Move.nextAttempt(new Situation(world.desired, world.observe())).isEmpty());
+    scenario.awaitHealthyVoters(step -> scenario.isDone(step) && !scenario.awaitsMove());
     scenario.runFor(Duration.ofMinutes(11));
     scenario.idle = Duration.ofSeconds(4);
     requireSpread();
