@@ -22,6 +22,7 @@
     <module>node/sim</module>
     <module>node/server</module>
     <module>node/ctl</module>
+    <module>node/console</module>
     <module>crds</module>
     <module>operator</module>
     <module>operator/plugin</module>

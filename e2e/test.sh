@@ -112,7 +112,7 @@ run_tests() {
   if [ ${#names[@]} -gt 0 ]; then choose_classes; else forget_unchecked; fi
   case $tier in
     smoke) get_tools "${smoke_tools[@]}" ;;
-    integration | soak) get_tools "${all_tools[@]}" && get_go ;;
+    integration | soak) get_tools "${all_tools[@]}" && get_languages ;;
   esac
   touch "$start"
   printf 'kvorum: building and testing; the output of tests is in MODULE/target/{surefire,failsafe}-reports\n'

@@ -8,7 +8,8 @@ export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sb
 # Programs as command:Debian package.
 smoke_tools=(etcdctl:etcd-client)
 all_tools=("${smoke_tools[@]}" etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
-  script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git patronictl:python3-etcd patronictl:patroni)
+  script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git patronictl:python3-etcd patronictl:patroni
+  chromium:chromium)
 
 # get_tools COMMAND:PACKAGE...: a program that cannot be had is named, and its tests are skipped later.
 get_tools() {
@@ -22,7 +23,7 @@ get_tools() {
     unpack_debian "${packages[@]}" >"$tool_cache/debian.log" 2>&1 </dev/null \
       || printf 'kvorum: that failed (%s); install these packages yourself\n' "$(tail -n 1 "$tool_cache/debian.log")" >&2
   fi
-  for libraries in "$tool_cache"/debian/{,usr/}lib/*-linux-gnu; do
+  for libraries in "$tool_cache"/debian/{,usr/}lib/*-linux-gnu{,/pulseaudio}; do
     [ ! -d "$libraries" ] || export LD_LIBRARY_PATH=${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$libraries
   done
 }
@@ -39,14 +40,21 @@ unpack_debian() {
   rm -r "$work"
 }
 
-# Debian's Go is too old for etcd's client.
-get_go() {
+# Debian's Go is too old for etcd's client, and its Node for the console's build.
+get_languages() {
+  command -v go >/dev/null || get_conda go 'go-nocgo>=1.26' "the tests with etcd's Go client need Go 1.26 or later"
+  node -e 'process.exit(+!process.features.require_module)' 2>/dev/null && return
+  get_conda node 'nodejs>=22' "the console's tests need Node 20.19 or later"
+  PATH=$tool_cache/node/bin:$PATH
+}
+
+# get_conda FOLDER PACKAGE ADVICE
+get_conda() {
   local conda
-  ! command -v go >/dev/null || return 0
+  [ ! -x "$tool_cache/$1/bin/$1" ] || return 0
   if conda=$(command -v micromamba || command -v mamba || command -v conda); then
-    printf "kvorum: unpacking conda-forge's Go into %s\n" "$tool_cache" >&2
-    CONDA_PKGS_DIRS=$tool_cache/conda "$conda" create -qy -p "$tool_cache/go" --override-channels -c conda-forge 'go-nocgo>=1.26' >&2 \
-      && return
+    printf "kvorum: unpacking conda-forge's %s into %s\n" "$2" "$tool_cache" >&2
+    CONDA_PKGS_DIRS=$tool_cache/conda "$conda" create -qy -p "$tool_cache/$1" --override-channels -c conda-forge "$2" >&2 && return
   fi
-  printf "kvorum: the tests with etcd's Go client need Go 1.26 or later on the PATH; see https://go.dev/dl\n" >&2
+  printf 'kvorum: %s on the PATH\n' "$3" >&2
 }

@@ -147,11 +147,10 @@ load() {
     --key-space-size "${keys:-10000}" --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
 }
 
-# Creates the cache of the operator or of the kubectl plugin, whichever the folder $1 has. Only images and releases get one.
+# Creates the cache of the program $2 in the folder $1: the operator or the plugin. Only images and releases get one.
 # The run finds no API server, so it needs no Kubernetes. It still loads the client, TLS, JSON and the command line.
 train_kubernetes() {
-  local programs=$1 folder name=operator words=(--health-address=127.0.0.1:0)
-  [ -e "$programs/operator.classpath" ] || name=kubectl words=(status)
+  local programs=$1 name=$2 words=("${@:3}") folder
   folder=$(mktemp -d)
   printf 'kvorum: creating the start-up cache of %s\n' $name >&2
   printf '%s\n' 'clusters: [{name: none, cluster: {server: "https://127.0.0.1:1"}}]' \

@@ -15,6 +15,11 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>node-console</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>operator</artifactId>
       <version>${project.version}</version>
     </dependency>

@@ -17,12 +17,12 @@ case ${names[0]}:$training in
   *:none) ;;
   node:short) train "$image" rehearse ;;
   node:long) train "$image" exercise ;;
-  operator:*) train_kubernetes "$image" ;;
+  operator:*) train_kubernetes "$image" operator --health-address=127.0.0.1:0 ;;
 esac
 
 root=$home
 for name in "${names[@]}"; do
-  [ "$training" = none ] || [ -e "$image/$name.aot" ]
+  [ "$training" = none ] || [ "$name" = kubectl ] || [ -e "$image/$name.aot" ]
   # A cache also holds some machine code for the CPU that built it, but an image runs on other CPUs.
   java_arguments "$image" "$name" -Dkvorum.in-image=true -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching
   printf '%s\n' "${arguments[@]//"$image"/$home}" >"$image/$name.args"

@@ -134,7 +134,7 @@ release_images() {
   done
 }
 
-# The plugin needs the operator's jars. So its archive takes them, and the Java runtime, from the operator's image.
+# The plugin's archive takes its jars, and the Java runtime, from the operator's image.
 release_plugin() {
   local platform image plugin blob
   step 'the kubectl plugin'
@@ -146,11 +146,10 @@ release_plugin() {
       ! gzip -t "$blob" 2>/dev/null || tar --warning=no-unknown-keyword --no-same-owner -xzf "$blob" -C "$image/files"
     done
     mv "$image"/files/opt/kvorum/{java,lib} "$plugin"
-    cp "$root/operator/plugin/target/plugin-$version.jar" "$plugin/lib"
-    sed -n "/^-cp\$/{n;s,/opt/kvorum/,,g;s,^,lib/plugin-$version.jar:,;p}" "$image/files/opt/kvorum/operator.args" >"$plugin/kubectl.classpath"
+    sed -n "/^-cp\$/{n;s,/opt/kvorum/,,g;p}" "$image/files/opt/kvorum/kubectl.args" >"$plugin/kubectl.classpath"
     cp "$root"/{LICENSE,packaging/programs.sh,packaging/release/kubectl-kvorum,packaging/kubectl/kubectl_complete-kvorum} "$plugin"
     if [ $platform = amd64 ]; then
-      train_kubernetes "$plugin"
+      train_kubernetes "$plugin" kubectl status
       [ -s "$plugin/kubectl.aot" ] || fail 'the plugin has no start-up cache; see the error above'
     fi
     work=$work/$platform pack "kubectl-kvorum-$version-linux-$platform.tar.gz" kubectl-kvorum

@@ -25,6 +25,18 @@ auth: {}
 # -- StoreUsers, by name. Each has the fields of `kubectl explain kvu.spec`, apart from `clusterRef`.
 users: {}
 
+console:
+  # -- Deploy the console as the Service `NAME-console`, port 8080. People log in as users of the store, so it needs `auth`.
+  enabled: false
+  # -- The operator's image, which has the console. Its tag defaults to the chart's appVersion.
+  image: ghcr.io/kvorum/operator
+  # -- The names by which browsers reach it through an ingress. A port-forward needs none.
+  hosts: []
+  # -- With client TLS, the Secret with its `ca.crt`, `tls.crt` and `tls.key`. Defaults to `NAME-client-app`, which only the operator's CA issues.
+  tlsSecret: ""
+  # -- More flags of `kubectl kvorum console`, such as `--read-only`.
+  args: []
+
 networkPolicy:
   # -- Create a NetworkPolicy that admits only other members, the operator, `clients` and `scrapers`.
   enabled: false

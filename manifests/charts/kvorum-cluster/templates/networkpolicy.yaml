@@ -28,6 +28,13 @@ spec:
         - podSelector:
             matchLabels:
               kvorum.io/job-of: {{ include "kvorum-cluster.name" . | quote }}
+    {{- if .Values.console.enabled }}
+    - ports: [{port: 2379, protocol: TCP}]
+      from:
+        - podSelector:
+            matchLabels:
+              kvorum.io/console-of: {{ include "kvorum-cluster.name" . | quote }}
+    {{- end }}
     {{- with .Values.networkPolicy.clients }}
     - ports: [{port: 2379, protocol: TCP}]
       from:

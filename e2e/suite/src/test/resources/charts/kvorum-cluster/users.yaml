@@ -3,3 +3,4 @@ auth:
 users:
   apisix:
     permissions: [{prefix: /apisix/}]
+console: {enabled: true, hosts: [store.example.org]}

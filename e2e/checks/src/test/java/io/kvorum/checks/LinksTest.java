@@ -26,7 +26,8 @@ final class LinksTest {
 
   private static final Path ROOT = ProjectRoot.find().normalize();
   private static final Path README = ROOT.resolve("README.md");
-  private static final Set<String> NOT_SOURCES = Set.of("target", ".git", ".kvorum");
+  private static final Set<String> NOT_SOURCES =
+      Set.of("target", ".git", ".kvorum", "node_modules");
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern CODE_SPAN = Pattern.compile("`[^`\n]*`");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");

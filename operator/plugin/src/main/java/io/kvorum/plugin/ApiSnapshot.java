@@ -44,6 +44,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Lets the plugin run the operator's [Observer]. Objects are read once from the API, and the
 /// members' responses are reconstructed from the cluster's status.
@@ -51,12 +52,17 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
 
   private final PluginClient api;
   private final StoreCluster live;
+
+  /// The operations that are yet to be created.
+  private final List<StoreOperation> planned;
+
   private final Map<Class<?>, List<? extends HasMetadata>> objects = new HashMap<>();
   private final Set<String> notes = new LinkedHashSet<>();
   private final boolean openShift;
 
   /// `live` is the stored cluster or, for a new cluster, what would be stored.
-  ApiSnapshot(PluginClient api, StoreCluster live) {
+  ApiSnapshot(PluginClient api, StoreCluster live, List<StoreOperation> planned) {
+    this.planned = planned;
     this.api = api;
     this.live = live;
     this.openShift = OpenShift.isDetected(api.client());
@@ -191,7 +197,9 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
   @Override
   public <T extends HasMetadata> List<T> list(Class<T> type, Naming cluster) {
     return type == StoreOperation.class
-        ? api.visibleOperations(live).stream().map(type::cast).toList()
+        ? Stream.concat(api.visibleOperations(live).stream(), planned.stream())
+            .map(type::cast)
+            .toList()
         : all(type);
   }
 

@@ -67,10 +67,8 @@ final class BackupCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     StoreCluster cluster = api.cluster(name);
-    var wanted = new StoreBackup();
-    wanted.setSpec(new ScheduleSettings(schedule(cluster)).run(type));
-    wanted.setMetadata(PluginClient.metadata(cluster, "backup"));
-    StoreBackup backup = api.client().resource(wanted).create();
+    StoreBackup backup =
+        api.client().resource(backup(cluster, schedule(api, cluster, schedule), type)).create();
     say("storebackup.kvorum.io/%s created".formatted(PluginClient.name(backup)));
     if (waiting.waitForEnd) {
       backup = follow(backup);
@@ -83,7 +81,15 @@ final class BackupCommand implements Callable<Integer> {
     return 0;
   }
 
-  private StoreBackupSchedule schedule(StoreCluster cluster) {
+  static StoreBackup backup(StoreCluster cluster, StoreBackupSchedule schedule, BackupType type) {
+    var wanted = new StoreBackup();
+    wanted.setSpec(new ScheduleSettings(schedule).run(type));
+    wanted.setMetadata(PluginClient.metadata(cluster, "backup"));
+    return wanted;
+  }
+
+  static StoreBackupSchedule schedule(
+      PluginClient api, StoreCluster cluster, @Nullable String schedule) {
     List<StoreBackupSchedule> all = api.schedules(cluster);
     List<StoreBackupSchedule> found =
         all.stream()

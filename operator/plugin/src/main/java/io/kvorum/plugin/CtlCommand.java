@@ -1,25 +1,16 @@
 package io.kvorum.plugin;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.Secret;
-import io.fabric8.kubernetes.client.readiness.Readiness;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreUser;
-import io.kvorum.crds.TlsSpec;
-import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Naming;
-import io.kvorum.operator.model.Plane;
-import io.kvorum.operator.model.PodState;
-import io.kvorum.operator.objects.Labels;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -63,9 +54,11 @@ final class CtlCommand implements Callable<Integer> {
   List<String> arguments = List.of();
 
   private final PluginClient api;
+  private final MemberAccess access;
 
   CtlCommand(PluginClient api) {
     this.api = api;
+    access = new MemberAccess(api);
   }
 
   @Override
@@ -81,63 +74,28 @@ final class CtlCommand implements Callable<Integer> {
       }
       naming = new Naming(found.getSpec().clusterRef().name(), found.clusterNamespace());
       secret = found.secretName();
+      if (cluster != null && !cluster.equals(naming.cluster())) {
+        throw new PluginException(
+            "StoreUser %s belongs to %s, not to %s".formatted(user, naming.cluster(), cluster));
+      }
     } else {
       StoreCluster found = api.cluster(cluster);
       naming = new Naming(PluginClient.name(found), api.namespace());
-      TlsSpec.Source source = found.getSpec().tls().client().source();
-      secret =
-          found.getSpec().auth() != null
-              ? naming.secretOf(BuiltInUser.ROOT)
-              : source == TlsSpec.Source.NONE
-                  ? null
-                  : source == TlsSpec.Source.OPERATOR
-                      ? Plane.CLIENT.secret(naming, "app")
-                      : Plane.CLIENT.bundle(naming);
+      secret = MemberAccess.secrets(found).stream().findFirst().orElse(null);
     }
-    return run(member(naming), secret == null ? Map.of() : read(secret));
-  }
-
-  private Map<String, String> read(String name) {
-    Secret secret = api.client().secrets().inNamespace(api.namespace()).withName(name).get();
-    if (secret == null) {
-      throw new PluginException(
-          "Secret %s does not exist yet; see the status of its owner".formatted(name));
-    }
-    var data = new HashMap<>(secret.getData());
-    data.replaceAll(
-        (_, value) -> new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8));
-    return data;
-  }
-
-  private Pod member(Naming naming) {
-    return api
-        .client()
-        .pods()
-        .inNamespace(naming.namespace())
-        .withLabels(
-            Map.of(Labels.CLUSTER, naming.cluster(), Labels.ROLE, PodState.Role.VOTER.text()))
-        .list()
-        .getItems()
-        .stream()
-        .filter(pod -> Readiness.isPodReady(pod) && !pod.isMarkedForDeletion())
-        .findFirst()
-        .orElseThrow(() ->
-            new PluginException("StoreCluster %s has no ready member".formatted(naming.cluster())));
+    return run(
+        access.members(naming).getFirst(),
+        secret == null ? Map.of() : access.read(api.namespace(), secret));
   }
 
   private int run(Pod member, Map<String, String> secret) throws IOException, InterruptedException {
-    Path folder = Files.createTempDirectory("kvorum-ctl");
-    folder.toFile().deleteOnExit();
     var builder =
         new ProcessBuilder(Stream.concat(command().stream(), arguments.stream()).toList())
             .inheritIO();
     Map<String, String> variables = builder.environment();
     for (Map.Entry<String, String> file : FILES.entrySet()) {
       if (secret.containsKey(file.getKey())) {
-        Path path = folder.resolve(file.getKey());
-        path.toFile().deleteOnExit();
-        variables.put(
-            file.getValue(), Files.writeString(path, secret.get(file.getKey())).toString());
+        variables.put(file.getValue(), access.file(secret.get(file.getKey())));
       }
     }
     if (secret.containsKey("password")) {
@@ -168,22 +126,14 @@ final class CtlCommand implements Callable<Integer> {
             : List.of("etcdctl");
   }
 
-  /// Returns a local port that leads to the member, until this process ends. The local Kubernetes
-  /// has no port-forward, but its Pods are on this machine.
+  /// Returns a port of localhost that leads to the member, until this process ends.
   private int forward(Pod member) throws IOException {
-    InetAddress address = InetAddress.ofLiteral(member.getStatus().getPodIP());
-    if (!address.isLoopbackAddress()) {
-      return api.client()
-          .pods()
-          .resource(member)
-          .portForward(Naming.CLIENT_PORT, InetAddress.getLoopbackAddress(), 0)
-          .getLocalPort();
-    }
+    InetSocketAddress address = access.reach(member, Naming.CLIENT_PORT);
     var listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
     inBackground(() -> {
       while (true) {
         Socket client = listener.accept();
-        var server = new Socket(address, Naming.CLIENT_PORT);
+        var server = new Socket(address.getAddress(), address.getPort());
         inBackground(() -> copy(client, server));
         inBackground(() -> copy(server, client));
       }

@@ -44,6 +44,10 @@ public final class Main {
     // Turn off library logging: the libraries log the same errors that they throw.
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
+    // In the image, the kernel passes the name of the command's file.
+    if (arguments.length > 0 && arguments[0].endsWith("/console")) {
+      arguments[0] = "console";
+    }
     System.exit(
         run(
             List.of(arguments),
@@ -79,6 +83,7 @@ public final class Main {
             .addSubcommand(new SuspendCommand.Resume(api, out))
             .addSubcommand(new BackupCommand(api, out))
             .addSubcommand(new CtlCommand(api))
+            .addSubcommand(new ConsoleCommand(api, out))
             .addSubcommand(new LogsCommand(api, out))
             .addSubcommand(new ReportCommand(api, out))
             .setCaseInsensitiveEnumValuesAllowed(true)

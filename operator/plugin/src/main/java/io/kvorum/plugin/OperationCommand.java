@@ -69,17 +69,7 @@ abstract class OperationCommand implements Callable<Integer> {
     @Override
     public Integer call() throws InterruptedException {
       String name = cluster == null && to != null ? clusterOf(to) : cluster;
-      StoreCluster found = api.cluster(name);
-      return ask(
-          found,
-          "move-leader",
-          new StoreOperationSpec(
-              reference(found, to),
-              OperationType.MOVE_LEADER,
-              new StoreOperationSpec.MoveLeader(to),
-              null,
-              null,
-              TTL_SECONDS));
+      return ask(moveLeader(api.cluster(name), to));
     }
   }
 
@@ -103,17 +93,7 @@ abstract class OperationCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-      StoreCluster found = api.cluster(clusterOf(member));
-      return ask(
-          found,
-          "replace",
-          new StoreOperationSpec(
-              reference(found, member),
-              OperationType.REPLACE_MEMBER,
-              null,
-              new StoreOperationSpec.ReplaceMember(member),
-              null,
-              TTL_SECONDS));
+      return ask(replace(api.cluster(clusterOf(member)), member));
     }
   }
 
@@ -160,10 +140,40 @@ abstract class OperationCommand implements Callable<Integer> {
     }
   }
 
-  int ask(StoreCluster cluster, String verb, StoreOperationSpec spec) throws InterruptedException {
+  static StoreOperation moveLeader(StoreCluster cluster, @Nullable String to) {
+    return operation(
+        cluster,
+        "move-leader",
+        new StoreOperationSpec(
+            reference(cluster, to),
+            OperationType.MOVE_LEADER,
+            new StoreOperationSpec.MoveLeader(to),
+            null,
+            null,
+            TTL_SECONDS));
+  }
+
+  static StoreOperation replace(StoreCluster cluster, String member) {
+    return operation(
+        cluster,
+        "replace",
+        new StoreOperationSpec(
+            reference(cluster, member),
+            OperationType.REPLACE_MEMBER,
+            null,
+            new StoreOperationSpec.ReplaceMember(member),
+            null,
+            TTL_SECONDS));
+  }
+
+  static StoreOperation operation(StoreCluster cluster, String verb, StoreOperationSpec spec) {
     var wanted = new StoreOperation();
     wanted.setSpec(spec);
     wanted.setMetadata(PluginClient.metadata(cluster, verb));
+    return wanted;
+  }
+
+  int ask(StoreOperation wanted) throws InterruptedException {
     StoreOperation operation = api.client().resource(wanted).create();
     say("storeoperation.kvorum.io/%s created".formatted(PluginClient.name(operation)));
     if (waiting.waitForEnd) {

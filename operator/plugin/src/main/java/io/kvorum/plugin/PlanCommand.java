@@ -77,7 +77,11 @@ final class PlanCommand implements Callable<Integer> {
       throw new PluginException("StoreCluster %s is being deleted".formatted(manifest.name()));
     }
     StoreCluster edited = manifest.dryRun(api.client(), namespace, live);
-    var snapshot = new ApiSnapshot(api, Objects.requireNonNullElse(live, edited));
+    return plan(
+        new ApiSnapshot(api, Objects.requireNonNullElse(live, edited), List.of()), live, edited);
+  }
+
+  static PlanView plan(ApiSnapshot snapshot, @Nullable StoreCluster live, StoreCluster edited) {
     ClusterSettings settings = snapshot.settings(edited);
     ObservedState observed = snapshot.observe(edited);
     var notes = new ArrayList<>(snapshot.notes());

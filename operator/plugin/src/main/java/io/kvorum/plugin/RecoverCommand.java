@@ -79,22 +79,23 @@ final class RecoverCommand extends OperationCommand {
       return 0;
     }
     return ask(
-        found,
-        "recover",
-        new StoreOperationSpec(
-            reference(found, choice.survivor),
-            OperationType.RECOVER_QUORUM,
-            null,
-            null,
-            new StoreOperationSpec.RecoverQuorum(
-                choice.survivor,
-                choice.clusterId,
-                choice.bumpRevision,
-                choice.skipSave
-                    ? StoreOperationSpec.SavePolicy.NEVER
-                    : StoreOperationSpec.SavePolicy.IF_CONFIGURED,
+        operation(
+            found,
+            "recover",
+            new StoreOperationSpec(
+                reference(found, choice.survivor),
+                OperationType.RECOVER_QUORUM,
                 null,
-                null),
-            TTL_SECONDS));
+                null,
+                new StoreOperationSpec.RecoverQuorum(
+                    choice.survivor,
+                    choice.clusterId,
+                    choice.bumpRevision,
+                    choice.skipSave
+                        ? StoreOperationSpec.SavePolicy.NEVER
+                        : StoreOperationSpec.SavePolicy.IF_CONFIGURED,
+                    null,
+                    null),
+                TTL_SECONDS)));
   }
 }

@@ -47,7 +47,7 @@ final class SurvivorSurvey {
   SurvivorSurvey(PluginClient api, StoreCluster cluster) {
     this.api = api;
     this.cluster = cluster;
-    this.settings = new ApiSnapshot(api, cluster).settings(cluster);
+    this.settings = new ApiSnapshot(api, cluster, List.of()).settings(cluster);
     this.record =
         Observer.clusterRecord(
             StoreStates.get(

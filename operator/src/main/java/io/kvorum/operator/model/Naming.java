@@ -9,6 +9,7 @@ public record Naming(String cluster, String namespace) {
 
   public static final int PEER_PORT = 2380;
   public static final int CLIENT_PORT = 2379;
+  public static final int METRICS_PORT = 2381;
   public static final int ADMIN_PORT = 2382;
 
   public String member(int serial) {

@@ -60,7 +60,7 @@ public final class MemberArguments {
     if (settings.maxLearners() > 1) {
       flags.add("--max-learners=" + settings.maxLearners());
     }
-    flags.add("--listen-metrics-urls=http://0.0.0.0:" + PodTemplate.METRICS_PORT);
+    flags.add("--listen-metrics-urls=http://0.0.0.0:" + Naming.METRICS_PORT);
     flags.addAll(tlsFlags());
     flags.addAll(configFlags());
     return flags;

@@ -46,7 +46,7 @@ public final class PodTemplate {
   public static final String BACKUP_PASSWORD = "backup-password";
 
   static final String TLS_MOUNT = "/etc/kvorum/tls/";
-  static final int METRICS_PORT = 2381;
+
   static final String STATE_KEY = "initial-cluster-state";
   private static final String CLIENT_TLS = "client-tls";
   private static final String PEER_TLS = "peer-tls";
@@ -210,7 +210,7 @@ public final class PodTemplate {
         .endPort()
         .addNewPort()
         .withName("metrics")
-        .withContainerPort(METRICS_PORT)
+        .withContainerPort(Naming.METRICS_PORT)
         .endPort()
         .addAllToPorts(
             settings.hasAdminPort()

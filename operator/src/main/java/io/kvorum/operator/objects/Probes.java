@@ -51,7 +51,7 @@ final class Probes {
   }
 
   private ProbeBuilder http(String path) {
-    int port = !settings.encrypts(Plane.CLIENT) ? Naming.CLIENT_PORT : PodTemplate.METRICS_PORT;
+    int port = !settings.encrypts(Plane.CLIENT) ? Naming.CLIENT_PORT : Naming.METRICS_PORT;
     return new ProbeBuilder()
         .withNewHttpGet()
         .withPath(path)

@@ -29,7 +29,15 @@ enum Image {
   List<String> programs() {
     return switch (this) {
       case STORE -> List.of("node", "ctl");
-      case OPERATOR -> List.of("operator");
+      case OPERATOR -> List.of("operator", "kubectl");
+    };
+  }
+
+  /// The commands on the PATH, each with its program.
+  Map<String, String> commands() {
+    return switch (this) {
+      case STORE -> Map.of("ctl", "ctl", "etcd", "node", "etcdctl", "ctl", "etcdutl", "ctl");
+      case OPERATOR -> Map.of("console", "kubectl");
     };
   }
 

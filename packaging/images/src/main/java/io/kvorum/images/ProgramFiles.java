@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -59,8 +60,8 @@ record ProgramFiles(Path project, Path built) {
     }
     if (image == Image.STORE) {
       unpackNativeCode(platform, home.resolve("lib"));
-      addCommands(root);
     }
+    addCommands(image, root);
   }
 
   /// Copies the native libraries out of their jars. A container has no place to do so at its start.
@@ -84,12 +85,10 @@ record ProgramFiles(Path project, Path built) {
   }
 
   /// Adds the commands as `#!` files. The kernel starts the JVM directly, so no shell is needed.
-  private static void addCommands(Path root) throws IOException {
-    for (String name : List.of("ctl", "etcd", "etcdctl", "etcdutl")) {
-      Path file = root.resolve("usr/local/bin").resolve(name);
-      Folders.write(
-          file,
-          "#!" + String.join(" ", Image.command(name.equals("etcd") ? "node" : "ctl")) + "\n");
+  private static void addCommands(Image image, Path root) throws IOException {
+    for (Map.Entry<String, String> command : image.commands().entrySet()) {
+      Path file = root.resolve("usr/local/bin").resolve(command.getKey());
+      Folders.write(file, "#!" + String.join(" ", Image.command(command.getValue())) + "\n");
       Folders.makeExecutable(file);
     }
   }

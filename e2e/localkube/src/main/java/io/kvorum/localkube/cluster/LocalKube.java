@@ -106,6 +106,19 @@ public final class LocalKube implements AutoCloseable {
     return kubelet.pods();
   }
 
+  /// Starts the console, and returns the log in which it prints its link.
+  public Path startConsole() throws IOException {
+    Path log = folder.logs().resolve("console.log");
+    Files.deleteIfExists(log);
+    List<String> command =
+        List.of(
+            StateOption.root().resolve("kvorum").toString(),
+            "console",
+            "--kubeconfig=" + folder.kubeconfig());
+    var _ = processes.start("console", command, Processes.launcherEnvironment(""), log);
+    return log;
+  }
+
   /// Runs kubectl, which must succeed.
   public void kubectl(String... arguments) throws IOException, InterruptedException {
     var command = new ArrayList<String>();

@@ -70,7 +70,8 @@ public final class ImageCatalogue {
                   List.of(launcher.toString(), "node"),
                   "etcdutl",
                   List.of(launcher.toString(), "ctl", "etcdutl")));
-      case "operator" -> ours("operator", Map.of());
+      case "operator" ->
+          ours("operator", Map.of("console", List.of(launcher.toString(), "console")));
       case "etcd" -> Optional.of(new Image(List.of("etcd"), NamedHosts.MOUNT));
       case "busybox", "debian", "alpine" -> Optional.of(new Image(List.of("sh"), NamedHosts.MOUNT));
       default -> Optional.empty();

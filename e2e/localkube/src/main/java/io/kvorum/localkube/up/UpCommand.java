@@ -9,6 +9,7 @@ import io.kvorum.localkube.programs.KubernetesPrograms;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,6 +143,7 @@ public final class UpCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     var installation = new Installation(kubernetes);
     progress.say("the API server is listening on " + kubernetes.url());
+    Path consoleLog = noOperator ? null : kubernetes.startConsole();
     boolean ready = noOperator || install(installation, progress);
     if (!ready) {
       progress.say(
@@ -150,6 +152,16 @@ public final class UpCommand implements Callable<Integer> {
               + " s, still trying; see 'kubectl describe kvc' and 'kubectl get events'");
     }
     out().println(NextSteps.text(installation, kubernetes.shellLine()));
+    if (consoleLog != null) {
+      progress.await(installation, Duration.ofMinutes(1), () -> consoleLog.toFile().length() > 0);
+      out()
+          .println(
+              Files.readString(consoleLog)
+                      .lines()
+                      .findFirst()
+                      .orElse("The console will print its link in " + consoleLog)
+                  + "\n");
+    }
     out().println(Detached.isChild() ? "" : "Press Ctrl-C to stop. The data is kept.");
     out().flush();
     Files.writeString(kubernetes.folder().server("ready"), ready ? "yes" : "no");

@@ -13,6 +13,7 @@ import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockRequest;
 import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
@@ -54,6 +55,16 @@ final class ArchiveServiceTest {
           () -> notes(follower).stream().anyMatch(note -> note.getRevision() >= 11));
       assertThat(notes(follower).getLast().getUnixMillis())
           .isBetween(before, System.currentTimeMillis());
+      assertThat(
+              archive(follower)
+                  .clock(ClockRequest.newBuilder().addRevisions(11).addRevisions(1_000).build())
+                  .getNotesList())
+          .containsExactly(
+              notes(follower).stream()
+                  .filter(note -> note.getRevision() >= 11)
+                  .findFirst()
+                  .orElseThrow(),
+              ClockNote.getDefaultInstance());
       List<BackupRow> rows = keyRows(changes(follower, 2, 0));
 
       compact(follower, 11);

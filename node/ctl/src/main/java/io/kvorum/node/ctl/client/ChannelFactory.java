@@ -138,4 +138,8 @@ public final class ChannelFactory {
     }
     return Files.readString(path);
   }
+
+  void shutDown() {
+    var _ = loop.shutdownGracefully();
+  }
 }

@@ -21,6 +21,7 @@ import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.console.PasswordPrompt;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +48,7 @@ public final class Client implements AutoCloseable {
   private final ConsoleOutput errors;
   private final List<Connection> connections;
   private final Session session;
+  private final ChannelFactory transport;
   private int current;
 
   /// The auth token and the credentials to renew it. All clients of a command share it.
@@ -56,7 +58,12 @@ public final class Client implements AutoCloseable {
   }
 
   private Client(
-      CtlConfig settings, ConsoleOutput errors, List<Connection> connections, Session session) {
+      CtlConfig settings,
+      ConsoleOutput errors,
+      ChannelFactory transport,
+      List<Connection> connections,
+      Session session) {
+    this.transport = transport;
     this.settings = settings;
     this.errors = errors;
     this.connections = List.copyOf(connections);
@@ -66,39 +73,59 @@ public final class Client implements AutoCloseable {
   /// Creates a client and authenticates if a user is set. Connections open on first use.
   public static Client open(CtlConfig settings, Console console)
       throws CtlFailure, ConsoleOutput.Closed {
-    var client = over(settings, settings.endpoints(), console.errors(), new Session());
+    Client client =
+        new Client(
+                settings, console.errors(), new ChannelFactory(settings), List.of(), new Session())
+            .of(settings.endpoints());
     if (!settings.credentials().user().isEmpty()) {
       client.logIn(console);
     }
     return client;
   }
 
-  private static Client over(
-      CtlConfig settings, List<ClientEndpoint> endpoints, ConsoleOutput errors, Session session)
-      throws CtlFailure {
-    var connections = new ArrayList<Connection>();
-    var transport = new ChannelFactory(settings);
-    for (ClientEndpoint endpoint : endpoints) {
-      connections.add(new Connection(endpoint, transport));
-    }
-    return new Client(settings, errors, connections, session);
+  /// A client for other endpoints, with the same settings and user.
+  public Client of(List<ClientEndpoint> endpoints) {
+    List<Connection> others =
+        endpoints.stream().map(endpoint -> new Connection(endpoint, transport)).toList();
+    return new Client(settings, errors, transport, others, session);
   }
 
-  /// A client for other endpoints, with the same settings and user.
-  public Client of(List<ClientEndpoint> endpoints) throws CtlFailure {
-    return over(settings, endpoints, errors, session);
+  /// A client that shares this one's connections, with the user of another.
+  public Client as(Client other) {
+    return new Client(settings, errors, transport, connections, other.session);
+  }
+
+  /// Logs a user in, and returns a client for them that shares this one's connections.
+  public Client as(String user, String password) throws CtlFailure, ConsoleOutput.Closed {
+    var client = new Client(settings, errors, transport, connections, new Session());
+    client.session.request =
+        AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
+    client.authenticate();
+    return client;
+  }
+
+  /// The user who has logged in; empty if there is none.
+  public String user() {
+    AuthenticateRequest request = session.request;
+    return request == null || session.headers.get(TOKEN) == null ? "" : request.getName();
+  }
+
+  /// A client that shares this one's connections, with another timeout for each call.
+  public Client within(Duration timeout) {
+    return new Client(
+        settings.withCommandTimeout(timeout), errors, transport, connections, session);
   }
 
   /// A client for another thread. It shares this client's connections and does not own them.
   public Client sharing() {
-    return new Client(settings, errors, connections, session);
+    return new Client(settings, errors, transport, connections, session);
   }
 
   /// One client for each endpoint, in order; they share this one's connections.
   public List<Client> each() {
     var clients = new ArrayList<Client>();
     for (Connection connection : connections) {
-      clients.add(new Client(settings, errors, List.of(connection), session));
+      clients.add(new Client(settings, errors, transport, List.of(connection), session));
     }
     return clients;
   }
@@ -281,21 +308,24 @@ public final class Client implements AutoCloseable {
     if (request == null) {
       throw new IllegalStateException("no user to authenticate");
     }
-    // Do not send the rejected token, and do not recurse if this call is rejected too.
-    session.request = null;
-    session.headers = new Metadata();
-    try {
-      String token = read(AuthGrpc.getAuthenticateMethod(), request).getToken();
-      var headers = new Metadata();
-      headers.put(TOKEN, token);
-      session.headers = headers;
-    } finally {
-      session.request = request;
-    }
+    // The old token stays until there is a new one. Without it, the calls of other threads would
+    // have the rights of the client certificate.
+    var anonymous = new Client(settings, errors, transport, connections, new Session());
+    anonymous.current = current;
+    var headers = new Metadata();
+    headers.put(TOKEN, anonymous.read(AuthGrpc.getAuthenticateMethod(), request).getToken());
+    current = anonymous.current;
+    session.headers = headers;
   }
 
   @Override
   public void close() {
     connections.forEach(Connection::close);
+  }
+
+  /// Closes this client and all that were derived from it, and ends their I/O thread.
+  public void shutDown() {
+    close();
+    transport.shutDown();
   }
 }

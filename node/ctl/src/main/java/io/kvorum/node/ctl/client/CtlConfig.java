@@ -132,6 +132,11 @@ public record CtlConfig(
         credentials);
   }
 
+  /// The defaults of the global flags.
+  public static CtlConfig defaults() throws CtlFailure, ConsoleOutput.Closed {
+    return of(new FlagValues(FLAGS), Console.silent());
+  }
+
   /// Reads the global flags, falling back to environment variables.
   public static CtlConfig of(FlagValues flags, Console console)
       throws CtlFailure, ConsoleOutput.Closed {

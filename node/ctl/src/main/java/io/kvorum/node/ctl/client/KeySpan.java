@@ -4,7 +4,11 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The key range `[start, end)` in etcd's notation. An empty `end` selects the single key `start`,
 /// and a zero byte means no upper bound.
@@ -47,6 +51,21 @@ public record KeySpan(ByteString start, ByteString end) {
   /// The range from `first` to `last`, inclusive.
   public static KeySpan between(ByteString first, ByteString last) {
     return new KeySpan(first, after(last));
+  }
+
+  /// The keys that are in both ranges, if there can be any.
+  public Optional<KeySpan> intersect(KeySpan other) {
+    Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
+    ByteString from = Collections.max(List.of(start, other.start), order);
+    ByteString to =
+        Stream.of(this, other)
+            .map(span -> span.end.isEmpty() ? after(span.start) : span.end)
+            .filter(each -> !each.equals(ZERO))
+            .min(order)
+            .orElse(ZERO);
+    return to.equals(ZERO) || order.compare(from, to) < 0
+        ? Optional.of(new KeySpan(from, to))
+        : Optional.empty();
   }
 
   public boolean isEverything() {

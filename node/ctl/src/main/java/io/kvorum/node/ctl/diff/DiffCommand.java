@@ -146,7 +146,7 @@ public final class DiffCommand {
     // Read before the report begins, so that a refused revision prints nothing but its error.
     KeyDifference next = KeyDifference.next(join);
     var report = new DiffReport(invocation.console().output(), !invocation.plain(), from, to);
-    var putBack = new PutBack(store, flags.on("delete-added"), report);
+    var putBack = new PutBack(store, flags.on("delete-added"), report::add);
     for (; next != null; next = KeyDifference.next(join)) {
       if (flags.on("put-back")) {
         putBack.add(next);

@@ -13,12 +13,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Prints differences as they are found, and their counts at the end.
-final class DiffReport {
+public final class DiffReport {
   /// A line shows this much of a value. JSON has all of it.
   private static final int MAX_SHOWN_BYTES = 48;
 
   /// What `--put-back` has done with a key.
-  enum Fate {
+  public enum Fate {
     SHOWN("", ""),
     PUT_BACK("putBack", "undone"),
     KEPT("kept", "kept"),

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param before null if the key was added
 /// @param after null if the key was deleted
-record KeyDifference(ByteString key, @Nullable KeyValue before, @Nullable KeyValue after) {
+public record KeyDifference(ByteString key, @Nullable KeyValue before, @Nullable KeyValue after) {
   /// What has happened to the key.
   enum Kind {
     ADDED,
@@ -21,21 +21,33 @@ record KeyDifference(ByteString key, @Nullable KeyValue before, @Nullable KeyVal
   }
 
   /// Returns the next difference in a join of old and new keys, or null at its end.
-  static @Nullable KeyDifference next(KeyMergeJoin join) throws CtlFailure, IOException {
+  public static @Nullable KeyDifference next(KeyMergeJoin join) throws CtlFailure, IOException {
     for (Pair pair = join.next(); pair != null; pair = join.next()) {
-      KeyDifference found =
-          switch (pair) {
-            case Pair.SourceOnly(KeyValue before) ->
-                new KeyDifference(before.getKey(), before, null);
-            case Pair.TargetOnly(KeyValue after) -> new KeyDifference(after.getKey(), null, after);
-            case Pair.Both(KeyValue before, KeyValue after) ->
-                new KeyDifference(before.getKey(), before, after);
-          };
-      if (!found.wasBefore(found.after)) {
+      KeyDifference found = of(pair);
+      if (!found.isNone()) {
         return found;
       }
     }
     return null;
+  }
+
+  public static KeyDifference of(Pair pair) {
+    return switch (pair) {
+      case Pair.SourceOnly(KeyValue before) -> new KeyDifference(before.getKey(), before, null);
+      case Pair.TargetOnly(KeyValue after) -> new KeyDifference(after.getKey(), null, after);
+      case Pair.Both(KeyValue before, KeyValue after) ->
+          new KeyDifference(before.getKey(), before, after);
+    };
+  }
+
+  /// Whether value and lease are the same in both states.
+  public boolean isNone() {
+    return wasBefore(after);
+  }
+
+  public long bytes() {
+    return (before == null ? 0L : before.getSerializedSize())
+        + (after == null ? 0L : after.getSerializedSize());
   }
 
   /// Whether this is the key's old content. Revisions and versions do not count.

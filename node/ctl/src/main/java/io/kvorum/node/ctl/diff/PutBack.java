@@ -20,7 +20,7 @@ import java.util.Optional;
 ///
 /// A refused transaction is split in halves until the refusal belongs to one key. So one changed
 /// key or ended lease does not hold up the others, and neither do a server's lower limits.
-final class PutBack {
+public final class PutBack {
   /// etcd's default for `--max-txn-ops`.
   private static final int MAX_KEYS = 128;
 
@@ -29,20 +29,25 @@ final class PutBack {
   private static final List<String> TOO_LARGE =
       List.of("too many operations", "request is too large", "code = ResourceExhausted");
 
+  /// Learns what has become of each key.
+  public interface Report {
+    void add(KeyDifference difference, Fate fate) throws IOException;
+  }
+
   private final RemoteStore store;
   private final boolean deleteAdded;
-  private final DiffReport report;
+  private final Report report;
   private final List<KeyDifference> waiting = new ArrayList<>();
   private long waitingBytes;
 
-  PutBack(RemoteStore store, boolean deleteAdded, DiffReport report) {
+  public PutBack(RemoteStore store, boolean deleteAdded, Report report) {
     this.store = store;
     this.deleteAdded = deleteAdded;
     this.report = report;
   }
 
-  void add(KeyDifference difference) throws CtlFailure, IOException {
-    long bytes = bytes(difference);
+  public void add(KeyDifference difference) throws CtlFailure, IOException {
+    long bytes = difference.bytes();
     if (waiting.size() == MAX_KEYS || waitingBytes + bytes > MAX_BYTES) {
       flush();
     }
@@ -50,17 +55,10 @@ final class PutBack {
     waitingBytes += bytes;
   }
 
-  void flush() throws CtlFailure, IOException {
+  public void flush() throws CtlFailure, IOException {
     undo(waiting);
     waiting.clear();
     waitingBytes = 0;
-  }
-
-  private static long bytes(KeyDifference difference) {
-    KeyValue before = difference.before();
-    KeyValue after = difference.after();
-    return (before == null ? 0L : before.getSerializedSize())
-        + (after == null ? 0L : after.getSerializedSize());
   }
 
   private void undo(List<KeyDifference> differences) throws CtlFailure, IOException {

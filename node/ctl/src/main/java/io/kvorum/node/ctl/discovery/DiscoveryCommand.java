@@ -17,16 +17,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 
 /// `discovery`: the HTTP server of the discovery service.
@@ -143,18 +139,7 @@ public final class DiscoveryCommand {
 
   private static SSLContext tls(String certificate, String key) throws CtlFailure {
     try {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      store.setKeyEntry(
-          "server",
-          Pem.privateKey(Files.readString(Path.of(key))),
-          new char[0],
-          Pem.certificates(Files.readString(Path.of(certificate))).toArray(new X509Certificate[0]));
-      var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      keys.init(store, new char[0]);
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keys.getKeyManagers(), null, null);
-      return context;
+      return Pem.serverContext(Path.of(certificate), Path.of(key));
     } catch (IOException | GeneralSecurityException e) {
       throw CtlFailure.badArguments(
           "cannot load --cert-file=%s and --key-file=%s: %s"

@@ -1,10 +1,14 @@
 package io.kvorum.node.net.tls;
 
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.KeyFactory;
+import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.cert.CertificateException;
@@ -19,6 +23,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 
 /// Reads PEM text: certificates, and unencrypted keys in the common formats.
 ///
@@ -157,5 +163,22 @@ public final class Pem {
     } catch (IllegalArgumentException e) {
       throw new InvalidKeyException("holds a block that is not base64", e);
     }
+  }
+
+  /// The TLS context of a server that presents the chain in one file, with the key in another.
+  public static SSLContext serverContext(Path chain, Path key)
+      throws IOException, GeneralSecurityException {
+    KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+    store.load(null, null);
+    store.setKeyEntry(
+        "server",
+        privateKey(Files.readString(key)),
+        new char[0],
+        certificates(Files.readString(chain)).toArray(new X509Certificate[0]));
+    var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    keys.init(store, new char[0]);
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(keys.getKeyManagers(), null, null);
+    return context;
   }
 }

@@ -122,6 +122,7 @@ public final class Methods {
         Changes               ROOT     no   FORWARD
         Hold                  ROOT     no   FORWARD
         Holds                 ROOT     no   FORWARD
+        Clock                 USER     no   FORWARD
       kvorum.Tenancy
         Accounts              ROOT     no   FORWARD
         SetTenant             ROOT     no   CLEAR

@@ -12,6 +12,9 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
+import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockRequest;
+import io.kvorum.node.proto.archive.ClockResponse;
 import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
@@ -28,6 +31,9 @@ import java.util.concurrent.atomic.LongAdder;
 public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
   /// Enough for the URI of a bucket with a long prefix.
   private static final int MAX_NAME_BYTES = 2_048;
+
+  /// Each revision costs a seek.
+  private static final int MAX_CLOCK_REVISIONS = 256;
 
   private final Backend backend;
   private final Admission admission;
@@ -107,6 +113,25 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
                 .setArchive(hold.archive())
                 .setFirstRevision(hold.firstRevision())
                 .setMaxBytes(hold.maxBytes()));
+      }
+    }
+    client.onNext(response.build());
+    client.onCompleted();
+  }
+
+  @Override
+  public void clock(ClockRequest request, StreamObserver<ClockResponse> client) {
+    if (request.getRevisionsCount() > MAX_CLOCK_REVISIONS) {
+      refuse(client, "ask for at most %d revisions".formatted(MAX_CLOCK_REVISIONS));
+      return;
+    }
+    var response = ClockResponse.newBuilder();
+    try (ReadView view = backend.retainView()) {
+      for (long revision : request.getRevisionsList()) {
+        ClockNote.Builder sent = response.addNotesBuilder();
+        view.archive()
+            .noteOf(revision)
+            .ifPresent(note -> sent.setRevision(note.revision()).setUnixMillis(note.unixMillis()));
       }
     }
     client.onNext(response.build());

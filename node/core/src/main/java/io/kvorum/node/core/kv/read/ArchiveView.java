@@ -68,6 +68,14 @@ public final class ArchiveView {
     return ArchiveRows.newestNote(reader);
   }
 
+  /// The first note at or after a revision: the earliest time by which it had been written.
+  public Optional<TimeNote> noteOf(long revision) {
+    try (KvStore.Cursor notes =
+        ArchiveRows.notes(reader, Math.max(1, revision), state.revision() + 1)) {
+      return notes.next() ? Optional.of(ArchiveRows.note(notes)) : Optional.empty();
+    }
+  }
+
   /// Passes on the notes of a range of revisions, both ends included, oldest first.
   public void forEachNote(long firstRevision, long lastRevision, Consumer<TimeNote> sink) {
     try (KvStore.Cursor notes = ArchiveRows.notes(reader, firstRevision, lastRevision + 1)) {

@@ -1,0 +1,290 @@
+package io.kvorum.plugin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.net.HostAndPort;
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.crds.BackupType;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.node.console.Fleet;
+import io.kvorum.node.console.Refusal;
+import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.operator.backup.ScheduleSettings;
+import io.kvorum.operator.cluster.OperationMapper;
+import io.kvorum.operator.model.Naming;
+import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The StoreClusters for the console, each named `NAMESPACE/NAME`. It has the caller's rights, and
+/// changes the same resources as the other commands.
+final class KubernetesFleet implements Fleet {
+  private static final int MAX_EVENTS = 40;
+
+  record Described(
+      StatusView view,
+      StoreCluster cluster,
+      Map<String, String> zones,
+      List<Event> events,
+      List<StoreBackupSchedule> schedules,
+      List<StoreBackup> backups) {}
+
+  private final PluginClient api;
+  private final MemberAccess access;
+  private final Map<String, String> zones = new ConcurrentHashMap<>();
+
+  KubernetesFleet(PluginClient api) {
+    this.api = api;
+    access = new MemberAccess(api);
+    // A mistake in the kubeconfig shows now, and not in the browser.
+    api.client().getConfiguration().setRequestTimeout(4_000);
+  }
+
+  @Override
+  public boolean isOperated() {
+    return true;
+  }
+
+  @Override
+  public Object clusters() {
+    return json(() -> {
+      var all = api.client().resources(StoreCluster.class);
+      Supplier<List<StoreCluster>> own = () -> all.inNamespace(api.namespace()).list().getItems();
+      return api.namespace != null
+          ? own.get()
+          : ifAllowed(() -> all.inAnyNamespace().list().getItems()).orElseGet(own);
+    });
+  }
+
+  @Override
+  public Object describe(String id) {
+    return json(() -> {
+      StoreCluster cluster = cluster(id);
+      var placed = new HashMap<String, String>();
+      StatusView.members(cluster.getStatus()).stream()
+          .map(MemberStatus::nodeName)
+          .filter(Objects::nonNull)
+          .forEach(node -> placed.put(node, zones.computeIfAbsent(node, this::zone)));
+      return new Described(
+          StatusView.of(cluster, OperationMapper.requests(api.visibleOperations(cluster))),
+          cluster,
+          placed,
+          ifAllowed(() -> events(cluster)).orElse(List.of()),
+          api.visibleSchedules(cluster),
+          ifAllowed(() -> api.backups(cluster)).orElse(List.of()));
+    });
+  }
+
+  private String zone(String node) {
+    return ifAllowed(() -> api.client().nodes().withName(node).get())
+        .map(found -> found.getMetadata().getLabels().get("topology.kubernetes.io/zone"))
+        .orElse("");
+  }
+
+  private List<Event> events(StoreCluster cluster) {
+    return api
+        .client()
+        .v1()
+        .events()
+        .inNamespace(cluster.getMetadata().getNamespace())
+        .withField("involvedObject.uid", cluster.getMetadata().getUid())
+        .list()
+        .getItems()
+        .stream()
+        .sorted(
+            Comparator.comparingLong(
+                event -> -Long.parseLong(event.getMetadata().getResourceVersion())))
+        .limit(MAX_EVENTS)
+        .toList();
+  }
+
+  @Override
+  public Object plan(String id, JsonNode action) {
+    return json(() -> {
+      StoreCluster live = cluster(id);
+      return switch (wanted(live, action)) {
+        case StoreBackup _ ->
+            Map.of(
+                "destination",
+                new ScheduleSettings(
+                        BackupCommand.schedule(api, live, action.path("schedule").textValue()))
+                    .location());
+        case StoreOperation operation -> {
+          // The dry run also shows whether the caller may create it.
+          StoreOperation stored = api.client().resource(operation).dryRun(true).create();
+          yield PlanCommand.plan(new ApiSnapshot(api, live, List.of(stored)), live, live);
+        }
+        default ->
+            PlanCommand.plan(
+                new ApiSnapshot(api, live, List.of()), live, scale(live, action, List.of("All")));
+      };
+    });
+  }
+
+  @Override
+  public Object perform(String id, JsonNode action) {
+    return json(() -> {
+      StoreCluster live = cluster(id);
+      if (live.getMetadata().getGeneration() != action.path("generation").asLong()) {
+        throw new PluginException("the spec has changed since the plan was made; plan again");
+      }
+      HasMetadata wanted = wanted(live, action);
+      HasMetadata made =
+          wanted instanceof StoreCluster
+              ? scale(live, action, List.of())
+              : api.client().resource(wanted).create();
+      return made.getKind() + " " + PluginClient.name(made);
+    });
+  }
+
+  /// The object to create, or the cluster if it is to be scaled.
+  private HasMetadata wanted(StoreCluster cluster, JsonNode action) {
+    String member = action.path("member").asText();
+    return switch (action.path("action").asText()) {
+      case "scale" -> cluster;
+      case "move-leader" -> OperationCommand.moveLeader(cluster, member);
+      case "replace" -> OperationCommand.replace(cluster, member);
+      case "backup" ->
+          BackupCommand.backup(
+              cluster,
+              BackupCommand.schedule(api, cluster, action.path("schedule").textValue()),
+              BackupType.FULL);
+      default -> throw new Refusal(Refusal.Kind.BAD_REQUEST, "there is no such action");
+    };
+  }
+
+  private StoreCluster scale(StoreCluster cluster, JsonNode action, List<String> dryRun) {
+    if (!action.path("replicas").isInt()) {
+      throw new Refusal(Refusal.Kind.BAD_REQUEST, "replicas is missing");
+    }
+    return api.client()
+        .resource(cluster)
+        .patch(
+            new PatchContext.Builder()
+                .withPatchType(PatchType.JSON_MERGE)
+                .withDryRun(dryRun)
+                .build(),
+            "{\"spec\":{\"replicas\":%d}}".formatted(action.path("replicas").asInt()));
+  }
+
+  /// A caller who may not read root's Secret logs in as a user of the store.
+  @Override
+  public Address address(String id) {
+    return asCaller(() -> {
+      StoreCluster cluster = cluster(id);
+      String namespace = cluster.getMetadata().getNamespace();
+      Map<String, String> secret =
+          MemberAccess.secrets(cluster).stream()
+              .flatMap(name -> ifAllowed(() -> access.read(namespace, name)).stream())
+              .findFirst()
+              .orElse(Map.of());
+      if (cluster.getSpec().tls().client().source() != TlsSpec.Source.NONE
+          && !secret.containsKey("ca.crt")) {
+        throw new Refusal(
+            Refusal.Kind.DENIED,
+            "the keys need the right to read Secret " + MemberAccess.secrets(cluster).getLast());
+      }
+      List<Pod> pods = access.members(new Naming(PluginClient.name(cluster), namespace));
+      // The members' certificate is valid for localhost.
+      var tls =
+          new CtlConfig.Tls(
+              access.file(secret.get("tls.crt")),
+              access.file(secret.get("tls.key")),
+              access.file(secret.get("ca.crt")),
+              false,
+              false,
+              "localhost");
+      var user =
+          secret.containsKey("password")
+              ? new CtlConfig.Credentials(
+                  secret.getOrDefault("username", ""), secret.get("password"))
+              : new CtlConfig.Credentials("", "");
+      return new Address(
+          CtlConfig.defaults()
+              .forCluster(
+                  CtlConfig.endpoints(
+                      pods.stream().map(pod -> reach(pod, Naming.CLIENT_PORT)).toList()),
+                  tls,
+                  user),
+          pods.stream()
+              .map(pod -> URI.create("http://" + reach(pod, Naming.METRICS_PORT) + "/metrics"))
+              .toList());
+    });
+  }
+
+  private String reach(Pod pod, int port) {
+    InetSocketAddress address = access.reach(pod, port);
+    return HostAndPort.fromParts(address.getAddress().getHostAddress(), address.getPort())
+        .toString();
+  }
+
+  private StoreCluster cluster(String id) {
+    String[] parts = id.split("/", -1);
+    StoreCluster found =
+        id.matches("[a-z0-9-]+/[a-z0-9-]+")
+            ? api.client()
+                .resources(StoreCluster.class)
+                .inNamespace(parts[0])
+                .withName(parts[1])
+                .get()
+            : null;
+    if (found == null) {
+      throw new PluginException("there is no StoreCluster " + id);
+    }
+    return found;
+  }
+
+  private static <T> Optional<T> ifAllowed(Supplier<@Nullable T> read) {
+    try {
+      return Optional.ofNullable(read.get());
+    } catch (KubernetesClientException e) {
+      if (e.getCode() == HttpURLConnection.HTTP_FORBIDDEN) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  private JsonNode json(Callable<Object> work) {
+    return api.client().getKubernetesSerialization().convertValue(asCaller(work), JsonNode.class);
+  }
+
+  private <T> T asCaller(Callable<T> work) {
+    try {
+      return work.call();
+    } catch (Refusal e) {
+      throw e;
+    } catch (Exception e) {
+      int code =
+          e instanceof KubernetesClientException answer
+              ? answer.getCode()
+              : HttpURLConnection.HTTP_BAD_REQUEST;
+      throw new Refusal(
+          code <= 0 || code >= HttpURLConnection.HTTP_INTERNAL_ERROR
+              ? Refusal.Kind.KUBERNETES
+              : code == HttpURLConnection.HTTP_FORBIDDEN
+                  ? Refusal.Kind.DENIED
+                  : Refusal.Kind.REFUSED,
+          api.explain(e));
+    }
+  }
+}

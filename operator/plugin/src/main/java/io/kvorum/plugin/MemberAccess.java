@@ -1,0 +1,127 @@
+package io.kvorum.plugin;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.client.LocalPortForward;
+import io.fabric8.kubernetes.client.readiness.Readiness;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.model.BuiltInUser;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.objects.Labels;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The way from this machine to a cluster's members, with the caller's rights in Kubernetes.
+final class MemberAccess {
+  private final PluginClient api;
+  private final Map<String, LocalPortForward> forwards = new HashMap<>();
+  private final Map<String, Path> files = new HashMap<>();
+
+  MemberAccess(PluginClient api) {
+    this.api = api;
+  }
+
+  /// The Secrets that open a cluster, that with the most rights first; none if it is open.
+  static List<String> secrets(StoreCluster cluster) {
+    var naming = new Naming(PluginClient.name(cluster), cluster.getMetadata().getNamespace());
+    var names = new ArrayList<String>();
+    if (cluster.getSpec().auth() != null) {
+      names.add(naming.secretOf(BuiltInUser.ROOT));
+    }
+    TlsSpec.Source source = cluster.getSpec().tls().client().source();
+    if (source != TlsSpec.Source.NONE) {
+      names.add(
+          source == TlsSpec.Source.OPERATOR
+              ? Plane.CLIENT.secret(naming, "app")
+              : Plane.CLIENT.bundle(naming));
+    }
+    return names;
+  }
+
+  Map<String, String> read(String namespace, String name) {
+    Secret secret = api.client().secrets().inNamespace(namespace).withName(name).get();
+    if (secret == null) {
+      throw new PluginException(
+          "Secret %s does not exist yet; see the status of its owner".formatted(name));
+    }
+    var data = new HashMap<>(secret.getData());
+    data.replaceAll(
+        (_, value) -> new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8));
+    return data;
+  }
+
+  /// The name of a private file with this content, until the process ends; empty for null.
+  synchronized String file(@Nullable String content) throws IOException {
+    if (content == null) {
+      return "";
+    }
+    Path file = files.get(content);
+    if (file == null) {
+      file = Files.writeString(Files.createTempFile("kvorum-", ".pem"), content);
+      file.toFile().deleteOnExit();
+      files.put(content, file);
+    }
+    return file.toString();
+  }
+
+  /// The Pods of the members that run, those of ready voters first.
+  List<Pod> members(Naming naming) {
+    List<Pod> pods =
+        api
+            .client()
+            .pods()
+            .inNamespace(naming.namespace())
+            .withLabel(Labels.CLUSTER, naming.cluster())
+            .withLabel(Labels.ROLE)
+            .list()
+            .getItems()
+            .stream()
+            .filter(pod -> pod.getStatus().getPodIP() != null && !pod.isMarkedForDeletion())
+            .sorted(
+                Comparator.comparing((Pod pod) -> !Readiness.isPodReady(pod))
+                    .thenComparing(pod ->
+                        !PodState.Role.VOTER
+                            .text()
+                            .equals(pod.getMetadata().getLabels().get(Labels.ROLE)))
+                    .thenComparing(PluginClient::name))
+            .toList();
+    if (pods.isEmpty()) {
+      throw new PluginException(
+          "StoreCluster %s has no running member".formatted(naming.cluster()));
+    }
+    return pods;
+  }
+
+  /// An address that leads to a Pod's port, until this process ends. The local Kubernetes has no
+  /// port-forward, but its Pods are on this machine.
+  synchronized InetSocketAddress reach(Pod pod, int port) {
+    InetAddress address = InetAddress.ofLiteral(pod.getStatus().getPodIP());
+    if (address.isLoopbackAddress()) {
+      return new InetSocketAddress(address, port);
+    }
+    forwards.values().removeIf(forward -> !forward.isAlive());
+    LocalPortForward forward =
+        forwards.computeIfAbsent(
+            pod.getMetadata().getUid() + port,
+            _ ->
+                api.client()
+                    .pods()
+                    .resource(pod)
+                    .portForward(port, InetAddress.getLoopbackAddress(), 0));
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), forward.getLocalPort());
+  }
+}
