@@ -1,5 +1,5 @@
 // What has changed under a prefix between two moments, and a guarded undo of it.
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { call, mayWriteSome, type Store, useLoad } from "./api";
 import { endOfPrefix, show } from "./bytes";
 import { Path } from "./Keys";
@@ -47,6 +47,7 @@ export function Changes({ store }: { store: Store }) {
     [span, from, to],
     1000,
   );
+  useEffect(() => setOpen(undefined), [span.start, span.end, from, to]);
   const found = loaded.data;
   const shown = found?.changes.toReversed().slice(0, rows) ?? [];
   const timeOf = useTimes(store, found ? [found.from, found.to, ...shown.map((each) => each.revision)] : []);
@@ -80,9 +81,7 @@ export function Changes({ store }: { store: Store }) {
         {(from || to) && <a href={link({ view: "changes", key, folder: route.value.folder })}>{words.latestChanges}</a>}
         <span class="gap" />
         {found && shown.length > 0 && from && mayWriteSome(store) && (
-          <button
-            onClick={() => undo(found.changes, found.from, found.to, found.through < found.to || found.omitted > 0)}
-          >
+          <button onClick={() => undo(found.changes, found.from, found.through, found.omitted > 0)}>
             {words.undoAll}
           </button>
         )}

@@ -214,10 +214,7 @@ export function Cluster({ login }: { login: ComponentChildren }) {
 }
 
 function asStatus(member: Answer, all: Answer[]): MemberStatus {
-  const leads =
-    member.answers &&
-    member.leader === member.id &&
-    all.filter((other) => other.leader === member.id).length * 2 > all.filter((other) => !other.learner).length;
+  const leads = all.some((other) => other.leader === member.id);
   return {
     name: member.name || member.id,
     memberID: member.id,
@@ -230,6 +227,8 @@ function unoperatedTolerance(members: MemberStatus[]): string {
   const voters = members.filter((member) => member.role !== "Learner");
   const healthy = voters.filter((member) => member.healthy).length;
   const spare = healthy - (Math.floor(voters.length / 2) + 1);
+  // The console may reach only some members, as through a port-forward.
+  if (spare < 0 && members.some((member) => member.role === "Leader")) return t().partlyReached(healthy, voters.length);
   return spare < 0 ? t().noQuorum : t().tolerance(healthy, voters.length, spare);
 }
 
@@ -237,7 +236,9 @@ function unoperatedTolerance(members: MemberStatus[]): string {
 function OperatorNow({ cluster: { status }, view }: Described) {
   const due = status?.members?.find((member) => member.replacementTime);
   const words = t();
-  const details = view.details.filter((line) => !status?.change || !line.includes(status.change.message));
+  const details = view.details
+    .filter((line) => !status?.change || !(line.includes(status.change.message) || line.startsWith("StoreOperation ")))
+    .map((line) => line.replace(/^\w+: /, ""));
   if (status?.health === "Healthy" && details.length === 0)
     return (
       <p class="calm" role="status">
@@ -254,7 +255,9 @@ function OperatorNow({ cluster: { status }, view }: Described) {
               <b>
                 {words.changeTypes[status.change.type] ?? status.change.type} · {status.change.member}
               </b>{" "}
-              <span lang="en">{status.change.message}</span>
+              <span class="dim" lang="en">
+                {status.change.message}
+              </span>
             </dd>
             <dt>{words.why}</dt>
             <dd lang="en">{status.change.cause}</dd>
@@ -279,7 +282,7 @@ function OperatorNow({ cluster: { status }, view }: Described) {
                 <Relative time={due.replacementTime!} />
               </b>
             </>
-          ) : status?.health === "Progressing" ? (
+          ) : view.next.startsWith("wait") ? (
             words.operatorGoesOn
           ) : (
             <span lang="en">{view.next}</span>
@@ -344,7 +347,7 @@ function Members({
                   </>
                 ) : (
                   <span lang={member.message && "en"}>
-                    {member.message ?? (member.healthy ? "\u00a0" : words.noAnswer)}
+                    {member.message ?? (member.healthy ? "\u00a0" : joining ? words.starting : words.noAnswer)}
                   </span>
                 )}
               </div>

@@ -90,7 +90,7 @@ function Plot({
           legend: { show: false },
           cursor: { show: false },
           axes: [{ show: false }, { show: false }],
-          padding: [4, 0, 1, 0],
+          padding: [4, 0, 3, 0],
           scales: {
             x: { range: (_, first, last) => [Math.min(first, last - 20), last] },
             y: { range: (_, __, most) => [0, top || most * 1.2 || 1] },

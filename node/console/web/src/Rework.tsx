@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { call } from "./api";
 import { foldersOf, parse, show } from "./bytes";
 import { Dialog, Field, number } from "./parts";
-import { go, separator } from "./route";
+import { go, route, separator } from "./route";
 import { t } from "./text";
 
 /** Works on the keys from `start` to before `end`, as they were at revision `to`. An undo goes back to `from`. */
@@ -33,18 +33,23 @@ export function Rework({ work, close }: { work: Work; close: () => void }) {
   const isOpen = useRef(true);
   useEffect(() => () => void (isOpen.current = false), []);
   const moves = work.kind === "copy" || work.kind === "rename";
-  const target = moves ? parse(typed) : "";
+  const needsCount = !moves && (work.count > 1 || work.partial);
+  const name = moves ? parse(typed) : "";
+  const lacksSeparator =
+    name !== "" && !work.single && work.prefix.endsWith(separator()) && !name.endsWith(separator());
+  const target = lacksSeparator ? name + separator() : name;
+  const [cluster] = useState(route.value.cluster);
   const overlaps = work.single
     ? target === work.prefix
     : target.startsWith(work.prefix) || work.prefix.startsWith(target);
-  const ready = moves ? target !== "" && !overlaps : work.count <= 1 || typed.replace(/\D/g, "") === String(work.count);
+  const ready = moves ? target !== "" && !overlaps : !needsCount || typed.replace(/\D/g, "") === String(work.count);
   const words = t();
 
   async function submit() {
     setBegun(true);
     let { done, skipped, next } = progress;
     while (next !== null && isOpen.current) {
-      const part = await call<Progress>("rework", { ...work, start: next, target });
+      const part = await call<Progress>("rework", { ...work, cluster, start: next, target });
       setProgress(
         ({ done, skipped, next } = { done: done + part.done, skipped: [...skipped, ...part.skipped], next: part.next }),
       );
@@ -72,13 +77,11 @@ export function Rework({ work, close }: { work: Work; close: () => void }) {
       <p class="mono cut">{show(work.prefix) || words.allKeys}</p>
       {work.kind === "undo" && <p>{words.undoText(number(work.from!))}</p>}
       <p class="dim">
-        {words.guarded} {(work.count > 1 || work.kind === "rename") && words.notAtomic}
+        {words.guarded} {work.count > 1 && words.notAtomic}
       </p>
       {!begun && moves && <Field label={words.newName} value={typed} set={setTyped} />}
       {moves && overlaps && target !== work.prefix && <p class="note warn">{words.overlaps}</p>}
-      {!begun && !moves && work.count > 1 && (
-        <Field label={words.typeCount(String(work.count))} value={typed} set={setTyped} />
-      )}
+      {!begun && needsCount && <Field label={words.typeCount(String(work.count))} value={typed} set={setTyped} />}
       {begun && (
         <div role="status">
           <progress

@@ -139,7 +139,7 @@ export function Tree({ store }: { store: Store }) {
   // A click or an arrow key selects a row that is there already, and opens nothing.
   const revealed = useLoad(
     () => (selected >= 0 ? Promise.resolve(true) : folders.reveal(wanted).then(() => true)),
-    [key, folder],
+    [key, folder, at],
   );
   const refreshed = useLoad(
     async () => {
@@ -156,7 +156,7 @@ export function Tree({ store }: { store: Store }) {
   );
 
   const unloaded = visible.find((row) => row.earlier === false)?.run;
-  useEffect(() => void (unloaded && change(folders.extend(unloaded))), [unloaded]);
+  useEffect(() => void (unloaded && change(folders.extend(unloaded))), [unloaded, failure && refreshed.data]);
   useLayoutEffect(() => {
     const box = element.current!;
     const y = selected * ROW_PIXELS;

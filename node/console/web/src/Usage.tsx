@@ -10,6 +10,7 @@ import { t } from "./text";
 interface Row {
   key: string;
   folder: boolean;
+  others: boolean;
   count: number;
   bytes: number;
   writes: number;
@@ -19,17 +20,17 @@ interface Row {
 const MEASURES = ["bytes", "count", "writes"] as const;
 
 /** A folder that is alone in its parent tells nothing, so its children are shown. */
-async function measure(prefix: string, depth = 0): Promise<Row[]> {
+async function measure(prefix: string, start = "", depth = 0): Promise<Row[]> {
   const { children } = await call<{ children: Row[] }>("children", { prefix, separator: separator() });
   return children.length === 1 && children[0].folder && depth < 10
-    ? measure(children[0].key, depth + 1)
-    : call("usage", { prefix, separator: separator() });
+    ? measure(children[0].key, start, depth + 1)
+    : call("usage", { prefix, start, separator: separator() });
 }
 
 export function Usage() {
   const prefix = route.value.folder ?? "";
   const [by, setBy] = useState<(typeof MEASURES)[number]>("bytes");
-  const loaded = useLoad(() => measure(prefix), [prefix]);
+  const loaded = useLoad(() => measure(prefix, route.value.from), [prefix, route.value.from]);
   const words = t();
   return (
     <div class="page">
@@ -63,7 +64,7 @@ export function Usage() {
                     return (
                       <tr>
                         <td class="cut">
-                          {row.key ? (
+                          {!row.others ? (
                             <>
                               <Icon name={row.folder ? "folder" : "key"} />{" "}
                               <a
@@ -76,7 +77,7 @@ export function Usage() {
                               </a>
                             </>
                           ) : (
-                            words.allOthers
+                            <a href={link({ view: "usage", folder: prefix, from: row.key })}>{words.allOthers}</a>
                           )}
                         </td>
                         <td>
@@ -87,9 +88,9 @@ export function Usage() {
                             {((100 * row[by]) / total).toFixed(0)}%
                           </div>
                         </td>
-                        <td class="number">{about + size(row.bytes)}</td>
+                        <td class="number">{row.read ? about + size(row.bytes) : "–"}</td>
                         <td class="number">{number(row.count)}</td>
-                        <td class="number">{about + number(row.writes)}</td>
+                        <td class="number">{row.read ? about + number(row.writes) : "–"}</td>
                       </tr>
                     );
                   })}

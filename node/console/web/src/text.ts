@@ -67,7 +67,7 @@ const en = {
   whatMayFail: "What may fail",
   version: "Version",
   health: {} as Record<string, string>,
-  roles: { Leader: "Leader", Voter: "Follower", Learner: "Learner", None: "Not a member" } as Record<string, string>,
+  roles: { Leader: "Leader", Voter: "Follower", Learner: "Learner", None: "Not joined" } as Record<string, string>,
   changeTypes: {
     AddMember: "Adding a member",
     RemoveMember: "Removing a member",
@@ -77,6 +77,8 @@ const en = {
   } as Record<string, string>,
   tolerance: (healthy: number, voters: number, spare: number) =>
     `${healthy} of ${voters} voters ${healthy === 1 ? "is" : "are"} healthy, and ${spare || "none"} may fail`,
+  partlyReached: (reached: number, voters: number) =>
+    `There is a leader, but only ${reached} of ${voters} voters answer the console`,
   hibernated: "All members are stopped, and their volumes are kept",
   noQuorum: "There is no quorum",
   notAvailable: "It is not available yet",
@@ -88,6 +90,7 @@ const en = {
   willReplace: (member: string) => `Unless ${member} returns, the operator replaces it`,
   operatorGoesOn: "The operator goes on by itself. You need not act.",
   down: "Down",
+  starting: "It is starting",
   noAnswer: "It does not answer",
   upToDate: "Up to date",
   behind: (entries: string) => `${entries} behind`,
@@ -193,7 +196,7 @@ const en = {
   typeCount: (count: string) => `Type ${count} to confirm`,
   reworked: (done: string, skipped: string) => `${done} done, ${skipped} skipped.`,
   fates: {
-    CHANGED_AGAIN: "has another value by now",
+    CHANGED_AGAIN: "has changed, or its new name is taken",
     LEASE_ENDED: "had a lease that has ended",
     TOO_LARGE: "is too large for the store",
   } as Record<string, string>,
@@ -324,7 +327,7 @@ const zh: typeof en = {
     Hibernated: "已休眠",
     Unknown: "未知",
   },
-  roles: { Leader: "领导者", Voter: "跟随者", Learner: "学习者", None: "非成员" },
+  roles: { Leader: "领导者", Voter: "跟随者", Learner: "学习者", None: "未加入" },
   changeTypes: {
     AddMember: "正在添加成员",
     RemoveMember: "正在移除成员",
@@ -334,6 +337,7 @@ const zh: typeof en = {
   },
   tolerance: (healthy, voters, spare) =>
     `${voters} 个投票成员中有 ${healthy} 个健康，${spare ? `还可容忍 ${spare} 个故障` : "不能再有故障"}`,
+  partlyReached: (reached, voters) => `已有领导者，但 ${voters} 个投票成员中只有 ${reached} 个响应控制台`,
   hibernated: "所有成员已停止，存储卷已保留",
   noQuorum: "未达到法定人数",
   notAvailable: "尚不可用",
@@ -345,6 +349,7 @@ const zh: typeof en = {
   willReplace: (member) => `如果 ${member} 仍未恢复，Operator 将替换它：`,
   operatorGoesOn: "Operator 会自行继续，您无需操作。",
   down: "故障",
+  starting: "正在启动",
   noAnswer: "没有响应",
   upToDate: "已同步",
   behind: (entries) => `落后 ${entries} 条`,
@@ -446,7 +451,7 @@ const zh: typeof en = {
   notAtomic: "此操作需要多个事务，客户端可能看到中间状态。",
   typeCount: (count) => `输入 ${count} 以确认`,
   reworked: (done, skipped) => `已完成 ${done} 个，已跳过 ${skipped} 个。`,
-  fates: { CHANGED_AGAIN: "已有其他值", LEASE_ENDED: "的租约已结束", TOO_LARGE: "超出存储的大小限制" },
+  fates: { CHANGED_AGAIN: "已被修改，或新名称已被占用", LEASE_ENDED: "的租约已结束", TOO_LARGE: "超出存储的大小限制" },
 
   versions: "历史版本",
   versionAt: (version, revision) => `版本 ${version} · 修订版本 ${revision}`,

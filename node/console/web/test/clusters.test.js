@@ -97,7 +97,7 @@ test("the chart's console admits the store's users", async (t) => {
         (pod) => pod.metadata.name.startsWith("shown-console") && pod.status.containerStatuses[0].ready,
       ).status.podIP,
   );
-  const secret = await until("the user has a Secret", () => get("secret/team").data);
+  const secret = await until("the user has a Secret", () => get("secret/team-credentials").data);
   const page = await open(t, `http://${address}:8080/#view=keys&key=/team/plan`);
   await page.logIn(atob(secret.username), atob(secret.password));
   await page.see("ship it");

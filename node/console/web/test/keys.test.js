@@ -190,23 +190,25 @@ test("keys and folders are created, copied, renamed and deleted", async (t) => {
   await page.visit({ view: "keys", folder: "work/a/" });
   await page.see("2,501 keys");
   await page.press("Rename");
-  await page.getByLabel("New name").fill("work/b/");
+  await page.getByLabel("New name").fill("work/b");
+  await store.put("work/a/9", "changed");
+  await store.call("kv/deleterange", { key: base64("work/a/10") });
   await page.press("Rename");
-  await page.see("2,500 done, 1 skipped.");
+  await page.see("2,498 done, 3 skipped.");
   assert.deepEqual(
     [await store.count("work/a/"), await store.count("work/b/"), await store.text("work/b/7")],
-    [1, 2501, "in the way"],
+    [2, 2499, "in the way"],
   );
   await page.press("Close");
   await page.visit({ view: "keys", folder: "work/b/" });
-  await page.see("2,501 keys");
+  await page.see("2,499 keys");
   await page.press("Delete");
   assert.ok(await page.locator("dialog .danger").isDisabled());
   await store.put("work/b/8", "written after the count");
-  await page.getByLabel("Type 2501 to confirm").fill("2501");
+  await page.getByLabel("Type 2499 to confirm").fill("2499");
   await page.inspect("delete");
   await page.press("Delete");
-  await page.see("2,500 done, 1 skipped.");
+  await page.see("2,498 done, 1 skipped.");
   assert.equal(await store.text("work/b/8"), "written after the count");
 });
 
@@ -293,6 +295,7 @@ test("a compacted revision has its own words, and a way on", async (t) => {
   await page.see("That revision has been compacted");
   await page.getByRole("link", { name: "Back to now" }).first().click();
   await page.see("Older versions have been compacted");
+  await page.row("greeting").waitFor();
 });
 
 test("a folder of a million keys opens, scrolls and is measured", async (t) => {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.net.HostAndPort;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.NamedContext;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
@@ -62,6 +63,12 @@ final class KubernetesFleet implements Fleet {
   @Override
   public boolean isOperated() {
     return true;
+  }
+
+  @Override
+  public String caller() {
+    NamedContext context = api.client().getConfiguration().getCurrentContext();
+    return context == null ? "" : String.valueOf(context.getContext().getUser());
   }
 
   @Override

@@ -56,7 +56,8 @@ final class UpIT {
   private static void interrupted(LocalKubernetes kubernetes, List<Long> left) {
     try (Program up = kubernetes.up().start()) {
       up.awaitLine("Press Ctrl-C to stop", BOUND);
-      assertThat(up.output()).containsPattern("The console is at http://127.0.0.1:\\d+/#token=");
+      assertThat(up.output())
+          .containsPattern("The console is at http://127.0.0.1:\\d+/\\S+/#token=");
       assertThat(kubernetes.processes()).doesNotContainAnyElementsOf(left);
       assertIsThere(kubernetes);
       assertThat(kubernetes.kubectl("get", "deploy", "--all-namespaces", "-o", "yaml"))

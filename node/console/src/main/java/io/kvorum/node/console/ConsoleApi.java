@@ -47,7 +47,7 @@ final class ConsoleApi {
       case "plan" -> fleet.plan(call.cluster(), call.body());
       case "perform" -> {
         Object made = fleet.perform(call.cluster(), call.body());
-        call.audit(call.text("action"), "", Map.of("result", made));
+        call.audit(call.text("action"), fleet.caller(), Map.of("result", made));
         yield made;
       }
       default -> answerFromStore(name, call);

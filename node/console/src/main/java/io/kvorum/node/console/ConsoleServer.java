@@ -52,6 +52,10 @@ public final class ConsoleServer implements AutoCloseable {
   /// Cookies ignore ports, so each console on a host has a name of its own.
   private final String cookie = "kvorum-" + ConsoleSessions.secret().substring(0, 8);
 
+  /// The path below which it serves. A browser sends a cookie to every port of a host, so a secret
+  /// path keeps it from other programs on this machine.
+  private final String base;
+
   /// Starts to serve.
   ///
   /// @param log takes the audit records, each a line of JSON
@@ -59,6 +63,7 @@ public final class ConsoleServer implements AutoCloseable {
       throws IOException {
     this.config = config;
     this.log = log;
+    base = config.storeLogin() ? "" : "/" + ConsoleSessions.secret().substring(0, 16);
     sessions = new ConsoleSessions(clock, config.idle());
     api = new ConsoleApi(config, fleet);
     System.setProperty("jdk.httpserver.maxConnections", "512");
@@ -86,11 +91,12 @@ public final class ConsoleServer implements AutoCloseable {
             : address.isLoopbackAddress() && address.getAddress().length == 4
                 ? address.getHostAddress()
                 : "localhost";
-    return "%s://%s:%d/%s"
+    return "%s://%s:%d%s/%s"
         .formatted(
             config.tls() == null ? "http" : "https",
             host,
             server.getAddress().getPort(),
+            base,
             config.storeLogin() ? "" : "#token=" + token);
   }
 
@@ -111,10 +117,10 @@ public final class ConsoleServer implements AutoCloseable {
             421,
             "text/plain",
             "The console does not know this host name. Start it with --host NAME.\n");
-      } else if (path.startsWith("/api/")) {
-        serveCall(exchange, path.substring("/api/".length()));
+      } else if (path.startsWith(base + "/api/")) {
+        serveCall(exchange, path.substring((base + "/api/").length()));
       } else {
-        serveFile(exchange, path, nonce);
+        serveFile(exchange, path.startsWith(base) ? path.substring(base.length()) : "", nonce);
       }
     }
   }
@@ -127,7 +133,11 @@ public final class ConsoleServer implements AutoCloseable {
             ? ConsoleServer.class.getResourceAsStream("page" + (isPage ? "/index.html" : path))
             : null) {
       if (file == null) {
-        send(exchange, 404, "text/plain", "There is no such page.\n");
+        send(
+            exchange,
+            404,
+            "text/plain",
+            "There is no such page. Open the link that the console has printed.\n");
         return;
       }
       String text = new String(file.readAllBytes(), StandardCharsets.UTF_8);
@@ -225,9 +235,12 @@ public final class ConsoleServer implements AutoCloseable {
         session.logins.put(call.cluster(), api.logIn(call));
       } catch (CtlFailure e) {
         call.audit("failedLogin", user, Map.of());
+        if (Refusal.of(e).kind == Refusal.Kind.UNREACHABLE) {
+          sessions.forgive(user, call.address());
+        }
         throw e;
       }
-      sessions.succeeded(user, call.address());
+      sessions.forgive(user, call.address());
     }
     call.audit("login", user, Map.of());
     old.ifPresent(sessions::end);
@@ -254,12 +267,22 @@ public final class ConsoleServer implements AutoCloseable {
       return new ConsoleCall(
           ConsoleCall.JSON.readTree(body),
           session,
-          exchange.getRemoteAddress().getAddress().getHostAddress(),
+          address(exchange),
           header(exchange, "User-Agent"),
           log);
     } catch (JacksonException _) {
       throw new Refusal(Refusal.Kind.BAD_REQUEST, "the body is not JSON");
     }
+  }
+
+  /// A proxy adds the address that it has seen. A client that lies escapes only the limit for
+  /// addresses, and its own is logged too.
+  private String address(HttpExchange exchange) {
+    String peer = exchange.getRemoteAddress().getAddress().getHostAddress();
+    String forwarded = header(exchange, "X-Forwarded-For").replaceFirst(".*, *", "");
+    return config.hosts().isEmpty() || !forwarded.matches("[\\w.:]{1,45}")
+        ? peer
+        : forwarded + " via " + peer;
   }
 
   private String sessionId(HttpExchange exchange) {

@@ -93,9 +93,11 @@ final class ConsoleSessions {
     }
   }
 
-  synchronized void succeeded(String user, String address) {
-    failures.remove("user " + user);
-    failures.computeIfPresent(address, (_, old) -> new Failures(old.count() - 1, old.until()));
+  /// Takes back an attempt that was no wrong password.
+  synchronized void forgive(String user, String address) {
+    for (String key : List.of("user " + user, address)) {
+      failures.computeIfPresent(key, (_, old) -> new Failures(old.count() - 1, old.until()));
+    }
   }
 
   private int count(String key) {

@@ -19,6 +19,11 @@ public interface Fleet {
     return false;
   }
 
+  /// The name by which Kubernetes knows the caller, for the audit log.
+  default String caller() {
+    return "";
+  }
+
   default Object clusters() {
     throw new Refusal(Refusal.Kind.NO_OPERATOR, "");
   }

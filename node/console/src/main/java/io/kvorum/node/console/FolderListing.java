@@ -30,10 +30,17 @@ final class FolderListing {
   /// @param next where the next page starts; null after the last
   record Page(long revision, long count, List<Child> children, @Nullable ByteString next) {}
 
-  /// @param key empty for all that have no row of their own
+  /// @param key the first key of the `others` that have no row of their own
   /// @param writes the versions of the keys since they were created
   /// @param read how many of the keys were read; the other figures are scaled from those
-  record Usage(ByteString key, boolean folder, long count, long bytes, long writes, long read) {}
+  record Usage(
+      ByteString key,
+      boolean folder,
+      boolean others,
+      long count,
+      long bytes,
+      long writes,
+      long read) {}
 
   private final VisibleKeys keys;
   private final ByteString prefix;
@@ -41,6 +48,7 @@ final class FolderListing {
   private final String separator;
   private final KeySpan folder;
   private final long revision;
+  private long usageBytes;
 
   FolderListing(VisibleKeys keys, ConsoleCall call) throws CtlFailure, IOException {
     this.keys = keys;
@@ -117,7 +125,7 @@ final class FolderListing {
                   : KeySpan.between(child.key(), child.key()),
               shares));
     }
-    long others = page.count() - rows.stream().mapToLong(Usage::count).sum();
+    long others = page.next() == null ? 0 : keys.count(from(page.next()).orElseThrow(), revision);
     if (page.next() != null && others > 0) {
       rows.add(
           measure(
@@ -134,10 +142,14 @@ final class FolderListing {
     long bytes = 0;
     long writes = 0;
     KeySpan left = span;
-    do {
+    while (usageBytes < USAGE_BUDGET_BYTES
+        && (read == 0
+            || (read < Math.min(child.count(), USAGE_BUDGET_KEYS / shares)
+                && bytes < USAGE_BUDGET_BYTES / shares
+                && System.nanoTime() < end))) {
       long began = System.nanoTime();
       // The page grows slowly, because the values may be large.
-      long limit = Math.clamp(Math.min(4 * read, (1 << 20) * read / (bytes + 1)), 2, 500);
+      long limit = Math.clamp(Math.min(4 * read + 1, (1 << 20) * read / (bytes + 1)), 1, 100);
       List<KeyValue> page =
           keys.first(left, RangeRequest.newBuilder().setRevision(revision).setLimit(limit));
       if (page.isEmpty()) {
@@ -151,13 +163,13 @@ final class FolderListing {
       left = left.startingAfter(page.getLast().getKey());
       // The member gets as much time for others as this has taken.
       LockSupport.parkNanos(System.nanoTime() - began);
-    } while (read < Math.min(child.count(), USAGE_BUDGET_KEYS / shares)
-        && bytes < USAGE_BUDGET_BYTES / shares
-        && System.nanoTime() < end);
+    }
+    usageBytes += bytes;
     double scale = (double) child.count() / Math.max(1, read);
     return new Usage(
-        child.key(),
+        child.key().isEmpty() ? span.start() : child.key(),
         child.folder(),
+        child.key().isEmpty(),
         child.count(),
         Math.round(bytes * scale),
         Math.round(writes * scale),

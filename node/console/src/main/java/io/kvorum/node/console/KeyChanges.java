@@ -6,11 +6,14 @@ import io.kvorum.node.ctl.client.KeyMergeJoin;
 import io.kvorum.node.ctl.client.KeyPager;
 import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.client.SortedKeys;
+import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.diff.DiffReport;
 import io.kvorum.node.ctl.diff.KeyDifference;
 import io.kvorum.node.ctl.diff.PutBack;
+import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.mvcc.Event;
+import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,8 +21,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Many keys at once: what has changed between two revisions, and copying, renaming, deleting and
@@ -28,6 +29,8 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
   private static final int MAX_CHANGES = 1_000;
   private static final int MAX_REWORKED_KEYS = 2_000;
   private static final int MAX_REWORKED_BYTES = 8 << 20;
+  private static final int MAX_COPIED_KEYS = 64;
+  private static final int MAX_COPIED_BYTES = 1 << 20;
   private static final Duration BUDGET = Duration.ofSeconds(3);
 
   /// etcd 3.4 reports progress even to a watcher that is behind, and serves those every 100 ms.
@@ -96,38 +99,36 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
     }
     var differences = new ArrayList<KeyDifference>();
     ByteString next = scan(parts.getFirst(), differences);
-    List<KeyDifference> done;
+    var done = new ArrayList<KeyDifference>();
+    PutBack.Report report =
+        (difference, fate) -> {
+          if (fate == DiffReport.Fate.PUT_BACK) {
+            done.add(difference);
+          } else {
+            skipped.add(new Skipped(difference.key(), fate));
+          }
+        };
     try {
-      done =
-          switch (kind) {
-            case "undo", "delete" -> putBack(differences, skipped);
-            case "copy" -> putBack(differences.stream().map(this::copyOf).toList(), skipped);
-            case "rename" -> {
-              Set<ByteString> copied =
-                  putBack(differences.stream().map(this::copyOf).toList(), skipped).stream()
-                      .map(KeyDifference::key)
-                      .collect(Collectors.toSet());
-              yield putBack(
-                  differences.stream().filter(each -> copied.contains(copyOf(each).key())).toList(),
-                  skipped);
-            }
-            default -> throw new Refusal(Refusal.Kind.BAD_REQUEST, "there is no kind " + kind);
-          };
+      switch (kind) {
+        case "undo", "delete" -> putBack(differences, report);
+        case "copy", "rename" -> copy(differences, report);
+        default -> throw new Refusal(Refusal.Kind.BAD_REQUEST, "there is no kind " + kind);
+      }
     } finally {
-      if (!differences.isEmpty()) {
+      if (!done.isEmpty()) {
         call.audit(
             kind,
             keys.user(),
             Map.of(
                 "key",
-                differences.getFirst().key(),
+                done.getFirst().key(),
                 "lastKey",
-                differences.getLast().key(),
+                done.getLast().key(),
                 "target",
                 call.bytes("target"),
                 "keys",
-                differences.size(),
-                "revision",
+                done.size(),
+                "seenRevision",
                 call.number("to")));
       }
     }
@@ -162,34 +163,56 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
     return null;
   }
 
-  /// A copy is what puts back a key that was never there.
-  private KeyDifference copyOf(KeyDifference added) {
-    ByteString key =
-        call.bytes("target")
-            .concat(
-                added.key().substring(Math.min(added.key().size(), call.bytes("prefix").size())));
-    return new KeyDifference(
-        key, Objects.requireNonNull(added.after()).toBuilder().setKey(key).build(), null);
+  /// Copies keys that are unchanged to names that are free. A rename deletes each in the same
+  /// transaction. What fails or is too large is split in halves.
+  private void copy(List<KeyDifference> found, PutBack.Report report)
+      throws CtlFailure, IOException {
+    boolean fits =
+        found.size() == 1
+            || (found.size() <= MAX_COPIED_KEYS
+                && found.stream().mapToLong(KeyDifference::bytes).sum() < MAX_COPIED_BYTES);
+    if (found.isEmpty()
+        || (fits
+            && new RemoteStore(keys.client(), call.span())
+                .commitOnce(copying(found))
+                .getSucceeded())) {
+      for (KeyDifference each : found) {
+        report.add(each, DiffReport.Fate.PUT_BACK);
+      }
+    } else if (found.size() == 1) {
+      report.add(found.getFirst(), DiffReport.Fate.CHANGED_AGAIN);
+    } else {
+      copy(found.subList(0, found.size() / 2), report);
+      copy(found.subList(found.size() / 2, found.size()), report);
+    }
   }
 
-  private List<KeyDifference> putBack(List<KeyDifference> differences, List<Skipped> skipped)
+  private TxnRequest copying(List<KeyDifference> found) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (KeyDifference each : found) {
+      KeyValue source = Objects.requireNonNull(each.after());
+      ByteString target =
+          call.bytes("target")
+              .concat(
+                  source
+                      .getKey()
+                      .substring(Math.min(source.getKey().size(), call.bytes("prefix").size())));
+      txn.addCompare(TxnBatch.unchanged(source.getKey(), source.getModRevision()))
+          .addCompare(TxnBatch.unchanged(target, 0));
+      txn.addSuccess(TxnBatch.put(source.toBuilder().setKey(target).build()));
+      if (call.text("kind").equals("rename")) {
+        txn.addSuccess(TxnBatch.delete(source.getKey()));
+      }
+    }
+    return txn.build();
+  }
+
+  private void putBack(List<KeyDifference> differences, PutBack.Report report)
       throws CtlFailure, IOException {
-    var done = new ArrayList<KeyDifference>();
-    var putBack =
-        new PutBack(
-            new RemoteStore(keys.client(), call.span()),
-            true,
-            (difference, fate) -> {
-              if (fate == DiffReport.Fate.PUT_BACK) {
-                done.add(difference);
-              } else {
-                skipped.add(new Skipped(difference.key(), fate));
-              }
-            });
+    var putBack = new PutBack(new RemoteStore(keys.client(), call.span()), true, report);
     for (KeyDifference difference : differences) {
       putBack.add(difference);
     }
     putBack.flush();
-    return done;
   }
 }

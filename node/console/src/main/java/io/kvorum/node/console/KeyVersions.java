@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
@@ -112,11 +111,7 @@ record KeyVersions(VisibleKeys keys, ConsoleCall call) {
             .write(
                 KVGrpc.getTxnMethod(),
                 TxnRequest.newBuilder()
-                    .addCompare(
-                        Compare.newBuilder()
-                            .setKey(key)
-                            .setTarget(Compare.CompareTarget.MOD)
-                            .setModRevision(seen))
+                    .addCompare(TxnBatch.unchanged(key, seen))
                     .addSuccess(change)
                     .build());
     long revision = response.getHeader().getRevision();

@@ -47,7 +47,8 @@ public final class Refusal extends RuntimeException {
     String text = failure.text();
     Kind kind =
         switch (text.replaceFirst("^etcdserver: (mvcc: )?", "")) {
-          case "user name is empty", "invalid auth token" -> Kind.LOGIN_NEEDED;
+          case "user name is empty", "user name not found", "invalid auth token" ->
+              Kind.LOGIN_NEEDED;
           case "authentication failed, invalid user ID or password" -> Kind.LOGIN_FAILED;
           case "authentication is not enabled" -> Kind.AUTH_DISABLED;
           case "permission denied" -> Kind.DENIED;

@@ -36,10 +36,8 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
   static VisibleKeys of(Client client, CtlConfig.Tls tls) throws CtlFailure, IOException {
     List<KeySpan> all = List.of(KeySpan.EVERYTHING);
     String user =
-        client.user().isEmpty() && !tls.certFile().isEmpty() && !readsAll(client)
-            ? commonName(tls)
-            : client.user();
-    if (user.isEmpty()) {
+        client.user().isEmpty() && !tls.certFile().isEmpty() ? commonName(tls) : client.user();
+    if (user.isEmpty() || (client.user().isEmpty() && readsAll(client))) {
       return new VisibleKeys(client, user, all, all);
     }
     var permissions = new ArrayList<Permission>();
@@ -124,7 +122,9 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
   /// A request for a key that the user may read, for the sake of the revision.
   RangeRequest.Builder probe() {
     if (readable.isEmpty()) {
-      throw new Refusal(Refusal.Kind.DENIED, user + " may read no key");
+      throw new Refusal(
+          client.user().isEmpty() ? Refusal.Kind.LOGIN_NEEDED : Refusal.Kind.DENIED,
+          user + " may read no key");
     }
     return RangeRequest.newBuilder().setKey(readable.getFirst().start()).setCountOnly(true);
   }

@@ -134,6 +134,9 @@ final class ConsoleServerTest {
                 "Origin: https://localhost"))
         .containsPattern("__Host-kvorum-\\S+; HttpOnly; SameSite=Strict; Secure; Path=/\r");
     try (ConsoleServer other = start()) {
+      assertThat(URI.create(other.link()).getPath())
+          .hasSize(18)
+          .isNotEqualTo(URI.create(server.link()).getPath());
       assertThat(find("(kvorum-.*)=", logIn(other)))
           .isNotEqualTo(find("(kvorum-.*)=", logIn(server)));
       for (String body : List.of(token(other), "{}", "{\"user\": \"root\"}")) {
@@ -207,7 +210,8 @@ final class ConsoleServerTest {
         new Socket(InetAddress.getLoopbackAddress(), URI.create(to.link()).getPort())) {
       String head =
           "%s HTTP/1.1\r\nConnection: close\r\nContent-Length: %d\r\n"
-              .formatted(request, body.length());
+              .formatted(
+                  request.replace(" /", " " + URI.create(to.link()).getPath()), body.length());
       socket
           .getOutputStream()
           .write(

@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +50,9 @@ public final class Client implements AutoCloseable {
   private final List<Connection> connections;
   private final Session session;
   private final ChannelFactory transport;
-  private int current;
+
+  /// The index of the connection for the next call. The clients of `as` share it.
+  private AtomicInteger current = new AtomicInteger();
 
   /// The auth token and the credentials to renew it. All clients of a command share it.
   private static final class Session {
@@ -78,7 +81,12 @@ public final class Client implements AutoCloseable {
                 settings, console.errors(), new ChannelFactory(settings), List.of(), new Session())
             .of(settings.endpoints());
     if (!settings.credentials().user().isEmpty()) {
-      client.logIn(console);
+      try {
+        client.logIn(console);
+      } catch (CtlFailure e) {
+        client.shutDown();
+        throw e;
+      }
     }
     return client;
   }
@@ -92,15 +100,21 @@ public final class Client implements AutoCloseable {
 
   /// A client that shares this one's connections, with the user of another.
   public Client as(Client other) {
-    return new Client(settings, errors, transport, connections, other.session);
+    return as(other.session);
   }
 
   /// Logs a user in, and returns a client for them that shares this one's connections.
   public Client as(String user, String password) throws CtlFailure, ConsoleOutput.Closed {
-    var client = new Client(settings, errors, transport, connections, new Session());
+    Client client = as(new Session());
     client.session.request =
         AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
     client.authenticate();
+    return client;
+  }
+
+  private Client as(Session other) {
+    var client = new Client(settings, errors, transport, connections, other);
+    client.current = current;
     return client;
   }
 
@@ -143,7 +157,7 @@ public final class Client implements AutoCloseable {
 
   /// The endpoint that gets the next call.
   public ClientEndpoint endpoint() {
-    return connections.get(current).endpoint();
+    return connections.get(current.get()).endpoint();
   }
 
   /// Makes a unary call that is safe to repeat.
@@ -165,7 +179,7 @@ public final class Client implements AutoCloseable {
     int answered = 0;
     boolean renewed = false;
     while (true) {
-      Connection connection = connections.get(current);
+      Connection connection = connections.get(current.get());
       var trace = new Trace();
       try {
         Channel channel =
@@ -174,6 +188,7 @@ public final class Client implements AutoCloseable {
       } catch (StatusRuntimeException e) {
         Status status = e.getStatus();
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+          next();
           throw deadlineExceeded(failures);
         }
         if (!renewed && isTokenExpired(status)) {
@@ -210,11 +225,10 @@ public final class Client implements AutoCloseable {
 
   /// Switches to the next endpoint, with a pause after each full round.
   public void next() {
-    current = (current + 1) % connections.size();
-    if (current == 0) {
+    if (current.updateAndGet(old -> (old + 1) % connections.size()) == 0) {
       LockSupport.parkNanos(PAUSE_NANOS);
     }
-    connections.get(current).reconnect();
+    connections.get(current.get()).reconnect();
   }
 
   private CtlFailure deadlineExceeded(Map<String, String> failures) throws ConsoleOutput.Closed {
@@ -227,7 +241,7 @@ public final class Client implements AutoCloseable {
   /// The current endpoint's channel without a deadline, for streams.
   public Channel stream() {
     return ClientInterceptors.intercept(
-        connections.get(current).channel(), withHeaders(null, new Trace()));
+        connections.get(current.get()).channel(), withHeaders(null, new Trace()));
   }
 
   private ClientInterceptor withHeaders(@Nullable Deadline deadline, Trace trace) {
@@ -310,11 +324,11 @@ public final class Client implements AutoCloseable {
     }
     // The old token stays until there is a new one. Without it, the calls of other threads would
     // have the rights of the client certificate.
-    var anonymous = new Client(settings, errors, transport, connections, new Session());
-    anonymous.current = current;
+
     var headers = new Metadata();
-    headers.put(TOKEN, anonymous.read(AuthGrpc.getAuthenticateMethod(), request).getToken());
-    current = anonymous.current;
+    headers.put(
+        TOKEN, as(new Session()).read(AuthGrpc.getAuthenticateMethod(), request).getToken());
+
     session.headers = headers;
   }
 

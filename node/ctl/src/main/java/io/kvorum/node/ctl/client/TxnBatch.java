@@ -2,6 +2,7 @@ package io.kvorum.node.ctl.client;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RequestOp;
@@ -72,6 +73,15 @@ public final class TxnBatch {
   public static RequestOp delete(ByteString key) {
     return RequestOp.newBuilder()
         .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
+        .build();
+  }
+
+  /// Holds if the key was last changed at this revision, or for 0 if it does not exist.
+  public static Compare unchanged(ByteString key, long revision) {
+    return Compare.newBuilder()
+        .setKey(key)
+        .setTarget(Compare.CompareTarget.MOD)
+        .setModRevision(revision)
         .build();
   }
 }

@@ -4,7 +4,6 @@ import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.diff.DiffReport.Fate;
-import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
@@ -112,10 +111,7 @@ public final class PutBack {
       KeyValue before = difference.before();
       KeyValue after = difference.after();
       txn.addCompare(
-          Compare.newBuilder()
-              .setKey(difference.key())
-              .setTarget(Compare.CompareTarget.MOD)
-              .setModRevision(after == null ? 0 : after.getModRevision()));
+          TxnBatch.unchanged(difference.key(), after == null ? 0 : after.getModRevision()));
       txn.addSuccess(before == null ? TxnBatch.delete(difference.key()) : TxnBatch.put(before));
     }
     if (differences.size() == 1) {
