@@ -1,4 +1,5 @@
 // Small parts that all views share.
+import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { call, changesMade, Failure, type Loaded, type Store, useLoad } from "./api";
@@ -19,9 +20,12 @@ export function clock(time: number | string): string {
   return date.toLocaleString(language.value, { ...day, timeStyle: "medium", hourCycle: "h23" });
 }
 
+const now = signal(Date.now());
+setInterval(() => (now.value = Date.now()), 1000);
+
 /** A time as "3 minutes ago", with the exact one on hover. */
 export function Relative({ time }: { time: number | string }) {
-  const seconds = (new Date(time).getTime() - Date.now()) / 1000;
+  const seconds = (new Date(time).getTime() - now.value) / 1000;
   const units = [
     ["day", 86400],
     ["hour", 3600],

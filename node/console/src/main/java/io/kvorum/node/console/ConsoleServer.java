@@ -38,9 +38,6 @@ public final class ConsoleServer implements AutoCloseable {
   private static final Map<String, String> TYPES =
       Map.of(
           "js", "text/javascript", "css", "text/css", "svg", "image/svg+xml", "txt", "text/plain");
-  private static final String POLICY =
-      "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-%s'; img-src 'self' data:; connect-src 'self';"
-          + " font-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
   private final ConsoleConfig config;
   private final ConsoleSessions sessions;
@@ -104,7 +101,11 @@ public final class ConsoleServer implements AutoCloseable {
     try (exchange) {
       String nonce = ConsoleSessions.secret();
       Headers headers = exchange.getResponseHeaders();
-      headers.set("Content-Security-Policy", POLICY.formatted(nonce));
+      headers.set(
+          "Content-Security-Policy",
+          ("default-src 'none'; script-src 'self'; style-src 'self' 'nonce-%s'; img-src 'self' data:; connect-src 'self';"
+                  + " font-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'")
+              .formatted(nonce));
       headers.set("X-Content-Type-Options", "nosniff");
       headers.set("Referrer-Policy", "same-origin");
       headers.set("Cross-Origin-Resource-Policy", "same-origin");
