@@ -33,9 +33,14 @@ rules:
     resources: [storestates]
     verbs: [get, list, watch, create, update, patch]
   # StoreOperations: the operator runs them, copies their status into an annotation, and deletes them when their TTL expires.
+  # It creates one when an import must start over.
   - apiGroups: [kvorum.io]
     resources: [storeoperations]
-    verbs: [get, list, watch, patch, delete]
+    verbs: [get, list, watch, create, patch, delete]
+  # A cut-over stops the source's StatefulSet, if it is asked to.
+  - apiGroups: [apps]
+    resources: [statefulsets/scale]
+    verbs: [patch]
   # StoreUsers. Patch is needed for the finalizer of keysWhenDeleted: Delete.
   - apiGroups: [kvorum.io]
     resources: [storeusers]

@@ -124,6 +124,214 @@ spec:
                 description: 'The data that a new cluster starts with. It is ignored
                   once the cluster is bootstrapped. Default: none.'
                 properties:
+                  importFrom:
+                    description: Starts the cluster as a standby of a running etcd
+                      or Kvorum. It follows that source, and takes no writes until
+                      a StoreOperation of type CutOver.
+                    properties:
+                      caSecretRef:
+                        description: CA certificates of the source. Set its key too,
+                          such as ca.crt.
+                        properties:
+                          key:
+                            default: password
+                            description: Key that holds the password.
+                            maxLength: 253
+                            pattern: ^[-._A-Za-z0-9]+$
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      certSecretRef:
+                        description: Client certificate for the source.
+                        properties:
+                          key:
+                            default: password
+                            description: Key that holds the password.
+                            maxLength: 253
+                            pattern: ^[-._A-Za-z0-9]+$
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      endpoints:
+                        description: Client URLs of the source, such as http://etcd:2379.
+                        items:
+                          pattern: ^https?://[^/, ]+:[0-9]+$
+                          type: string
+                        maxItems: 9
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      job:
+                        description: Customizes the Jobs that copy and follow.
+                        properties:
+                          activeDeadlineSeconds:
+                            description: 'Seconds after which an unfinished Job fails.
+                              Default: 7200.'
+                            format: int64
+                            maximum: 604800.0
+                            minimum: 1.0
+                            type: integer
+                          image:
+                            description: 'Kvorum''s store image, with tag or digest.
+                              Default: the members'' image; with the engine Etcd,
+                              the store image of the operator''s version.'
+                            maxLength: 512
+                            pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
+                            type: string
+                          podTemplate:
+                            description: Customizes the Pod, on top of the members'
+                              podTemplate. The members' sidecars, anti-affinity and
+                              spread constraints are left out.
+                            properties:
+                              metadata:
+                                description: Labels and annotations of the Pod.
+                                properties:
+                                  annotations:
+                                    additionalProperties:
+                                      type: string
+                                    description: Annotations to add.
+                                    maxProperties: 64
+                                    type: object
+                                    x-kubernetes-validations:
+                                    - message: each key must be a qualified name such
+                                        as example.org/team, and must not start with
+                                        kvorum.io/
+                                      rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                        && !key.startsWith('kvorum.io/'))
+                                  labels:
+                                    additionalProperties:
+                                      pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                                      type: string
+                                    description: Labels to add.
+                                    maxProperties: 64
+                                    type: object
+                                    x-kubernetes-validations:
+                                    - message: each key must be a qualified name such
+                                        as example.org/team, and must not start with
+                                        kvorum.io/
+                                      rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                        && !key.startsWith('kvorum.io/'))
+                                type: object
+                              spec:
+                                description: 'A strategic merge patch for the Pod''s
+                                  spec: node selectors, tolerations, affinity, security
+                                  contexts, variables, volumes, further containers
+                                  and so on. The main container is named store. Its
+                                  image, command, ports, probes and data volume cannot
+                                  be changed here.'
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            type: object
+                          resources:
+                            description: 'CPU and memory of the Pod. Default: the
+                              members''.'
+                            properties:
+                              claims:
+                                items:
+                                  properties:
+                                    name:
+                                      type: string
+                                    request:
+                                      type: string
+                                  type: object
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              limits:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                              requests:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                            type: object
+                          workVolume:
+                            description: 'A temporary volume for the Job''s files.
+                              It needs three times the size of the database. Default:
+                              an emptyDir on the node.'
+                            properties:
+                              size:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: Size of the volume, such as 20Gi.
+                                minimum: 1.0
+                                pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                                x-kubernetes-int-or-string: true
+                              storageClassName:
+                                description: 'StorageClass of the volume. Default:
+                                  the default StorageClass.'
+                                maxLength: 253
+                                type: string
+                            required:
+                            - size
+                            type: object
+                        type: object
+                      keySecretRef:
+                        description: Private key of the client certificate.
+                        properties:
+                          key:
+                            default: password
+                            description: Key that holds the password.
+                            maxLength: 253
+                            pattern: ^[-._A-Za-z0-9]+$
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      passwordSecretRef:
+                        description: The user's password.
+                        properties:
+                          key:
+                            default: password
+                            description: Key that holds the password.
+                            maxLength: 253
+                            pattern: ^[-._A-Za-z0-9]+$
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      username:
+                        default: root
+                        description: User of the source that the password is of. It
+                          needs the role root.
+                        maxLength: 256
+                        minLength: 1
+                        type: string
+                    required:
+                    - endpoints
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set both certSecretRef and keySecretRef, or neither
+                      rule: has(self.certSecretRef) == has(self.keySecretRef)
                   restore:
                     description: Starts the cluster from a backup.
                     properties:
@@ -165,8 +373,8 @@ spec:
                         minimum: 0.0
                         type: integer
                       clusterID:
-                        description: ID of the cluster whose backups to use. It is
-                          needed if the destination holds several.
+                        description: 'ID of the cluster whose backups to use. Default:
+                          the one that has succeeded all others in the destination.'
                         maxLength: 16
                         pattern: ^[0-9a-f]{1,16}$
                         type: string
@@ -271,6 +479,15 @@ spec:
                         maxLength: 512
                         minLength: 1
                         pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                        type: string
+                      ifEmpty:
+                        default: Fail
+                        description: StartEmpty starts an empty cluster if the destination
+                          was read and holds no backup. So one manifest is right on
+                          the first day and after a disaster.
+                        enum:
+                        - Fail
+                        - StartEmpty
                         type: string
                       job:
                         description: 'Customizes the Job that restores. Default: as
@@ -393,7 +610,14 @@ spec:
                       rule: has(self.destination) || !(has(self.clusterID) || has(self.file))
                     - message: a file is restored as it is, without clusterID or at
                       rule: '!has(self.file) || !(has(self.clusterID) || has(self.at))'
+                    - message: 'ifEmpty: StartEmpty needs destination, without clusterID,
+                        file or at'
+                      rule: self.ifEmpty == 'Fail' || (has(self.destination) && !has(self.clusterID)
+                        && !has(self.file) && !has(self.at))
                 type: object
+                x-kubernetes-validations:
+                - message: set only one of restore and importFrom
+                  rule: '!(has(self.restore) && has(self.importFrom))'
               config:
                 default:
                   autoCompaction:
@@ -1290,6 +1514,10 @@ spec:
             - message: upstream etcd has no optional client certificates; choose Required
                 or None
               rule: self.engine != 'Etcd' || self.tls.client.clientAuth != 'Optional'
+            - message: bootstrap.importFrom needs the engine Kvorum, and TLS between
+                the members
+              rule: '!has(self.bootstrap) || !has(self.bootstrap.importFrom) || (self.engine
+                == ''Kvorum'' && self.tls.peer.source != ''None'')'
           status:
             default:
               observedGeneration: -1
@@ -1319,6 +1547,7 @@ spec:
                     - BootstrapCluster
                     - AdoptVolumes
                     - RecoverQuorum
+                    - RestoreCluster
                     - AddMember
                     - RemoveMember
                     - ReplaceMember
@@ -1491,6 +1720,13 @@ spec:
                 description: The data that the latest restore or recovery started
                   the cluster with.
                 properties:
+                  ancestors:
+                    description: IDs of the clusters that this one continues, newest
+                      first. Its backups note them.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   clusterID:
                     description: ID of the new cluster, in hexadecimal.
                     type: string
@@ -1522,6 +1758,33 @@ spec:
               selector:
                 description: Label selector of the members' Pods.
                 type: string
+              standby:
+                description: How far a standby has followed its source. It is absent
+                  once the cluster takes writes.
+                properties:
+                  lagRevisions:
+                    description: Revisions that the source was ahead when it was last
+                      asked.
+                    format: int64
+                    type: integer
+                  lagSeconds:
+                    description: Seconds since time.
+                    format: int64
+                    type: integer
+                  revision:
+                    description: Revision up to which the standby has the source's
+                      data.
+                    format: int64
+                    type: integer
+                  time:
+                    description: The standby has every write that the source acknowledged
+                      before this time.
+                    format: date-time
+                    type: string
+                required:
+                - lagRevisions
+                - revision
+                type: object
               version:
                 description: Lowest version that a member reports.
                 type: string

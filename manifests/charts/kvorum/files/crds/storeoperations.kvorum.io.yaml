@@ -59,6 +59,52 @@ spec:
                 required:
                 - name
                 type: object
+              cutOver:
+                description: Parameters for type CutOver.
+                properties:
+                  fence:
+                    description: Alarm raises the alarm CORRUPT in the source, which
+                      then refuses all writes. SourceIsLost promotes the standby without
+                      its source; you vouch that it stays away.
+                    enum:
+                    - Alarm
+                    - SourceIsLost
+                    type: string
+                  maxPause:
+                    default: 10s
+                    description: The source is given back if the standby is not open
+                      this long after the fence.
+                    format: duration
+                    maxLength: 28
+                    pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
+                    type: string
+                  serviceRef:
+                    description: A Service in this namespace that selects the new
+                      members afterwards.
+                    properties:
+                      name:
+                        description: Name of the object.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  statefulSetRef:
+                    description: The source's StatefulSet in this namespace. It is
+                      scaled to 0 afterwards, which moves the open connections.
+                    properties:
+                      name:
+                        description: Name of the object.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                required:
+                - fence
+                type: object
               moveLeader:
                 description: Parameters for type MoveLeader.
                 properties:
@@ -321,6 +367,275 @@ spec:
                 required:
                 - member
                 type: object
+              restore:
+                description: Parameters for type Restore.
+                properties:
+                  at:
+                    description: 'The state to restore. Default: that of backupRef,
+                      or the newest backup.'
+                    properties:
+                      revision:
+                        description: The revision to restore.
+                        format: int64
+                        minimum: 1.0
+                        type: integer
+                      time:
+                        description: The time to restore, such as 2026-12-24T18:00:00Z.
+                        format: date-time
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set exactly one of revision and time
+                      rule: has(self.revision) != has(self.time)
+                  backupRef:
+                    description: A StoreBackup in the same namespace.
+                    properties:
+                      name:
+                        description: Name of the object.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  claimName:
+                    description: A volume that an earlier restore or recovery has
+                      kept. This undoes a restore.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    type: string
+                  clusterID:
+                    description: 'ID of the cluster whose backups to use, such as
+                      the one before the last restore. Default: this cluster''s, or
+                      the newest in destination.'
+                    maxLength: 16
+                    pattern: ^[0-9a-f]{1,16}$
+                    type: string
+                  confirmClusterID:
+                    description: The StoreCluster's status.clusterID. It confirms
+                      that its data is to be replaced.
+                    maxLength: 16
+                    pattern: ^[0-9a-f]{1,16}$
+                    type: string
+                  destination:
+                    description: 'Where the backups are. Default: the destination
+                      of the cluster''s StoreBackupSchedule.'
+                    properties:
+                      s3:
+                        description: A bucket of any store with the S3 API.
+                        properties:
+                          addressingStyle:
+                            default: VirtualHosted
+                            description: Whether the bucket is named in the URL's
+                              host or in its path. MinIO and Ceph usually need Path.
+                            enum:
+                            - VirtualHosted
+                            - Path
+                            type: string
+                          bucket:
+                            description: Name of the bucket. It must exist.
+                            maxLength: 255
+                            minLength: 3
+                            pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                            type: string
+                          caSecretRef:
+                            description: 'Secret whose key ca.crt holds the CA of
+                              the endpoint. Default: the public CAs.'
+                            properties:
+                              name:
+                                description: Name of the object.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          credentialsSecretRef:
+                            description: 'Secret with the keys AWS_ACCESS_KEY_ID and
+                              AWS_SECRET_ACCESS_KEY. Default: the identity of the
+                              Job''s service account.'
+                            properties:
+                              name:
+                                description: Name of the object.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          endpoint:
+                            description: 'URL of the S3 API, such as https://minio.example.org:9000.
+                              Default: AWS.'
+                            maxLength: 512
+                            pattern: ^https?://[\]\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$
+                            type: string
+                          kmsKeyID:
+                            description: 'ID, alias or ARN of the KMS key that encrypts
+                              the objects. Default: the bucket''s setting.'
+                            maxLength: 2048
+                            pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
+                            type: string
+                          prefix:
+                            description: 'Folder in the bucket, such as prod/orders.
+                              Default: the top of the bucket.'
+                            maxLength: 512
+                            pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                            type: string
+                          region:
+                            description: Region of the bucket. Most stores other than
+                              AWS need none.
+                            maxLength: 64
+                            pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                            type: string
+                        required:
+                        - bucket
+                        type: object
+                      volume:
+                        description: A folder on a PersistentVolumeClaim.
+                        properties:
+                          claimName:
+                            description: Name of a PersistentVolumeClaim in the same
+                              namespace.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                          subPath:
+                            description: 'Folder on the volume. Default: its top.'
+                            maxLength: 512
+                            pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                            type: string
+                        required:
+                        - claimName
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set exactly one of s3 and volume
+                      rule: has(self.s3) != has(self.volume)
+                  job:
+                    description: Customizes the Job that restores.
+                    properties:
+                      activeDeadlineSeconds:
+                        description: 'Seconds after which an unfinished Job fails.
+                          Default: 7200.'
+                        format: int64
+                        maximum: 604800.0
+                        minimum: 1.0
+                        type: integer
+                      image:
+                        description: 'Kvorum''s store image, with tag or digest. Default:
+                          the members'' image; with the engine Etcd, the store image
+                          of the operator''s version.'
+                        maxLength: 512
+                        pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
+                        type: string
+                      podTemplate:
+                        description: Customizes the Pod, on top of the members' podTemplate.
+                          The members' sidecars, anti-affinity and spread constraints
+                          are left out.
+                        properties:
+                          metadata:
+                            description: Labels and annotations of the Pod.
+                            properties:
+                              annotations:
+                                additionalProperties:
+                                  type: string
+                                description: Annotations to add.
+                                maxProperties: 64
+                                type: object
+                                x-kubernetes-validations:
+                                - message: each key must be a qualified name such
+                                    as example.org/team, and must not start with kvorum.io/
+                                  rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                    && !key.startsWith('kvorum.io/'))
+                              labels:
+                                additionalProperties:
+                                  pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$
+                                  type: string
+                                description: Labels to add.
+                                maxProperties: 64
+                                type: object
+                                x-kubernetes-validations:
+                                - message: each key must be a qualified name such
+                                    as example.org/team, and must not start with kvorum.io/
+                                  rule: self.all(key, key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                                    && !key.startsWith('kvorum.io/'))
+                            type: object
+                          spec:
+                            description: 'A strategic merge patch for the Pod''s spec:
+                              node selectors, tolerations, affinity, security contexts,
+                              variables, volumes, further containers and so on. The
+                              main container is named store. Its image, command, ports,
+                              probes and data volume cannot be changed here.'
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                        type: object
+                      resources:
+                        description: 'CPU and memory of the Pod. Default: the members''.'
+                        properties:
+                          claims:
+                            items:
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              type: object
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      workVolume:
+                        description: 'A temporary volume for the Job''s files. It
+                          needs three times the size of the database. Default: an
+                          emptyDir on the node.'
+                        properties:
+                          size:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: Size of the volume, such as 20Gi.
+                            minimum: 1.0
+                            pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
+                            x-kubernetes-int-or-string: true
+                          storageClassName:
+                            description: 'StorageClass of the volume. Default: the
+                              default StorageClass.'
+                            maxLength: 253
+                            type: string
+                        required:
+                        - size
+                        type: object
+                    type: object
+                  reimport:
+                    default: false
+                    description: Copies spec.bootstrap.importFrom again. The cluster
+                      is a standby afterwards.
+                    type: boolean
+                required:
+                - confirmClusterID
+                type: object
+                x-kubernetes-validations:
+                - message: set at most one of backupRef, destination, claimName and
+                    reimport
+                  rule: '[has(self.backupRef), has(self.destination), has(self.claimName),
+                    self.reimport].filter(isSet, isSet).size() <= 1'
+                - message: at and clusterID are for backups, not for claimName or
+                    reimport
+                  rule: '!(has(self.claimName) || self.reimport) || !(has(self.at)
+                    || has(self.clusterID))'
               ttlSecondsAfterFinished:
                 description: 'Seconds after which this object is deleted once it has
                   finished. Default: it is never deleted.'
@@ -332,11 +647,14 @@ spec:
                 description: MoveLeader transfers leadership to another voting member.
                   ReplaceMember replaces a voting member with a new member on a new
                   volume. RecoverQuorum starts a cluster that has lost its quorum
-                  anew, from the data of one member.
+                  anew, from the data of one member. Restore replaces the data of
+                  a cluster in place. CutOver opens a standby for writes.
                 enum:
                 - MoveLeader
                 - ReplaceMember
                 - RecoverQuorum
+                - Restore
+                - CutOver
                 type: string
             required:
             - clusterRef
@@ -353,6 +671,10 @@ spec:
             - message: recoverQuorum is required when type is RecoverQuorum, and not
                 allowed otherwise
               rule: (self.type == 'RecoverQuorum') == has(self.recoverQuorum)
+            - message: restore and cutOver are each required for their type, and not
+                allowed otherwise
+              rule: (self.type == 'Restore') == has(self.restore) && (self.type ==
+                'CutOver') == has(self.cutOver)
           status:
             default:
               observedGeneration: -1

@@ -5,15 +5,55 @@ import io.fabric8.generator.annotation.Default;
 import io.fabric8.generator.annotation.Max;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
+import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// `spec.bootstrap`: the data that a new cluster starts with.
 @ApiType
+@ValidationRule(
+    value = "!(has(self.restore) && has(self.importFrom))",
+    message = "set only one of restore and importFrom")
 public record BootstrapSpec(
-    @JsonPropertyDescription("Starts the cluster from a backup.") @Nullable Restore restore) {
+    @JsonPropertyDescription("Starts the cluster from a backup.") @Nullable Restore restore,
+    @JsonPropertyDescription(
+            "Starts the cluster as a standby of a running etcd or Kvorum. It follows that source, and takes no writes until a StoreOperation of type CutOver.")
+        @Nullable Import importFrom) {
+
+  /// What a restore does if there is no backup.
+  public enum IfEmpty implements ApiName {
+    FAIL,
+    START_EMPTY
+  }
+
+  /// A running store, and the means to read it.
+  @ApiType
+  @ValidationRule(
+      value = "has(self.certSecretRef) == has(self.keySecretRef)",
+      message = "set both certSecretRef and keySecretRef, or neither")
+  public record Import(
+      @Required
+          @Size(min = 1, max = 9)
+          @JsonPropertyDescription("Client URLs of the source, such as http://etcd:2379.")
+          List<@Pattern("^https?://[^/, ]+:[0-9]+$") String> endpoints,
+      @Default("root")
+          @Size(min = 1, max = 256)
+          @JsonPropertyDescription(
+              "User of the source that the password is of. It needs the role root.")
+          String username,
+      @JsonPropertyDescription("The user's password.") @Nullable SecretKeyRef passwordSecretRef,
+      @JsonPropertyDescription("CA certificates of the source. Set its key too, such as ca.crt.")
+          @Nullable SecretKeyRef caSecretRef,
+      @JsonPropertyDescription("Client certificate for the source.")
+          @Nullable SecretKeyRef certSecretRef,
+      @JsonPropertyDescription("Private key of the client certificate.")
+          @Nullable SecretKeyRef keySecretRef,
+      @JsonPropertyDescription("Customizes the Jobs that copy and follow.")
+          @Nullable JobSpec job) {}
+
   /// The backup, and the point in it.
   @ApiType
   @ValidationRule(
@@ -25,6 +65,10 @@ public record BootstrapSpec(
   @ValidationRule(
       value = "!has(self.file) || !(has(self.clusterID) || has(self.at))",
       message = "a file is restored as it is, without clusterID or at")
+  @ValidationRule(
+      value =
+          "self.ifEmpty == 'Fail' || (has(self.destination) && !has(self.clusterID) && !has(self.file) && !has(self.at))",
+      message = "ifEmpty: StartEmpty needs destination, without clusterID, file or at")
   public record Restore(
       @JsonPropertyDescription("A StoreBackup in the same namespace.")
           @Nullable ObjectRef backupRef,
@@ -33,7 +77,7 @@ public record BootstrapSpec(
       @Size(max = 16)
           @Pattern(Api.CLUSTER_ID)
           @JsonPropertyDescription(
-              "ID of the cluster whose backups to use. It is needed if the destination holds several.")
+              "ID of the cluster whose backups to use. Default: the one that has succeeded all others in the destination.")
           @Nullable String clusterID,
       @Size(min = 1, max = 512)
           @Pattern(Api.PATH)
@@ -43,6 +87,10 @@ public record BootstrapSpec(
       @JsonPropertyDescription(
               "The state to restore. Default: that of backupRef, or the newest in the destination.")
           @Nullable At at,
+      @Default("Fail")
+          @JsonPropertyDescription(
+              "StartEmpty starts an empty cluster if the destination was read and holds no backup. So one manifest is right on the first day and after a disaster.")
+          IfEmpty ifEmpty,
       @Default("0")
           @Min(0)
           @Max(Api.LARGEST_BUMP)

@@ -4,5 +4,7 @@ package io.kvorum.crds;
 public enum OperationType implements ApiName {
   MOVE_LEADER,
   REPLACE_MEMBER,
-  RECOVER_QUORUM
+  RECOVER_QUORUM,
+  RESTORE,
+  CUT_OVER
 }

@@ -35,6 +35,7 @@ public enum Reason implements ApiName {
   // The change in progress.
   ADOPTING_VOLUMES,
   RECOVERING,
+  RESTORING,
   ADDING_MEMBER,
   REMOVING_MEMBER,
   REPLACING_MEMBER,
@@ -56,7 +57,7 @@ public enum Reason implements ApiName {
   STATE_LOST,
   RESTORE_FAILED,
   RESTORE_REMOVED,
-  RESTORE_UNSUPPORTED,
+
   RECOVERY_BLOCKED,
   NO_PROGRESS,
   RECONCILE_ERROR,
@@ -91,6 +92,16 @@ public enum Reason implements ApiName {
   CLUSTER_ID_MISMATCH,
 
   RESTORED_WITH_WARNING,
+  BOOTSTRAP_IGNORED,
+
+  // A standby.
+  CATCHING_UP,
+  SOURCE_UNAVAILABLE,
+  SOURCE_REFUSED,
+  SOURCE_CHANGED,
+  SOURCE_COMPACTED,
+  IMPORT_REMOVED,
+  STANDBY,
 
   // StoreOperations.
   QUEUED,
@@ -99,7 +110,9 @@ public enum Reason implements ApiName {
   TIMED_OUT,
   CANCELLED,
   SUPERSEDED,
-  UNSUPPORTED,
+  NOT_A_STANDBY,
+  SOURCE_AVAILABLE,
+  GIVEN_BACK,
   NO_SUCH_CLUSTER,
   NO_SUCH_MEMBER,
   NO_OTHER_VOTER,

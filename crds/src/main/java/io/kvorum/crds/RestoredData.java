@@ -3,6 +3,8 @@ package io.kvorum.crds;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Required;
 import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// What a Job has put on a new member's volume.
@@ -15,5 +17,26 @@ public record RestoredData(
         @Nullable Instant time,
     @Required @JsonPropertyDescription("ID of the new cluster, in hexadecimal.") String clusterID,
     @Required @JsonPropertyDescription("How long the restore took.") String restoreDuration,
-    @JsonPropertyDescription("Why the data may not be what was expected.")
-        @Nullable String warning) {}
+    @JsonPropertyDescription("Why the data may not be what was expected.") @Nullable String warning,
+    @JsonPropertyDescription(
+            "IDs of the clusters that this one continues, newest first. Its backups note them.")
+        @Nullable List<String> ancestors) {
+
+  private static final int MAX_ANCESTORS = 16;
+
+  /// The same data, as the successor of these clusters too.
+  public RestoredData succeeding(Stream<String> clusters) {
+    List<String> all =
+        Stream.concat(clusters, lineage())
+            .filter(id -> !id.isEmpty())
+            .distinct()
+            .limit(MAX_ANCESTORS)
+            .toList();
+    return new RestoredData(
+        source, revision, time, clusterID, restoreDuration, warning, all.isEmpty() ? null : all);
+  }
+
+  public Stream<String> lineage() {
+    return Stream.ofNullable(ancestors).flatMap(List::stream);
+  }
+}

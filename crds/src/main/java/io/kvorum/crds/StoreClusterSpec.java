@@ -37,6 +37,10 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "self.engine != 'Etcd' || self.tls.client.clientAuth != 'Optional'",
     message = "upstream etcd has no optional client certificates; choose Required or None")
+@ValidationRule(
+    value =
+        "!has(self.bootstrap) || !has(self.bootstrap.importFrom) || (self.engine == 'Kvorum' && self.tls.peer.source != 'None')",
+    message = "bootstrap.importFrom needs the engine Kvorum, and TLS between the members")
 public record StoreClusterSpec(
     @Default("3")
         @SpecReplicas

@@ -52,11 +52,14 @@ public record StoreClusterStatus(
         @Nullable Replacement lastReplacement,
     @JsonPropertyDescription(
             "The data that the latest restore or recovery started the cluster with.")
-        @Nullable RestoredData restoredFrom) {
+        @Nullable RestoredData restoredFrom,
+    @JsonPropertyDescription(
+            "How far a standby has followed its source. It is absent once the cluster takes writes.")
+        @Nullable StandbyStatus standby) {
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null);
+          null, null, null);
 
   /// Whether the operator saw a quorum.
   public boolean hasQuorum() {
@@ -82,4 +85,17 @@ public record StoreClusterStatus(
       @Required @JsonPropertyDescription("Name of the member that was replaced.") String member,
       @Required @JsonPropertyDescription("Time at which the replacement started.") Instant time,
       @Required @JsonPropertyDescription("Why the member was replaced.") String cause) {}
+
+  /// The progress of an import.
+  @ApiType
+  public record StandbyStatus(
+      @Required @JsonPropertyDescription("Revision up to which the standby has the source's data.")
+          long revision,
+      @JsonPropertyDescription(
+              "The standby has every write that the source acknowledged before this time.")
+          @Nullable Instant time,
+      @Required
+          @JsonPropertyDescription("Revisions that the source was ahead when it was last asked.")
+          long lagRevisions,
+      @JsonPropertyDescription("Seconds since time.") @Nullable Long lagSeconds) {}
 }

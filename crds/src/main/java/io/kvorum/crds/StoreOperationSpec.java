@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "(self.type == 'RecoverQuorum') == has(self.recoverQuorum)",
     message = "recoverQuorum is required when type is RecoverQuorum, and not allowed otherwise")
+@ValidationRule(
+    value =
+        "(self.type == 'Restore') == has(self.restore) && (self.type == 'CutOver') == has(self.cutOver)",
+    message = "restore and cutOver are each required for their type, and not allowed otherwise")
 public record StoreOperationSpec(
     @Required
         @JsonPropertyDescription(
@@ -33,13 +37,15 @@ public record StoreOperationSpec(
         ObjectRef clusterRef,
     @Required
         @JsonPropertyDescription(
-            "MoveLeader transfers leadership to another voting member. ReplaceMember replaces a voting member with a new member on a new volume. RecoverQuorum starts a cluster that has lost its quorum anew, from the data of one member.")
+            "MoveLeader transfers leadership to another voting member. ReplaceMember replaces a voting member with a new member on a new volume. RecoverQuorum starts a cluster that has lost its quorum anew, from the data of one member. Restore replaces the data of a cluster in place. CutOver opens a standby for writes.")
         OperationType type,
     @JsonPropertyDescription("Parameters for type MoveLeader.") @Nullable MoveLeader moveLeader,
     @JsonPropertyDescription("Parameters for type ReplaceMember.")
         @Nullable ReplaceMember replaceMember,
     @JsonPropertyDescription("Parameters for type RecoverQuorum.")
         @Nullable RecoverQuorum recoverQuorum,
+    @JsonPropertyDescription("Parameters for type Restore.") @Nullable Restore restore,
+    @JsonPropertyDescription("Parameters for type CutOver.") @Nullable CutOver cutOver,
     @Min(0)
         @Max(Integer.MAX_VALUE)
         @JsonPropertyDescription(
@@ -98,4 +104,70 @@ public record StoreOperationSpec(
       @JsonPropertyDescription(
               "Customizes the Job that copies the data. Default: as in the schedule whose destination is used.")
           @Nullable JobSpec job) {}
+
+  /// The parameters of a restore in place.
+  @ApiType
+  @ValidationRule(
+      value =
+          "[has(self.backupRef), has(self.destination), has(self.claimName), self.reimport].filter(isSet, isSet).size() <= 1",
+      message = "set at most one of backupRef, destination, claimName and reimport")
+  @ValidationRule(
+      value = "!(has(self.claimName) || self.reimport) || !(has(self.at) || has(self.clusterID))",
+      message = "at and clusterID are for backups, not for claimName or reimport")
+  public record Restore(
+      @Required
+          @Size(max = 16)
+          @Pattern(Api.CLUSTER_ID)
+          @JsonPropertyDescription(
+              "The StoreCluster's status.clusterID. It confirms that its data is to be replaced.")
+          String confirmClusterID,
+      @JsonPropertyDescription("A StoreBackup in the same namespace.")
+          @Nullable ObjectRef backupRef,
+      @JsonPropertyDescription(
+              "Where the backups are. Default: the destination of the cluster's StoreBackupSchedule.")
+          @Nullable BackupDestination destination,
+      @Size(max = 16)
+          @Pattern(Api.CLUSTER_ID)
+          @JsonPropertyDescription(
+              "ID of the cluster whose backups to use, such as the one before the last restore. Default: this cluster's, or the newest in destination.")
+          @Nullable String clusterID,
+      @JsonPropertyDescription(
+              "The state to restore. Default: that of backupRef, or the newest backup.")
+          BootstrapSpec.@Nullable At at,
+      @Size(max = 253)
+          @Pattern(Api.OBJECT_NAME)
+          @JsonPropertyDescription(
+              "A volume that an earlier restore or recovery has kept. This undoes a restore.")
+          @Nullable String claimName,
+      @Default("false")
+          @JsonPropertyDescription(
+              "Copies spec.bootstrap.importFrom again. The cluster is a standby afterwards.")
+          Boolean reimport,
+      @JsonPropertyDescription("Customizes the Job that restores.") @Nullable JobSpec job) {}
+
+  /// What keeps the source from taking writes.
+  public enum Fence implements ApiName {
+    ALARM,
+    SOURCE_IS_LOST
+  }
+
+  /// The parameters of a cut-over.
+  @ApiType
+  public record CutOver(
+      @Required
+          @JsonPropertyDescription(
+              "Alarm raises the alarm CORRUPT in the source, which then refuses all writes. SourceIsLost promotes the standby without its source; you vouch that it stays away.")
+          Fence fence,
+      @Default("10s")
+          @Pattern(Api.DURATION)
+          @Size(max = 28)
+          @JsonPropertyDescription(
+              "The source is given back if the standby is not open this long after the fence.")
+          String maxPause,
+      @JsonPropertyDescription(
+              "A Service in this namespace that selects the new members afterwards.")
+          @Nullable ObjectRef serviceRef,
+      @JsonPropertyDescription(
+              "The source's StatefulSet in this namespace. It is scaled to 0 afterwards, which moves the open connections.")
+          @Nullable ObjectRef statefulSetRef) {}
 }

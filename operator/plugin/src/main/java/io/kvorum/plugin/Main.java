@@ -82,6 +82,7 @@ public final class Main {
             .addSubcommand(new SuspendCommand.Suspend(api, out))
             .addSubcommand(new SuspendCommand.Resume(api, out))
             .addSubcommand(new BackupCommand(api, out))
+            .addSubcommand(new ConvertCommand(api, out))
             .addSubcommand(new CtlCommand(api))
             .addSubcommand(new ConsoleCommand(api, out))
             .addSubcommand(new LogsCommand(api, out))

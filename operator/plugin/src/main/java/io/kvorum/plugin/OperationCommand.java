@@ -150,6 +150,8 @@ abstract class OperationCommand implements Callable<Integer> {
             new StoreOperationSpec.MoveLeader(to),
             null,
             null,
+            null,
+            null,
             TTL_SECONDS));
   }
 
@@ -162,6 +164,8 @@ abstract class OperationCommand implements Callable<Integer> {
             OperationType.REPLACE_MEMBER,
             null,
             new StoreOperationSpec.ReplaceMember(member),
+            null,
+            null,
             null,
             TTL_SECONDS));
   }

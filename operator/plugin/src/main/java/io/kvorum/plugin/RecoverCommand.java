@@ -96,6 +96,8 @@ final class RecoverCommand extends OperationCommand {
                         : StoreOperationSpec.SavePolicy.IF_CONFIGURED,
                     null,
                     null),
+                null,
+                null,
                 TTL_SECONDS)));
   }
 }

@@ -202,6 +202,7 @@ record RecoveryView(
             clusterID,
             null,
             null,
+            BootstrapSpec.IfEmpty.FAIL,
             VolumeJobs.DEFAULT_BUMP,
             schedule.getSpec().job());
     var patch = JSON.createArrayNode();
@@ -215,7 +216,7 @@ record RecoveryView(
         .addObject()
         .put("op", "add")
         .put("path", "/spec/bootstrap")
-        .set("value", JSON.valueToTree(new BootstrapSpec(restore)));
+        .set("value", JSON.valueToTree(new BootstrapSpec(restore, null)));
     return List.of(
         "To restore the newest backup into the new cluster %s-restored:".formatted(name),
         "  kubectl patch kvc %s -n %s --dry-run=client -o yaml --type json -p '%s' | kubectl create -n %2$s -f -"

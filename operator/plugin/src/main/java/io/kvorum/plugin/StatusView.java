@@ -106,7 +106,11 @@ public record StatusView(
             .orElse(null);
 
     return switch (status.health()) {
-      case HEALTHY -> "nothing to do";
+      case HEALTHY ->
+          status.standby() == null
+              ? "nothing to do"
+              : "it is a standby at revision %d, %d behind; a StoreOperation of type CutOver opens it"
+                  .formatted(status.standby().revision(), status.standby().lagRevisions());
       case PROGRESSING -> "wait for the operator to finish";
       case HIBERNATED ->
           "to start it, run kubectl scale kvc/%s --replicas=%d%s"
@@ -155,7 +159,9 @@ public record StatusView(
   }
 
   private static boolean isRecovering(StoreClusterStatus status) {
-    return status.change() != null && status.change().type() == ChangeType.RECOVER_QUORUM;
+    return status.change() != null
+        && (status.change().type() == ChangeType.RECOVER_QUORUM
+            || status.change().type() == ChangeType.RESTORE_CLUSTER);
   }
 
   private static List<String> details(

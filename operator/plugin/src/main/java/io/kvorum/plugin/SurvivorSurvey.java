@@ -58,7 +58,8 @@ final class SurvivorSurvey {
 
   RecoveryView take(Duration limit) throws InterruptedException {
     if (settings.runsEtcd()) {
-      throw new PluginException("a recovery needs ctl, which upstream etcd's image lacks");
+      throw new PluginException(
+          "the volumes of upstream etcd cannot be compared; choose a survivor yourself, and create a StoreOperation of type RecoverQuorum");
     }
     for (var member : StatusView.members(cluster.getStatus())) {
       found.put(member.name(), Survivor.gone(member.name()));

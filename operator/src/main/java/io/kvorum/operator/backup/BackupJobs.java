@@ -32,6 +32,8 @@ final class BackupJobs {
     job.connect(source.members());
     job.flag("id", backup.getMetadata().getUid());
     job.flag("work-dir", CtlJob.WORK_DIR);
+    job.flag(
+        "ancestors", source.ancestors().isEmpty() ? null : String.join(",", source.ancestors()));
     job.flag("delta", type == BackupType.DELTA ? true : null);
     // Only a schedule comes back for the history that is held.
     job.flag(

@@ -4,12 +4,14 @@ import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster as a source of backups.
@@ -19,7 +21,11 @@ import org.jspecify.annotations.Nullable;
 /// @param hasDeltas false for upstream etcd
 /// @param obstacle why no backup can start; null if one can
 public record BackupSource(
-    String clusterId, List<String> members, boolean hasDeltas, @Nullable Finding obstacle) {
+    String clusterId,
+    List<String> members,
+    boolean hasDeltas,
+    @Nullable Finding obstacle,
+    List<String> ancestors) {
 
   /// Reads a cluster's status. A cluster that refuses writes can still be saved.
   public static BackupSource of(ClusterSettings settings, @Nullable StoreCluster cluster) {
@@ -27,7 +33,8 @@ public record BackupSource(
       String message =
           "StoreCluster %s does not exist; create it, or correct spec.clusterRef"
               .formatted(settings.naming().cluster());
-      return new BackupSource("", List.of(), true, new Finding(Reason.NO_SUCH_CLUSTER, message));
+      return new BackupSource(
+          "", List.of(), true, new Finding(Reason.NO_SUCH_CLUSTER, message), List.of());
     }
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
@@ -43,7 +50,8 @@ public record BackupSource(
         Objects.requireNonNullElse(status.clusterID(), ""),
         members,
         !settings.runsEtcd(),
-        obstacle(settings, status, members));
+        obstacle(settings, status, members),
+        Stream.ofNullable(status.restoredFrom()).flatMap(RestoredData::lineage).toList());
   }
 
   private static @Nullable Finding obstacle(

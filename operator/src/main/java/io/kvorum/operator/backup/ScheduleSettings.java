@@ -95,7 +95,7 @@ public final class ScheduleSettings {
 
   /// The name under which the schedule claims a cluster's folder. It survives a deletion.
   public String owner() {
-    return "StoreBackupSchedule/" + metadata.getNamespace() + "/" + name();
+    return CtlJob.owner(metadata);
   }
 
   public String cluster() {

@@ -1,6 +1,7 @@
 package io.kvorum.operator.cluster;
 
 import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.StorageSpec;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
@@ -22,7 +23,16 @@ final class AdoptionRules {
   static Optional<Step> begin(Situation s) {
     ObservedState.Earlier earlier = s.observed().leftovers().earlier();
     if (s.clusterRecord().bootstrapped()) {
-      return Optional.empty();
+      boolean areLate =
+          s.isUnheard()
+              && s.origin().recovery() == null
+              && earlier.volumes().size() == 1
+              && (s.desired().existingVolumes() == StorageSpec.ExistingVolumes.ADOPT
+                  || earlier.volumes().getFirst().stream()
+                      .anyMatch(name -> s.member(name) != null));
+      return Optional.<Step>of(
+              new Step.AdoptMembers("more volumes of the previous cluster have come"))
+          .filter(_ -> areLate);
     }
     if (!earlier.ending().isEmpty()) {
       return Optional.of(

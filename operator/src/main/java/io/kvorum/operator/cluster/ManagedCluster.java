@@ -7,6 +7,7 @@ import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.status.ClusterFigures;
 import io.kvorum.operator.cluster.status.ErrorStatus;
@@ -81,6 +82,7 @@ final class ManagedCluster implements AutoCloseable {
   private final Observer observer;
   private final StepExecutor executor;
   private final ManagedUsers users;
+  private final ManagedImport standby;
   private final RejectedSteps refusals = new RejectedSteps();
 
   /// Kept while the spec is the same, because it caches the desired state.
@@ -104,6 +106,7 @@ final class ManagedCluster implements AutoCloseable {
     this.executor = new StepExecutor(client, stores, shared.informers(), applied, certificates);
     this.users = new ManagedUsers(client, stores, certificates, shared.informers(), shared.clock());
     users.resume(cluster);
+    this.standby = new ManagedImport(client, stores, shared.clock());
     stores.logInWith(() -> users.logins(settings));
   }
 
@@ -122,10 +125,26 @@ final class ManagedCluster implements AutoCloseable {
     StepOutcome outcome =
         refusals.record(step, executor.perform(settings, view, step), shared.clock().instant());
     // After a step the observation is out of date, and the next one may be urgent.
-    boolean usersWait = !(outcome instanceof StepOutcome.Made) && users.sync(ofUsers(view));
+    boolean isFresh = !(outcome instanceof StepOutcome.Made);
+    boolean cutsOver =
+        isFresh
+            && standby.sync(
+                new ManagedImport.Look(
+                    cluster,
+                    settings,
+                    view,
+                    leader(view),
+                    shared.informers().list(StoreOperation.class, settings.naming())));
+    // A standby has the users of its source.
+    boolean hasOwnUsers = !standby.isStandby(settings);
+    boolean usersWait = isFresh && hasOwnUsers && users.sync(ofUsers(view));
     var result =
         new StepResult(
-            decision, outcome, stores.takeAccessDenied().orElse(null), users.finding(settings));
+            decision,
+            outcome,
+            stores.takeAccessDenied().orElse(null),
+            hasOwnUsers ? users.finding(settings) : null,
+            standby.report(settings));
     StoreClusterStatus before = cluster.getStatus();
     StoreClusterStatus status =
         StatusBuilder.of(cluster, settings, observed, view.details(), result);
@@ -142,25 +161,27 @@ final class ManagedCluster implements AutoCloseable {
     if (!canWait && !report(cluster, status, save)) {
       return WHILE_WAITING;
     }
-    return usersWait || isStarting(observed, step) ? WHILE_STARTING : pause(step, outcome);
+    return usersWait || cutsOver || isStarting(observed, step)
+        ? WHILE_STARTING
+        : pause(step, outcome);
+  }
+
+  private static @Nullable MemberEndpoint leader(ClusterView view) {
+    return view.observed().members().stream()
+        .filter(member ->
+            member.health() instanceof MemberHealth.Up up && up.leaderId().equals(up.memberId()))
+        .findFirst()
+        .map(member -> view.endpoints().get(member.name()))
+        .orElse(null);
   }
 
   private ManagedUsers.Cluster ofUsers(ClusterView view) {
-    ObservedState observed = view.observed();
-    MemberEndpoint leader =
-        observed.members().stream()
-            .filter(member ->
-                member.health() instanceof MemberHealth.Up up
-                    && up.leaderId().equals(up.memberId()))
-            .findFirst()
-            .map(member -> view.endpoints().get(member.name()))
-            .orElse(null);
     return new ManagedUsers.Cluster(
         settings,
         shared.informers().users(id),
         shared.informers().list(Pod.class, settings.naming()),
-        leader,
-        observed.certificates().authorities());
+        leader(view),
+        view.observed().certificates().authorities());
   }
 
   private ClusterView observe(StoreCluster cluster) {

@@ -146,6 +146,13 @@ public final class Observer {
             leftovers(settings, records, pods, volumes),
             new ObservedState.Refused(
                 SpaceRules.quotaRefusal(settings.desired(), members)
+                    .or(() ->
+                        movedVolume(
+                                naming,
+                                records.keySet().stream()
+                                    .map(volumes::get)
+                                    .filter(Objects::nonNull))
+                            .filter(_ -> recovery == null))
                     .or(() -> podRefusal(settings, around.certificates(), pods.values()))
                     .orElse(null),
                 around.refused()),
@@ -175,6 +182,21 @@ public final class Observer {
       }
     }
     return smallest;
+  }
+
+  /// Its member would call the members in the other namespace.
+  private static Optional<String> movedVolume(
+      Naming naming, Stream<PersistentVolumeClaim> volumes) {
+    return volumes
+        .filter(volume ->
+            !List.of("", naming.namespace())
+                .contains(PodMapper.annotation(volume, Labels.NAMESPACE)))
+        .findFirst()
+        .map(volume ->
+            "PersistentVolumeClaim %s comes from another namespace; delete the members' Pods, if any, and run %s"
+                .formatted(
+                    volume.getMetadata().getName(),
+                    naming.kubectl("kvorum recover", naming.cluster())));
   }
 
   /// Why the desired Pod cannot be created.

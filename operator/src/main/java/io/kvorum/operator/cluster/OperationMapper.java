@@ -3,6 +3,7 @@ package io.kvorum.operator.cluster;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.OperationType;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
@@ -31,12 +32,14 @@ public final class OperationMapper {
     return operation.getSpec().clusterRef().name();
   }
 
-  /// The unfinished operations, oldest first. Skips types that only a newer operator knows.
+  /// The unfinished operations, oldest first. Skips types that only a newer operator knows, and
+  /// cut-overs, which change no member.
   public static List<OperationRequest> requests(Collection<StoreOperation> operations) {
     return operations.stream()
         .filter(each ->
             !each.isMarkedForDeletion()
                 && each.getSpec().type() != null
+                && each.getSpec().type() != OperationType.CUT_OVER
                 && !progress(each).phase().isFinal())
         .sorted(
             Comparator.comparing((StoreOperation each) -> each.getMetadata().getCreationTimestamp())
@@ -54,7 +57,9 @@ public final class OperationMapper {
         text(member(spec)),
         progress(operation),
         SavedStatus.of(operation).startTime(),
-        spec.recoverQuorum() == null ? "" : spec.recoverQuorum().confirmClusterID());
+        spec.restore() != null
+            ? spec.restore().confirmClusterID()
+            : spec.recoverQuorum() == null ? "" : spec.recoverQuorum().confirmClusterID());
   }
 
   private static @Nullable String member(StoreOperationSpec spec) {
@@ -120,5 +125,16 @@ public final class OperationMapper {
 
   private static String text(@Nullable String field) {
     return Objects.requireNonNullElse(field, "");
+  }
+
+  /// The operations of this type that have not ended.
+  static List<StoreOperation> unfinished(
+      Collection<StoreOperation> operations, OperationType type) {
+    return operations.stream()
+        .filter(each ->
+            each.getSpec().type() == type
+                && !each.isMarkedForDeletion()
+                && !progress(each).phase().isFinal())
+        .toList();
   }
 }

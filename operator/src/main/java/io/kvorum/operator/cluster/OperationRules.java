@@ -63,7 +63,8 @@ final class OperationRules {
               case MOVE_LEADER -> request.runs() ? followMove(s, request) : queue(s, request);
               case REPLACE_MEMBER ->
                   request.runs() ? followReplacement(s, request) : queue(s, request);
-              case RECOVER_QUORUM -> RecoveryRequests.progress(s, request);
+              case RECOVER_QUORUM, RESTORE -> RecoveryRequests.progress(s, request);
+              case CUT_OVER -> throw new IllegalStateException("the planner gets no cut-over");
             });
   }
 

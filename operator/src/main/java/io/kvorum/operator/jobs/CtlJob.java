@@ -1,5 +1,6 @@
 package io.kvorum.operator.jobs;
 
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
@@ -15,7 +16,9 @@ import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
 import io.kvorum.crds.BackupDestination;
+import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.JobSpec;
+import io.kvorum.crds.SecretKeyRef;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Naming;
@@ -66,7 +69,11 @@ public final class CtlJob {
   private final List<EnvVar> variables = new ArrayList<>();
   private final List<Volume> volumes = new ArrayList<>();
   private final List<VolumeMount> mounts = new ArrayList<>();
-  private boolean mountsUsersClaim;
+
+  /// The fields with which a user chose a claim or a Secret for the Job.
+  private final List<String> choices = new ArrayList<>();
+
+  private @Nullable List<String> etcdCommand;
 
   /// Starts a Job for a cluster. `command` is what follows `ctl`, such as `backup` and a URI.
   public CtlJob(ClusterSettings settings, @Nullable JobSpec options, List<String> command) {
@@ -95,6 +102,11 @@ public final class CtlJob {
     }
     BackupDestination.Claim volume = Objects.requireNonNull(destination.volume());
     return joined(CLAIMS + volume.claimName(), volume.subPath());
+  }
+
+  /// The name under which a schedule owns its backups.
+  public static String owner(ObjectMeta schedule) {
+    return "StoreBackupSchedule/" + schedule.getNamespace() + "/" + schedule.getName();
   }
 
   /// What tells one destination from another. Credentials are no part of it.
@@ -127,7 +139,7 @@ public final class CtlJob {
     if (s3 == null) {
       String claim = Objects.requireNonNull(destination.volume()).claimName();
       mountClaim("destination", claim, CLAIMS + claim, false);
-      mountsUsersClaim = true;
+      choices.add("destination.volume");
       return;
     }
     flag("s3-endpoint", s3.endpoint());
@@ -183,6 +195,28 @@ public final class CtlJob {
     flag("cacert", CLIENT_TLS_MOUNT + "/ca.crt");
   }
 
+  /// Adds the flags and Secrets that the command needs to read the source of an import.
+  public void reach(BootstrapSpec.Import source) {
+    flag("source-user", source.passwordSecretRef() == null ? null : source.username());
+    mountKey("source-password-file", source.passwordSecretRef());
+    mountKey("source-cacert", source.caSecretRef());
+    mountKey("source-cert", source.certSecretRef());
+    mountKey("source-key", source.keySecretRef());
+  }
+
+  private void mountKey(String flag, @Nullable SecretKeyRef secret) {
+    if (secret != null) {
+      choices.add("the Secrets of importFrom");
+      mountSecret(flag, secret.name(), "/etc/kvorum/" + flag, List.of(secret.key()));
+      flag(flag, "/etc/kvorum/" + flag + "/" + secret.key());
+    }
+  }
+
+  /// Runs a command of upstream etcd's image after `ctl`, with the same volumes.
+  public void thenInEtcdImage(List<String> words) {
+    etcdCommand = words;
+  }
+
   /// Mounts a claim that the operator chose, such as a member's.
   public void mountClaim(String volume, String claim, String path, boolean readOnly) {
     mount(
@@ -198,22 +232,38 @@ public final class CtlJob {
     PodPolicy policy = settings.policy();
     PodPatch patched = podSpec();
     return policy
-        .refusalOfOverrides(
-            Stream.concat(
-                    pod.overrides(), Stream.of("destination.volume").filter(_ -> mountsUsersClaim))
-                .toList())
+        .refusalOfOverrides(Stream.concat(pod.overrides(), choices.stream().distinct()).toList())
         .or(() -> Optional.ofNullable(patched.fault()))
         .or(() -> policy.refusalOfImages(patched.spec()));
   }
 
   private PodPatch podSpec() {
-    return pod.spec(
-        new ContainerBuilder()
-            .withArgs(arguments())
-            .withEnv(variables)
-            .withVolumeMounts(mounts)
-            .build(),
-        volumes);
+    PodPatch patched =
+        pod.spec(
+            new ContainerBuilder()
+                .withArgs(arguments())
+                .withEnv(variables)
+                .withVolumeMounts(mounts)
+                .build(),
+            volumes);
+    if (etcdCommand != null) {
+      Container ctl = patched.spec().getContainers().getFirst();
+      patched.spec().getInitContainers().add(ctl);
+      patched
+          .spec()
+          .getContainers()
+          .set(
+              0,
+              ctl.edit()
+                  .withName(JobMapper.ETCD_CONTAINER)
+                  .withImage(settings.image())
+                  .withCommand(etcdCommand)
+                  .withArgs(List.of())
+                  .withEnv(List.of())
+                  .withTerminationMessagePolicy("FallbackToLogsOnError")
+                  .build());
+    }
+    return patched;
   }
 
   /// Builds the Job. Kubernetes deletes it with its owner.

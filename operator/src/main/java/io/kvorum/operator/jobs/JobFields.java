@@ -11,6 +11,7 @@ public enum JobFields {
   BACKUP("spec.", "destination", true),
   DELETION("spec.", "destination", false),
   RESTORE("spec.bootstrap.restore.", "destination", true),
+  IN_PLACE("spec.restore.", "destination", false),
   RECOVERY("spec.recoverQuorum.", "saveTo", false);
 
   /// In `field`, `%1$s` is the path of the Job's fields, and `%2$s` that of the destination.

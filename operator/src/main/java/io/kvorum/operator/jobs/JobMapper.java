@@ -32,6 +32,9 @@ import java.util.stream.Stream;
 /// running.
 final class JobMapper {
 
+  /// In a restore for upstream etcd, `ctl` is an init container and this one ends the work.
+  static final String ETCD_CONTAINER = "etcd";
+
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Set<String> STARTING = Set.of("ContainerCreating", "PodInitializing");
 
@@ -82,9 +85,21 @@ final class JobMapper {
 
   /// What the command itself said; empty if it has not ended, or was killed.
   private static Optional<JobState> report(Pod pod) {
+    if (container(pod, ETCD_CONTAINER).isPresent()
+        && end(pod).filter(end -> end.getExitCode() != 0).isPresent()
+        && container(pod, PodTemplate.CONTAINER)
+            .map(ContainerState::getTerminated)
+            .filter(end -> end.getExitCode() == 0)
+            .isPresent()) {
+      return end(pod)
+          .map(end ->
+              new JobState.Failed(
+                  Reason.JOB_FAILED, "etcd cannot restore: " + end.getMessage(), true));
+    }
     return end(pod)
         .filter(end -> end.getExitCode() == 0 || end.getExitCode() == CtlJob.REPORTED_FAILURE)
-        .map(end -> report(pod.getMetadata(), end));
+        .flatMap(_ -> container(pod, PodTemplate.CONTAINER))
+        .map(ctl -> report(pod.getMetadata(), ctl.getTerminated()));
   }
 
   private static JobState report(ObjectMeta pod, ContainerStateTerminated end) {
@@ -194,9 +209,19 @@ final class JobMapper {
     return container(pod).map(ContainerState::getTerminated);
   }
 
+  /// The container that the Job has come to.
   private static Optional<ContainerState> container(Pod pod) {
-    return status(pod).getContainerStatuses().stream()
-        .filter(each -> PodTemplate.CONTAINER.equals(each.getName()))
+    Optional<ContainerState> ctl = container(pod, PodTemplate.CONTAINER);
+    boolean hasSucceeded =
+        ctl.map(ContainerState::getTerminated).filter(end -> end.getExitCode() == 0).isPresent();
+    return hasSucceeded ? container(pod, ETCD_CONTAINER).or(() -> ctl) : ctl;
+  }
+
+  private static Optional<ContainerState> container(Pod pod, String name) {
+    return Stream.concat(
+            status(pod).getContainerStatuses().stream(),
+            status(pod).getInitContainerStatuses().stream())
+        .filter(each -> name.equals(each.getName()))
         .findFirst()
         .map(ContainerStatus::getState);
   }

@@ -15,6 +15,9 @@ import java.util.stream.Stream;
 public final class CorruptionRules {
   private static final String DIFFERS = "its data differs from the majority's";
 
+  /// The member ID of the alarm with which a cut-over has fenced its source. That one stays.
+  private static final String FENCE = "6b766f[0-9a-f]{10}";
+
   private CorruptionRules() {}
 
   public static Optional<Step> next(Situation s) {
@@ -52,8 +55,16 @@ public final class CorruptionRules {
                             : s.naming().kubectl("kvorum replace", listed.name())));
   }
 
+  /// Whether any alarm CORRUPT is only the fence of a cut-over.
+  public static boolean isFenced(Situation s) {
+    return alarms(s).findAny().isEmpty();
+  }
+
   /// What the operator does about the alarm.
   public static String outlook(Situation s) {
+    if (isFenced(s)) {
+      return "a cut-over has fenced this cluster, so its clients belong at the new one";
+    }
     return differing(s)
         .map(listed ->
             "the data of %s differs from the majority's, and the operator is replacing it"
@@ -89,6 +100,8 @@ public final class CorruptionRules {
   }
 
   private static Stream<StoreAlarm> alarms(Situation s) {
-    return s.observed().alarms().stream().filter(alarm -> alarm.type() == StoreAlarm.Type.CORRUPT);
+    return s.observed().alarms().stream()
+        .filter(
+            alarm -> alarm.type() == StoreAlarm.Type.CORRUPT && !alarm.memberId().matches(FENCE));
   }
 }

@@ -83,7 +83,7 @@ public final class RepairRules {
     return switch (member.volume()) {
       case ReadResult.Unknown<VolumeState> _ -> Stream.empty();
       case ReadResult.Known<VolumeState>(VolumeState.Absent()) ->
-          member.record().volumeUid() == null && !member.record().phase().votes()
+          member.record().volumeUid() == null && !member.record().phase().votes() && !s.isUnheard()
               ? Stream.of(s.createVolume(member))
               : Stream.empty();
       case ReadResult.Known<VolumeState>(VolumeState.Foreign()) -> Stream.empty();
@@ -102,6 +102,7 @@ public final class RepairRules {
     return switch (member.pod()) {
       case PodState.Absent() ->
           DataSafety.hasData(member)
+                  && (!s.isUnheard() || s.observed().refused().acceptsPod())
                   && (member.record().phase().votes() || member.seed() || !s.awaitsSecondLearner())
               ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
               : Optional.empty();

@@ -5,13 +5,16 @@ import io.kvorum.crds.RestoredData;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A recovery from a lost quorum. Each stage is recorded before its work begins.
+/// A recovery from a lost quorum, or a restore in place. Each stage is recorded before its work
+/// begins.
 ///
 /// @param requestUid the UID of the StoreOperation
 /// @param member the first member of the new cluster. All with lower serials belong to the old one.
 /// @param data what was kept; null until the Job has succeeded
 /// @param highestRevision the highest revision of the old cluster that the operator or a backup has
 ///   seen; 0 if none is known
+/// @param inPlace whether it is a restore in place. That copies while the old members serve, and
+///   stops them afterwards. Its `survivor` is the last of them to lead, or empty.
 /// @param failure why the recovery is undone; null in the other stages
 public record RecoveryRecord(
     String requestUid,
@@ -23,7 +26,8 @@ public record RecoveryRecord(
     Stage stage,
     @Nullable RestoredData data,
     long highestRevision,
-    @Nullable Finding failure) {
+    @Nullable Finding failure,
+    boolean inPlace) {
 
   /// The stages, in order. `UNDOING` can follow each of the first three, and ends the recovery.
   public enum Stage {
@@ -53,7 +57,23 @@ public record RecoveryRecord(
   }
 
   public RecoveryRecord copied(RestoredData kept, long seen) {
-    return with(Stage.STARTING, kept, Math.max(highestRevision, seen), null);
+    return with(
+        inPlace ? Stage.STOPPING : Stage.STARTING, kept, Math.max(highestRevision, seen), null);
+  }
+
+  public RecoveryRecord ledBy(String leader) {
+    return new RecoveryRecord(
+        requestUid,
+        leader,
+        formerClusterId,
+        member,
+        peerUrl,
+        shortfall,
+        stage,
+        data,
+        highestRevision,
+        failure,
+        inPlace);
   }
 
   public RecoveryRecord undone(Finding why) {
@@ -63,13 +83,32 @@ public record RecoveryRecord(
   private RecoveryRecord with(
       Stage next, @Nullable RestoredData kept, long seen, @Nullable Finding why) {
     return new RecoveryRecord(
-        requestUid, survivor, formerClusterId, member, peerUrl, shortfall, next, kept, seen, why);
+        requestUid,
+        survivor,
+        formerClusterId,
+        member,
+        peerUrl,
+        shortfall,
+        next,
+        kept,
+        seen,
+        why,
+        inPlace);
   }
 
   /// What was kept, and what may be lost.
   public String loss() {
     if (data == null) {
       return "no data has been copied yet";
+    }
+    if (inPlace) {
+      return "revision %d of %s is restored; the former volumes are kept%s"
+          .formatted(
+              data.revision(),
+              data.source(),
+              survivor.isEmpty()
+                  ? ""
+                  : ", and a Restore with claimName: %s undoes this".formatted(survivor));
     }
     String kept =
         "the data of %s was kept up to revision %d%s"

@@ -540,4 +540,10 @@ public final class Situation {
   public boolean hasVolumesWithoutRecord() {
     return clusterRecord().lastSerial() == 0 && !observed.leftovers().volumes().isEmpty();
   }
+
+  /// Whether the cluster was put together from what an earlier one left, and has never responded. A
+  /// backup tool may still be bringing its volumes back.
+  public boolean isUnheard() {
+    return clusterRecord().bootstrapped() && clusterRecord().clusterId() == null && !listKnown();
+  }
 }

@@ -92,7 +92,8 @@ public sealed interface Step {
         || this instanceof CreateFencedPod
         || (this instanceof FencePod fence && fence.fenced())
         || (this instanceof UpdateOperationStatus save
-            && save.request().type() == OperationType.RECOVER_QUORUM);
+            && (save.request().type() == OperationType.RECOVER_QUORUM
+                || save.request().type() == OperationType.RESTORE));
   }
 
   /// The writes that bring the certificates of a plane up to date, in their usual order.

@@ -199,7 +199,7 @@ public final class ClusterSettings {
   private DesiredState derive() {
     StorageSpec.VolumeRetention retention = spec.storage().retention();
     FailurePolicySpec failures = spec.failurePolicy();
-    BootstrapSpec.Restore restore = restore();
+
     return new DesiredState(
         naming,
         replicas(),
@@ -230,11 +230,9 @@ public final class ClusterSettings {
             failures.crashLoopRestarts(),
             GoDuration.parse(failures.minTimeBetweenReplacements())),
         // The Job starts from the members' Pod, so an edit of that restarts the restore too.
-        restore == null
+        restore() == null && importFrom() == null
             ? null
-            : ContentHash.hash(
-                Arrays.asList(
-                    JSON.convertValue(restore, JsonNode.class), specOfPods(), spec.job())),
+            : bootstrapHash() + ContentHash.hash(Arrays.asList(specOfPods(), spec.job())),
         runsEtcd(),
         JSON.asJson(new OfPod(specOfPods(), trustAtStart())),
         Objects.requireNonNullElse(spec.suspendedMembers(), Set.of()),
@@ -246,9 +244,19 @@ public final class ClusterSettings {
     return spec.bootstrap() == null ? null : spec.bootstrap().restore();
   }
 
+  /// The source of a standby; null if there is none.
+  public BootstrapSpec.@Nullable Import importFrom() {
+    return spec.bootstrap() == null ? null : spec.bootstrap().importFrom();
+  }
+
+  /// The start of [DesiredState#restore], which only `spec.bootstrap` decides.
+  public String bootstrapHash() {
+    return ContentHash.hash(JSON.convertValue(spec.bootstrap(), JsonNode.class));
+  }
+
   /// By default the rest of the volume is left for the log, for merges and for a snapshot. Upstream
   /// etcd also needs room for a copy when it is defragmented.
-  long quotaBytes() {
+  public long quotaBytes() {
     Quantity set = spec.config().quotaBackendBytes();
     return set != null
         ? bytes(set)

@@ -37,6 +37,9 @@ public final class Labels {
   /// has switched to https, but never the reverse.
   public static final String PEER_SCHEME = "kvorum.io/peer-scheme";
 
+  /// On a volume claim: the namespace in which it was made. Its data names the members there.
+  public static final String NAMESPACE = "kvorum.io/namespace";
+
   /// On a volume claim: `spec.storage.size` in bytes when the operator last asked for space. A
   /// claim that somebody else has expanded is not too large.
   public static final String SIZE = "kvorum.io/storage-size";

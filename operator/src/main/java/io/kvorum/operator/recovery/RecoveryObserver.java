@@ -33,6 +33,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Observes what the restore and the recoveries of one cluster need.
@@ -68,7 +69,13 @@ public final class RecoveryObserver {
     RestoreJobState job =
         filled == null
             ? new RestoreJobState.Absent()
-            : job(cluster, filled, recovery == null ? JobFields.RESTORE : JobFields.RECOVERY, now);
+            : job(
+                cluster,
+                filled,
+                recovery == null
+                    ? JobFields.RESTORE
+                    : recovery.inPlace() ? JobFields.IN_PLACE : JobFields.RECOVERY,
+                now);
     long highest = remember(clusterRecord, statuses);
     if (recovery != null && job instanceof RestoreJobState.Succeeded) {
       highest = Math.max(highest, highestInBackups(cluster, recovery.formerClusterId()));
@@ -148,12 +155,17 @@ public final class RecoveryObserver {
 
   private static RestoredData data(JsonNode result) {
     return new RestoredData(
-        result.path("uri").asText(),
-        result.path("revision").asLong(),
-        Jobs.time(result, "time"),
-        result.path("clusterID").asText(),
-        Jobs.restoreDuration(result),
-        result.path("warning").textValue());
+            result.path("uri").asText(),
+            result.path("revision").asLong(),
+            Jobs.time(result, "time"),
+            result.path("clusterID").asText(),
+            Jobs.restoreDuration(result),
+            result.path("warning").textValue(),
+            null)
+        .succeeding(
+            Stream.of(
+                (result.path("sourceClusterID").asText() + "," + result.path("ancestors").asText())
+                    .split(",", -1)));
   }
 
   private long remember(ClusterRecord clusterRecord, Collection<StatusOutcome> statuses) {

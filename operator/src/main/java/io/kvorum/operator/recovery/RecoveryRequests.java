@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Admits or refuses StoreOperations of type RecoverQuorum, and reports their progress.
-/// [RecoveryRules] does the work.
+/// Admits or refuses StoreOperations of the types RecoverQuorum and Restore, and reports their
+/// progress. [RecoveryRules] does the work.
 ///
 /// A recovery does not queue: the operations before it cannot finish without a quorum.
 public final class RecoveryRequests {
@@ -33,7 +33,9 @@ public final class RecoveryRequests {
   static Optional<OperationRequest> current(Situation s) {
     RecoveryRecord recovery = s.origin().recovery();
     return s.observed().requests().stream()
-        .filter(request -> request.type() == OperationType.RECOVER_QUORUM)
+        .filter(request ->
+            request.type() == OperationType.RECOVER_QUORUM
+                || request.type() == OperationType.RESTORE)
         .filter(request ->
             recovery == null
                 ? !isOf(s.origin().lastRecovery(), request)
@@ -57,8 +59,12 @@ public final class RecoveryRequests {
                 .to(
                     Phase.FAILED,
                     Reason.SUPERSEDED,
-                    "StoreOperation %s recovers the cluster from a lost quorum"
-                        .formatted(recovery.name())));
+                    "StoreOperation %s %s"
+                        .formatted(
+                            recovery.name(),
+                            recovery.type() == OperationType.RESTORE
+                                ? "restores the cluster"
+                                : "recovers the cluster from a lost quorum")));
   }
 
   public static Progress progress(Situation s, OperationRequest request) {
@@ -86,17 +92,22 @@ public final class RecoveryRequests {
         ? request
             .progress()
             .to(Phase.WAITING, Reason.QUEUED, "waiting for another operation to end")
-        : running(request, "stopping the old members");
+        : running(
+            request,
+            request.type() == OperationType.RESTORE
+                ? "the restore begins"
+                : "stopping the old members");
   }
 
   private static String activity(RecoveryRecord recovery) {
     return switch (recovery.stage()) {
       case STOPPING, UNDOING -> "stopping the old members";
-      case COPYING ->
-          "copying the data of %s to %s".formatted(recovery.survivor(), recovery.member());
+      case COPYING -> "copying %s to %s".formatted(RecoveryRules.what(recovery), recovery.member());
       case STARTING -> "starting " + recovery.member();
       case SWITCHING, DONE, ACKNOWLEDGED ->
-          recovery.member() + " takes the place of the old members; this cannot be undone";
+          recovery.member()
+              + " takes the place of the old members"
+              + (recovery.inPlace() ? "" : "; this cannot be undone");
     };
   }
 
@@ -112,25 +123,31 @@ public final class RecoveryRequests {
     if (!s.clusterRecord().bootstrapped()) {
       return refuse(Reason.FORMING, "the cluster is not bootstrapped yet");
     }
-    if (s.desired().runsEtcd()) {
-      return refuse(Reason.UNSUPPORTED, "a recovery needs ctl, which upstream etcd's image lacks");
-    }
+
     // Without a recorded ID, only the Job can compare it with the survivor's data.
     if (id != null && !id.equals(request.confirmedClusterId())) {
       return refuse(
           Reason.CLUSTER_ID_MISMATCH,
-          "%s is not the ID of this cluster; kubectl kvorum recover %s -n %s shows it"
+          "%s is not the ID of this cluster; %s shows it"
               .formatted(
-                  request.confirmedClusterId(), s.naming().cluster(), s.naming().namespace()));
+                  request.confirmedClusterId(),
+                  request.type() == OperationType.RESTORE
+                      ? "its status.clusterID"
+                      : "kubectl kvorum recover %s -n %s"
+                          .formatted(s.naming().cluster(), s.naming().namespace())));
     }
-    return quorum(s).or(() -> unusable(s, request.member())).or(() -> endangeredVolume(s));
+    return request.type() == OperationType.RESTORE
+        ? endangeredVolume(s)
+        : quorum(s).or(() -> unusable(s, request.member())).or(() -> endangeredVolume(s));
   }
 
   /// Why the recovery must not begin yet. Members that are starting may bring the quorum back, and
   /// then nothing is lost. Otherwise they soon show their trouble.
   private static Optional<String> delay(Situation s, OperationRequest request) {
     List<ObservedMember> starting = voters(s).stream().filter(m -> isStarting(s, m)).toList();
-    return request.runs() || starting.size() < shortfall(s).voters()
+    return request.runs()
+            || request.type() == OperationType.RESTORE
+            || starting.size() < shortfall(s).voters()
         ? Optional.empty()
         : Optional.of(
             "members that are starting may bring the quorum back: %s; suspend those that never will, as with kubectl kvorum suspend %s -n %s"
@@ -283,7 +300,8 @@ public final class RecoveryRequests {
     ObservedMember candidate = s.observed().recovery().candidate();
     return switch (recovery.stage()) {
       case STOPPING ->
-          survivor != null
+          !recovery.inPlace()
+                  && survivor != null
                   && survivor.pod() instanceof PodState.Present pod
                   && RecoveryRules.lingers(pod)
               ? Optional.of(

@@ -2,10 +2,12 @@ package io.kvorum.operator.recovery;
 
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.operator.members.RecordRules;
 import io.kvorum.operator.model.DataSafety;
+import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
@@ -25,7 +27,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Recovers from a lost quorum: the survivor's data becomes the first member of a new cluster.
+/// Recovers from a lost quorum, or restores in place: a backup or the survivor's data becomes the
+/// first member of a new cluster.
 ///
 /// While these rules have a step, no other rule touches a member. They stop every old Pod, so that
 /// the old cluster cannot serve beside the new one. They never write or delete an old volume.
@@ -52,33 +55,42 @@ public final class RecoveryRules {
   private static Step begin(Situation s, OperationRequest request) {
     int serial = s.nextSerial();
     String name = s.naming().member(serial);
+    boolean inPlace = request.type() == OperationType.RESTORE;
+    ChangeType change = inPlace ? ChangeType.RESTORE_CLUSTER : ChangeType.RECOVER_QUORUM;
     String reason =
-        "StoreOperation %s names %s as survivor".formatted(request.name(), request.member());
+        "StoreOperation %s %s"
+            .formatted(
+                request.name(),
+                inPlace ? "requested it" : "names %s as survivor".formatted(request.member()));
     var recovery =
         new RecoveryRecord(
             request.uid(),
-            request.member(),
+            inPlace ? leader(s) : request.member(),
             request.confirmedClusterId(),
             name,
             s.naming().peerUrl(name, s.desired().peerScheme()),
             RecoveryRequests.shortfall(s),
-            Stage.STOPPING,
+            inPlace ? Stage.COPYING : Stage.STOPPING,
             null,
             s.observed().recovery().highestRevision(),
-            null);
+            null,
+            inPlace);
     return new Step.UpdateClusterState(
         s.clusterRecord()
             .allocate(serial)
-            .begin(ChangeType.RECOVER_QUORUM, name, s.observed().now(), reason)
+            .begin(change, name, s.observed().now(), reason)
             .recovering(recovery),
-        "RecoverQuorum begins with the new member " + name + ": " + reason);
+        change.text() + " begins with the new member " + name + ": " + reason);
+  }
+
+  private static String leader(Situation s) {
+    return s.leader().map(ListedMember::name).orElse("");
   }
 
   private static Step proceed(Situation s, RecoveryRecord recovery) {
     ObservedMember candidate = Objects.requireNonNull(s.observed().recovery().candidate());
     // The new cluster gets StoreMembers only after the switch. So this record is an old copy that
-    // somebody
-    // has put back, and undoing the recovery would delete a live volume.
+    // somebody has put back, and undoing the recovery would delete a live volume.
     if (recovery.stage() != Stage.SWITCHING
         && s.observed().members().stream()
             .anyMatch(member -> member.serial() >= candidate.serial())) {
@@ -99,16 +111,19 @@ public final class RecoveryRules {
     if (RecoveryRequests.current(s).isEmpty()) {
       return Optional.of(fail(s, recovery, Reason.CANCELLED, "its StoreOperation has ended"));
     }
-    return RecoveryRequests.quorum(s)
-        .or(() -> RecoveryRequests.returnedNodes(s, recovery))
+    return Optional.of(s)
+        .filter(_ -> !recovery.inPlace())
+        .flatMap(
+            _ -> RecoveryRequests.quorum(s).or(() -> RecoveryRequests.returnedNodes(s, recovery)))
         .or(() -> RecoveryRequests.endangeredVolume(s))
         .or(() ->
-            recovery.stage() == Stage.STARTING
+            recovery.stage() == Stage.STARTING || recovery.inPlace()
                 ? Optional.empty()
                 : RecoveryRequests.unusable(s, recovery.survivor()))
         .map(why -> fail(s, recovery, why.reason(), why.message()))
         .or(() ->
             recovery.stage() == Stage.STOPPING
+                    || (recovery.inPlace() && recovery.stage() == Stage.COPYING)
                 ? Optional.empty()
                 : oldPods(s)
                     .findFirst()
@@ -126,9 +141,23 @@ public final class RecoveryRules {
 
   /// Stops the members that respond last. Until then a quorum that comes back is still noticed.
   private static Step stop(Situation s, RecoveryRecord recovery) {
+    if (recovery.inPlace() && s.job() instanceof RestoreJobState.Present) {
+      return s.deleteJob(recovery.member(), "its result is recorded");
+    }
+    // The leader has every acknowledged write, and keeps the lead if it is the last to stop.
+    if (recovery.inPlace() && !leader(s).isEmpty() && !leader(s).equals(recovery.survivor())) {
+      return save(s, recovery.ledBy(leader(s)), leader(s) + " is the last leader");
+    }
+    boolean othersRun =
+        s.observed().members().stream()
+            .anyMatch(member ->
+                !member.name().equals(recovery.survivor())
+                    && member.pod() instanceof PodState.Present);
     Stream<Step> strays = s.observed().leftovers().pods().stream().map(RecoveryRules::stop);
     Stream<Step> members =
         s.observed().members().stream()
+            .filter(member ->
+                !(recovery.inPlace() && othersRun && member.name().equals(recovery.survivor())))
             .sorted(Comparator.comparing(ObservedMember::answers))
             .flatMap(member ->
                 member.pod() instanceof PodState.Present pod
@@ -139,7 +168,11 @@ public final class RecoveryRules {
         .filter(step -> !(step instanceof Step.Wait))
         .findFirst()
         .or(() -> steps.stream().findFirst())
-        .orElseGet(() -> save(s, recovery.at(Stage.COPYING), "the old members are stopped"));
+        .orElseGet(() ->
+            save(
+                s,
+                recovery.at(recovery.inPlace() ? Stage.STARTING : Stage.COPYING),
+                "the old members are stopped"));
   }
 
   private static Step stop(ObservedState.Stray pod) {
@@ -154,7 +187,7 @@ public final class RecoveryRules {
     if (!pod.terminating()) {
       return DataSafety.withoutPod(member, pod, "the old members must stop; its volume is kept");
     }
-    return lingers(pod) && !member.name().equals(recovery.survivor())
+    return lingers(pod) && (recovery.inPlace() || !member.name().equals(recovery.survivor()))
         ? new Step.FencePod(
             member.name(), pod.uid(), true, "its Pod does not end, so it leaves the Services")
         : new Step.Wait(member.name() + " is terminating");
@@ -179,20 +212,31 @@ public final class RecoveryRules {
   private static Step runJob(Situation s, RecoveryRecord recovery) {
     String job = "Job " + Naming.restoreJob(recovery.member());
     return switch (s.job()) {
-      case RestoreJobState.Absent() ->
-          new Step.CreateJob(
-              recovery.member(),
-              recovery.peerUrl(),
-              recovery.survivor(),
-              RecoveryRequests.current(s).orElseThrow().name(),
-              "copying the data of " + recovery.survivor() + " to its volume");
+      case RestoreJobState.Absent() -> {
+        Step create =
+            new Step.CreateJob(
+                recovery.member(),
+                recovery.peerUrl(),
+                recovery.survivor(),
+                RecoveryRequests.current(s).orElseThrow().name(),
+                "copying " + what(recovery) + " to its volume");
+        // A restore that waited would hold up all repairs of a cluster that still serves.
+        yield s.objection(create)
+            .filter(_ -> recovery.inPlace())
+            .map(why -> fail(s, recovery, Reason.STEP_REFUSED, why))
+            .orElse(create);
+      }
       case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
-      case RestoreJobState.Active _ ->
-          new Step.Wait(job + " is copying the data of " + recovery.survivor());
+      case RestoreJobState.Active _ -> new Step.Wait(job + " is copying " + what(recovery));
       case RestoreJobState.Succeeded(var _, RestoredData data) ->
           save(
               s,
-              recovery.copied(data, s.observed().recovery().highestRevision()),
+              recovery.copied(
+                  data.succeeding(
+                      Stream.concat(
+                          Stream.of(recovery.formerClusterId()),
+                          s.origin().latestData().stream().flatMap(RestoredData::lineage))),
+                  s.observed().recovery().highestRevision()),
               "revision " + data.revision() + " is copied");
       case RestoreJobState.Failed(var _, Reason reason, String message) ->
           fail(
@@ -201,6 +245,10 @@ public final class RecoveryRules {
               Reason.JOB_FAILED,
               "%s failed with %s: %s".formatted(job, reason.text(), message));
     };
+  }
+
+  static String what(RecoveryRecord recovery) {
+    return recovery.inPlace() ? "the restored data" : "the data of " + recovery.survivor();
   }
 
   /// The step to take if the new member's volume cannot be used.
@@ -260,7 +308,7 @@ public final class RecoveryRules {
         && (pod.phase() == PodState.Phase.FINISHED || s.needsNewPod(candidate, pod))) {
       return DataSafety.withoutPod(candidate, pod, "retrying with the current Pod spec");
     }
-    return new Step.Wait(candidate.name() + " is starting with the data of " + recovery.survivor());
+    return new Step.Wait(candidate.name() + " is starting with " + what(recovery));
   }
 
   /// Ends only after the StoreOperation has, because that would otherwise begin again.
@@ -313,7 +361,10 @@ public final class RecoveryRules {
             seed.pod() instanceof PodState.Absent && candidate.pod() instanceof PodState.Present pod
                 ? new Step.FencePod(seed.name(), pod.uid(), false, reason)
                 : new Step.UpdateClusterState(
-                    s.clusterRecord().recovered(recovery.at(Stage.DONE)).finished(),
+                    s.clusterRecord()
+                        .recovered(
+                            recovery.at(recovery.inPlace() ? Stage.ACKNOWLEDGED : Stage.DONE))
+                        .finished(),
                     "the cluster is recovered: " + recovery.loss()));
   }
 

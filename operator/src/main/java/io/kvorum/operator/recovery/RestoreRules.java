@@ -34,17 +34,11 @@ public final class RestoreRules {
     if (s.clusterRecord().bootstrapped() || !applies(s) || isRestored(s)) {
       return Optional.empty();
     }
-    if (s.desired().restore() == null) {
-      return stall(
-          Reason.RESTORE_REMOVED,
-          "spec.bootstrap.restore was removed before the restore had finished; put it back, or"
-              + " delete the StoreCluster and create it again to start empty");
-    }
-    return s.desired().runsEtcd()
+    return s.desired().restore() == null
         ? stall(
-            Reason.RESTORE_UNSUPPORTED,
-            "spec.bootstrap.restore needs ctl, which upstream etcd's image lacks; use Kvorum's"
-                + " image")
+            Reason.RESTORE_REMOVED,
+            "spec.bootstrap was removed before the restore had finished; put it back, or"
+                + " delete the StoreCluster and create it again to start empty")
         : Optional.empty();
   }
 
@@ -68,7 +62,7 @@ public final class RestoreRules {
         ? Optional.empty()
         : stall(
             Reason.RESTORE_FAILED,
-            "Job %s failed with %s: %s; it is retried, and at once if you edit spec.bootstrap.restore"
+            "Job %s failed with %s: %s; it is retried, and at once if you edit spec.bootstrap"
                 .formatted(
                     Naming.restoreJob(restore.member()),
                     failure.reason().text(),

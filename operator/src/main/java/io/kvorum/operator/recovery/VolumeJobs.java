@@ -1,5 +1,6 @@
 package io.kvorum.operator.recovery;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.BootstrapSpec;
@@ -11,19 +12,28 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.kubernetes.SavedStatus;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodTemplate;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The Jobs that work on members' volumes: a restore, a recovery, and a look at a survivor.
@@ -32,6 +42,7 @@ public final class VolumeJobs {
   /// More revisions than a cluster writes in a week, so that no lost revision is used again.
   public static final long DEFAULT_BUMP = 1_000_000_000;
 
+  private static final String FOR_ETCD = CtlJob.WORK_DIR + "/member";
   private static final String SURVIVOR_MOUNT = "/mnt/survivor";
   private static final String SURVIVOR_DIR =
       PodTemplate.DATA_DIR.replace(PodTemplate.DATA_MOUNT, SURVIVOR_MOUNT);
@@ -56,17 +67,39 @@ public final class VolumeJobs {
 
   /// The Job that fills a new member's volume. It may be repeated, also after it has succeeded.
   public Draft fill(Step.CreateJob step) {
-    Draft draft = step.survivor().isEmpty() ? restore() : recovery(step);
+    Draft draft = step.request().isEmpty() ? bootstrap() : operation(step);
     if (!(draft instanceof Draft.Ready(CtlJob job))) {
       return draft;
     }
     job.mountClaim(PodTemplate.DATA_VOLUME, step.member(), PodTemplate.DATA_MOUNT, false);
-    job.flag("data-dir", PodTemplate.DATA_DIR);
+    job.flag("data-dir", settings.runsEtcd() ? FOR_ETCD : PodTemplate.DATA_DIR);
     job.flag("work-dir", CtlJob.WORK_DIR);
-    job.flag("name", step.member());
-    job.flag("initial-cluster", step.member() + "=" + step.peerUrl());
-    job.flag("initial-advertise-peer-urls", step.peerUrl());
-    job.flag("initial-cluster-token", MemberArguments.token(settings));
+    var member =
+        new TreeMap<>(
+            Map.of(
+                "name",
+                step.member(),
+                "initial-cluster",
+                step.member() + "=" + step.peerUrl(),
+                "initial-advertise-peer-urls",
+                step.peerUrl(),
+                "initial-cluster-token",
+                MemberArguments.token(settings)));
+    member.forEach(job::flag);
+    if (settings.runsEtcd()) {
+      // Only etcd's own tool writes its data directory. The IDs are the same as ctl's.
+      job.flag("for-etcd", PodTemplate.DATA_DIR);
+      var words =
+          new ArrayList<>(
+              List.of(
+                  settings.spec().version().matches("v?3\\.4(\\D.*)?") ? "etcdctl" : "etcdutl",
+                  "snapshot",
+                  "restore",
+                  FOR_ETCD + ".db",
+                  "--data-dir=" + PodTemplate.DATA_DIR));
+      member.forEach((flag, value) -> words.add("--" + flag + "=" + value));
+      job.thenInEtcdImage(words);
+    }
     job.flag("if-missing", true);
     return job.refusal().<Draft>map(Draft.Impossible::new).orElse(draft);
   }
@@ -79,13 +112,31 @@ public final class VolumeJobs {
     return job;
   }
 
-  private Draft restore() {
-    BootstrapSpec.Restore restore = Objects.requireNonNull(settings.restore());
+  private Draft bootstrap() {
+    return settings.restore() == null ? importFrom() : restore(settings.restore());
+  }
+
+  private Draft importFrom() {
+    BootstrapSpec.Import source = settings.importFrom();
+    if (source == null) {
+      return new Draft.Impossible("the StoreCluster has no spec.bootstrap.importFrom");
+    }
+    var job =
+        new CtlJob(
+            settings, source.job(), List.of("restore", String.join(",", source.endpoints())));
+    job.reach(source);
+    job.flag("from-store", true);
+    job.flag("max-bytes", settings.quotaBytes());
+    return new Draft.Ready(job);
+  }
+
+  private Draft restore(BootstrapSpec.Restore restore) {
     if (restore.backupRef() != null) {
       return restore(restore, Objects.requireNonNull(restore.backupRef().name()));
     }
     CtlJob job = restore(restore, Objects.requireNonNull(restore.destination()), restore.job());
     job.flag("cluster-id", restore.clusterID());
+    job.flag("or-empty", restore.ifEmpty() == BootstrapSpec.IfEmpty.START_EMPTY ? true : null);
     return new Draft.Ready(job);
   }
 
@@ -94,8 +145,7 @@ public final class VolumeJobs {
         client.resources(StoreBackup.class).inNamespace(namespace).withName(name).get();
     if (backup == null) {
       return new Draft.Impossible(
-          "StoreBackup %s does not exist; correct spec.bootstrap.restore.backupRef"
-              .formatted(name));
+          "StoreBackup %s does not exist; correct backupRef".formatted(name));
     }
     StoreBackupStatus status = SavedStatus.of(backup);
     if (status.phase() != RunPhase.SUCCEEDED) {
@@ -125,38 +175,159 @@ public final class VolumeJobs {
     return job;
   }
 
-  private Draft recovery(Step.CreateJob step) {
+  private Draft operation(Step.CreateJob step) {
     StoreOperation operation =
         client
             .resources(StoreOperation.class)
             .inNamespace(namespace)
             .withName(step.request())
             .get();
-    StoreOperationSpec.RecoverQuorum asked =
-        operation == null
-            ? null
-            : Defaults.apply(operation.getSpec(), StoreOperationSpec.class).recoverQuorum();
-    if (asked == null) {
-      return new Draft.Impossible("StoreOperation " + step.request() + " no longer exists");
+    StoreOperationSpec spec =
+        operation == null ? null : Defaults.apply(operation.getSpec(), StoreOperationSpec.class);
+    if (spec != null && spec.restore() != null) {
+      return conflict(spec)
+          .orElseGet(
+              () -> spec.restore().reimport() ? importFrom() : inPlace(step, spec.restore()));
     }
+    return spec == null || spec.recoverQuorum() == null
+        ? new Draft.Impossible("StoreOperation " + step.request() + " no longer exists")
+        : recovery(step, spec.recoverQuorum());
+  }
+
+  /// Either would leave two stores that take writes, or none with all of them.
+  private Optional<Draft> conflict(StoreOperationSpec spec) {
+    StoreCluster cluster =
+        client
+            .resources(StoreCluster.class)
+            .inNamespace(namespace)
+            .withName(settings.naming().cluster())
+            .get();
+    if (cluster != null
+        && cluster.getStatus() != null
+        && cluster.getStatus().standby() != null
+        && !Objects.requireNonNull(spec.restore()).reimport()) {
+      return Optional.of(
+          new Draft.Impossible(
+              "the cluster is a standby; cut over first, or set restore.reimport"));
+    }
+    return client.resources(StoreOperation.class).inNamespace(namespace).list().getItems().stream()
+        .filter(each ->
+            each.getSpec().cutOver() != null
+                && each.getSpec().clusterRef().equals(spec.clusterRef())
+                && SavedStatus.of(each).completionTime() == null)
+        .findFirst()
+        .map(each ->
+            new Draft.Impossible(
+                "the cut-over %s has not ended".formatted(each.getMetadata().getName())));
+  }
+
+  /// The revision rises above the present one, whatever is written until the old members stop.
+  private Draft inPlace(Step.CreateJob step, StoreOperationSpec.Restore asked) {
+    Draft draft =
+        asked.claimName() != null
+            ? fromClaim(asked.claimName(), asked.job())
+            : fromBackups(step, asked);
+    if (draft instanceof Draft.Ready(CtlJob job)) {
+      job.flag(
+          "bump-from",
+          StoreStates.read(
+                  StoreStates.get(client, namespace, settings.naming().cluster()),
+                  settings.uid(),
+                  ClusterRecord.class)
+              .map(record -> record.origin().recovery())
+              .map(RecoveryRecord::highestRevision)
+              .orElseThrow());
+    }
+    return draft;
+  }
+
+  private Draft fromClaim(String name, @Nullable JobSpec options) {
+    HasMetadata claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
+    if (claim == null
+        || !(settings
+                .naming()
+                .cluster()
+                .equals(claim.getMetadata().getLabels().get(Labels.RETIRED_FROM))
+            || (Labels.isFor(settings.naming(), claim)
+                && ClusterObjects.isOrphan(settings, claim)))) {
+      return new Draft.Impossible(
+          "%s is no kept volume of this cluster; see kubectl get pvc -l %s=%s -n %s"
+              .formatted(name, Labels.RETIRED_FROM, settings.naming().cluster(), namespace));
+    }
+    return new Draft.Ready(
+        fromVolume(
+            name,
+            options,
+            claim.getMetadata().getLabels().get(Labels.FORMER_CLUSTER_ID),
+            DEFAULT_BUMP));
+  }
+
+  /// A last backup lets a revision or a time reach up to the present.
+  private Draft fromBackups(Step.CreateJob step, StoreOperationSpec.Restore asked) {
+    Optional<StoreBackupSchedule> schedule =
+        schedules(client, settings.naming()).stream()
+            .findFirst()
+            .filter(_ -> asked.backupRef() == null && asked.destination() == null);
+    BackupDestination from =
+        schedule.map(each -> each.getSpec().destination()).orElse(asked.destination());
+    if (from == null && asked.backupRef() == null) {
+      return new Draft.Impossible(
+          "the cluster has no StoreBackupSchedule; set restore.destination or restore.backupRef");
+    }
+    Draft draft =
+        restore(
+            new BootstrapSpec.Restore(
+                asked.backupRef(),
+                from,
+                asked.clusterID() == null && schedule.isPresent()
+                    ? asked.confirmClusterID()
+                    : asked.clusterID(),
+                null,
+                asked.at(),
+                BootstrapSpec.IfEmpty.FAIL,
+                DEFAULT_BUMP,
+                schedule
+                    .filter(_ -> asked.job() == null)
+                    .map(each -> each.getSpec().job())
+                    .orElse(asked.job())));
+    if (draft instanceof Draft.Ready(CtlJob job)
+        && schedule.isPresent()
+        && asked.at() != null
+        && !step.survivor().isEmpty()) {
+      job.connect(List.of(step.survivor()));
+      job.flag("save-first", settings.runsEtcd() ? "full" : "delta");
+      job.flag("owner", CtlJob.owner(schedule.get().getMetadata()));
+    }
+    return draft;
+  }
+
+  private CtlJob fromVolume(
+      String claim, @Nullable JobSpec options, @Nullable String clusterId, long bump) {
+    var job = new CtlJob(settings, options, List.of("restore", SURVIVOR_DIR));
+    job.mountClaim("survivor", claim, SURVIVOR_MOUNT, true);
+    job.flag("from-data-dir", true);
+    job.flag("expect-cluster-id", clusterId);
+    bump(job, bump);
+    return job;
+  }
+
+  private Draft recovery(Step.CreateJob step, StoreOperationSpec.RecoverQuorum asked) {
     Optional<StoreBackupScheduleSpec> schedule =
         asked.saveTo() != null || asked.savePolicy() == StoreOperationSpec.SavePolicy.NEVER
             ? Optional.empty()
             : schedules(client, settings.naming()).stream().findFirst().map(each -> each.getSpec());
-    var job =
-        new CtlJob(
-            settings,
+    CtlJob job =
+        fromVolume(
+            step.survivor(),
             schedule.filter(_ -> asked.job() == null).map(each -> each.job()).orElse(asked.job()),
-            List.of("restore", SURVIVOR_DIR));
-    job.mountClaim("survivor", step.survivor(), SURVIVOR_MOUNT, true);
-    job.flag("from-data-dir", true);
-    job.flag("expect-cluster-id", asked.confirmClusterID());
+            asked.confirmClusterID(),
+            asked.bumpRevision());
     BackupDestination saveTo = schedule.map(each -> each.destination()).orElse(asked.saveTo());
     if (saveTo != null) {
       job.flag("save-to", CtlJob.uri(saveTo));
       job.reach(saveTo);
     }
-    bump(job, asked.bumpRevision());
+
     return new Draft.Ready(job);
   }
 

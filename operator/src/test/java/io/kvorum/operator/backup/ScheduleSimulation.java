@@ -102,7 +102,7 @@ final class ScheduleSimulation {
   }
 
   private ScheduleDecision pass() {
-    var source = new BackupSource(clusterId, List.of("demo-1"), hasDeltas, obstacle);
+    var source = new BackupSource(clusterId, List.of("demo-1"), hasDeltas, obstacle, List.of());
     var observed =
         new ObservedSchedule(
             now,

@@ -319,6 +319,10 @@ public final class ClusterSimulation {
     ask(OperationType.RECOVER_QUORUM, survivor, confirmedClusterId);
   }
 
+  String askForRestore(String confirmedClusterId) {
+    return ask(OperationType.RESTORE, "", confirmedClusterId);
+  }
+
   private String ask(OperationType type, String member, String confirmedClusterId) {
     requestsMade++;
     String name = "op" + requestsMade;
@@ -1061,7 +1065,11 @@ public final class ClusterSimulation {
     }
     pod.terminating = true;
     pod.running = false;
-    if (voted && hadQuorum && desired.replicas() > 0 && store.voters().size() > 2) {
+    if (voted
+        && hadQuorum
+        && desired.replicas() > 0
+        && kubernetes.clusterRecord.origin().recovery() == null
+        && store.voters().size() > 2) {
       assertThat(hasQuorum()).as("a quorum is well without the Pod of %s", name).isTrue();
     }
   }

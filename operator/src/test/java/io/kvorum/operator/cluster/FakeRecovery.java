@@ -41,6 +41,7 @@ final class FakeRecovery {
   /// A restore from a source with this prefix fails.
   static final String BAD_SOURCE = "bad";
 
+  private static final String BACKUP = "a backup";
   private static final Duration JOB_TIME = Duration.ofSeconds(8);
 
   /// A Job; `source` is the hash of the restore's settings, or the survivor.
@@ -171,8 +172,8 @@ final class FakeRecovery {
 
   private RestoreJobState run(Job job) {
     Volume target = volume(job.step.member());
-    Volume survivor = volume(job.step.survivor());
-    boolean recovers = !job.step.survivor().isEmpty();
+    boolean recovers = !job.step.request().isEmpty() && !job.source.equals(BACKUP);
+    Volume survivor = recovers ? volume(job.step.survivor()) : null;
     if (!canMount(target) || (recovers && !canMount(survivor))) {
       return new RestoreJobState.Active(job.uid, "its volume cannot be mounted");
     }
@@ -186,15 +187,18 @@ final class FakeRecovery {
       return new RestoreJobState.Failed(job.uid, Reason.DAMAGED, "the source is damaged");
     }
     assertThat(Objects.requireNonNull(target).identity).as("the data under %s", job.step).isNull();
-    assertThat(kubernetes.pods)
-        .as("the Pods beside %s", job.step)
-        .doesNotContainKey(job.step.survivor());
+    if (recovers) {
+      assertThat(kubernetes.pods)
+          .as("the Pods beside %s", job.step)
+          .doesNotContainKey(job.step.survivor());
+    }
     if (!filled.computeIfAbsent(target, _ -> job.source).equals(job.source)) {
       return new RestoreJobState.Failed(
           job.uid, Reason.DATA_DIR_NOT_EMPTY, "it holds another restore");
     }
     return new RestoreJobState.Succeeded(
-        job.uid, new RestoredData(job.source, 42, null, "c-" + job.step.member(), "1s", null));
+        job.uid,
+        new RestoredData(job.source, 42, null, "c-" + job.step.member(), "1s", null, null));
   }
 
   private boolean canMount(@Nullable Volume volume) {
@@ -237,10 +241,14 @@ final class FakeRecovery {
   // ---- what is done
 
   void create(Step.CreateJob step) {
-    boolean restores = step.survivor().isEmpty();
+    boolean restores = step.request().isEmpty();
+    RecoveryRecord recovery = kubernetes.clusterRecord.origin().recovery();
     assertThat(restores && world.store.formed()).as("a second restore by %s", step).isFalse();
     RestoreRecord restore = kubernetes.clusterRecord.origin().restore();
-    String source = restores ? Objects.requireNonNull(restore).settings() : step.survivor();
+    String source =
+        restores
+            ? Objects.requireNonNull(restore).settings()
+            : recovery != null && recovery.inPlace() ? BACKUP : step.survivor();
     jobs.computeIfAbsent(
         step.member(), _ -> new Job(kubernetes.newUid(), step, source, world.now.plus(JOB_TIME)));
   }
@@ -305,7 +313,7 @@ final class FakeRecovery {
       Volume volume = Objects.requireNonNull(fencedVolumes.get(committed.member()));
       assertThat(filled.remove(volume))
           .as("the data of the new cluster")
-          .isEqualTo(committed.survivor());
+          .isEqualTo(committed.inPlace() ? BACKUP : committed.survivor());
       clusterId = Objects.requireNonNull(next.clusterId());
       volume.identity = world.store.formAnew(committed.peerUrl());
     }
@@ -318,7 +326,11 @@ final class FakeRecovery {
         && step instanceof Step.DeletePod
         && kubernetes.pods.containsKey(step.member())
         && world.desired.replicas() > 0) {
-      assertThat(world.hasQuorum()).as("a quorum answers at %s", step).isFalse();
+      if (recovery.inPlace()) {
+        assertThat(recovery.data()).as("the restored data at %s", step).isNotNull();
+      } else {
+        assertThat(world.hasQuorum()).as("a quorum answers at %s", step).isFalse();
+      }
     }
     Volume volume = kubernetes.volumes.getOrDefault(step.member(), retired.get(step.member()));
     if (step instanceof Step.DeleteVolume && volume != null) {

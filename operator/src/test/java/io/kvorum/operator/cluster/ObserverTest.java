@@ -114,7 +114,8 @@ final class ObserverTest {
             RecoveryRecord.Stage.COPYING,
             null,
             0,
-            null);
+            null,
+            false);
     cached.add(
         Demo.state(
             ClusterRecord.NONE
@@ -154,7 +155,7 @@ final class ObserverTest {
     assertThat(seen.recovery().job())
         .isEqualTo(
             new RestoreJobState.Succeeded(
-                "j", new RestoredData("", 7, Instant.EPOCH, "b2", "1500ms", "w")));
+                "j", new RestoredData("", 7, Instant.EPOCH, "b2", "1500ms", "w", null)));
     assertThat(seen.recovery().highestRevision()).isEqualTo(9);
     assertThat(seen.leftovers().pods())
         .containsExactly(new ObservedState.Stray("demo-2", "p", false));

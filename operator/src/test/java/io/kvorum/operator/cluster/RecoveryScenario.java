@@ -10,6 +10,7 @@ import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Step;
@@ -135,6 +136,34 @@ final class RecoveryScenario {
     assertThat(world.recoveries.hasJobs()).as("Jobs are left").isFalse();
     assertThat(world.recoveries.fencedVolumes.values()).allMatch(volume -> volume.terminating);
     assertThat(world.recoveries.retired.values()).noneMatch(volume -> volume.terminating);
+  }
+
+  /// Restores in place begin, fail and are cancelled at any moment. At last one must succeed, and
+  /// keep every volume of the old members.
+  void restoreInPlace() {
+    faults.awaitHealthyVoters(faults::isDone);
+    faults.keepsClaims = true;
+    faults.beTurbulent(() -> {
+      switch (random.nextInt(60)) {
+        case 0, 1, 2 -> world.askForRestore(random.nextInt(5) == 0 ? "other" : world.clusterId());
+        case 3 -> kubernetes.requests.clear();
+        case 4 -> world.recoveries.loseJobs();
+        case 5 -> world.recoveries.nextJobFails = true;
+        case 6 -> deleteNewVolume();
+        default -> faults.wipeStatuses(random);
+      }
+    });
+    kubernetes.requests.clear();
+    kubernetes.deadNodes.clear();
+    faults.calmDown();
+    world.recoveries.nextJobFails = false;
+    List<String> before = world.members();
+    String request = world.askForRestore(world.clusterId());
+    faults.awaitHealthyVoters(faults::isDone);
+    assertThat(Objects.requireNonNull(kubernetes.requests.get(request)).progress().phase())
+        .isEqualTo(OperationRequest.Phase.SUCCEEDED);
+    assertThat(world.recoveries.retired.keySet()).containsAll(before);
+    assertThat(world.recoveries.hasJobs()).as("Jobs are left").isFalse();
   }
 
   /// A backup tool puts back a StoreState from the middle of the last recovery. No volume goes.

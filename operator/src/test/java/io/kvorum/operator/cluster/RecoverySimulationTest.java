@@ -50,6 +50,13 @@ final class RecoverySimulationTest {
   }
 
   @Test
+  void restoreInPlace_endsInOneWholeCluster() {
+    Seeds.forEach(
+        SEEDS,
+        random -> new RecoveryScenario(random, PlannerSimulationTest::sound).restoreInPlace());
+  }
+
+  @Test
   void suspendedMember_staysAMember() {
     Seeds.forEach(
         SEEDS, random -> new RecoveryScenario(random, PlannerSimulationTest::sound).suspend());

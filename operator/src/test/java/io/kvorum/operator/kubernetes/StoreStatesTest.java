@@ -34,7 +34,7 @@ final class StoreStatesTest {
 
   @Test
   void recordOfACluster() {
-    var data = new RestoredData("s3://safe", 7, TIME, "b2", "1500ms", "a warning");
+    var data = new RestoredData("s3://safe", 7, TIME, "b2", "1500ms", "a warning", null);
     var recovery =
         new RecoveryRecord(
             "u",
@@ -46,7 +46,8 @@ final class StoreStatesTest {
             RecoveryRecord.Stage.UNDOING,
             data,
             9,
-            FAILURE);
+            FAILURE,
+            false);
     var restore =
         new RestoreRecord(
             "demo-1",

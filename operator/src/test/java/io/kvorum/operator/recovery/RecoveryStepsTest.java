@@ -189,7 +189,8 @@ final class RecoveryStepsTest {
             RecoveryRecord.Stage.STOPPING,
             null,
             0,
-            null);
+            null,
+            false);
     server
         .expect()
         .get()

@@ -35,7 +35,7 @@ final class ControlPlane implements AutoCloseable {
   /// The endpoint controllers are not among them, because endpoints cannot be loopback addresses.
   private static final String CONTROLLERS =
       "clusterrole-aggregation,deployment,disruption,ephemeral-volume,garbagecollector,job,"
-          + "namespace,nodelifecycle,persistentvolume-binder,podgc,pv-protection,pvc-protection,"
+          + "namespace,nodelifecycle,persistentvolume-binder,podgc,pv-protection,pvc-protection,statefulset,"
           + "replicaset,resourcequota,root-ca-cert-publisher,serviceaccount,"
           + "taint-eviction-controller,ttl-after-finished";
 

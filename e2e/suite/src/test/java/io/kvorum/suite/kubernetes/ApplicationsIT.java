@@ -3,9 +3,6 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kvorum.suite.charts.KubernetesTools;
-import io.kvorum.testkit.Await;
-import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kubernetes")
 final class ApplicationsIT {
   private static final Duration BOUND = TrialCluster.SETTLES;
-  private static final int API_PORT = 6443;
 
   /// Takes and keeps the leader's lock with Patroni's own code, which needs no PostgreSQL.
   private static final String PATRONI =
@@ -80,8 +76,8 @@ final class ApplicationsIT {
           """
               .formatted(address.substring(0, address.indexOf(':'))));
       kubernetes.awaitCondition("planes", "Ready", "");
-      try (var first = new ApiServer(red, address);
-          var second = new ApiServer(blue, address);
+      try (var first = apiServer(red, address);
+          var second = apiServer(blue, address);
           var hostile = new UserClient(UserClient.awaitSecret(red, "apiserver"), address)) {
         Kubernetes.mustSucceed(first.kubectl("create", "configmap", "only-red"));
         assertThat(Kubernetes.mustSucceed(second.kubectl("get", "configmaps")))
@@ -109,68 +105,6 @@ final class ApplicationsIT {
         new BackupTrial(red).awaitReason("storeusers/apiserver", "NotAllowed");
         assertThat(hostile.get("/red/0")).isEqualTo("etcdserver: permission denied");
       }
-    }
-  }
-
-  /// A real kube-apiserver, ready to serve.
-  private final class ApiServer implements AutoCloseable {
-    private final String host = Loopback.next(API_PORT);
-    private final Program program;
-
-    ApiServer(Kubernetes tenant, String store) throws IOException {
-      Path own = Files.createDirectory(folder.resolve(tenant.namespace()));
-      for (var file : UserClient.awaitSecret(tenant, "apiserver").entrySet()) {
-        Files.writeString(own.resolve(file.getKey()), file.getValue());
-      }
-      Files.writeString(own.resolve("tokens"), "secret,admin,1,system:masters");
-      program =
-          Program.command(
-                  KubernetesTools.folder().resolve("kube-apiserver").toString(),
-                  "--etcd-servers=https://" + store,
-                  "--etcd-cafile=ca.crt",
-                  "--etcd-certfile=tls.crt",
-                  "--etcd-keyfile=tls.key",
-                  "--etcd-prefix=/" + tenant.namespace(),
-                  "--etcd-compaction-interval=0",
-                  "--bind-address=" + host,
-                  "--advertise-address=" + host,
-                  "--endpoint-reconciler-type=none",
-                  "--cert-dir=.",
-                  "--token-auth-file=tokens",
-                  "--service-cluster-ip-range=10.0.0.0/24",
-                  "--service-account-issuer=test",
-                  "--service-account-key-file=tls.crt",
-                  "--service-account-signing-key-file=tls.key")
-              .in(own)
-              .start();
-      try {
-        program.awaitWhileAlive(
-            "it listens", BOUND, () -> program.errors().contains("Serving securely"));
-        Await.until(
-            "it is ready",
-            BOUND,
-            Duration.ofSeconds(1),
-            () -> kubectl("get", "--raw=/readyz").run(BOUND).exitCode() == 0);
-      } catch (AssertionError e) {
-        program.close();
-        throw new AssertionError(program.errors(), e);
-      }
-    }
-
-    Program.Launch kubectl(String... arguments) {
-      return KubernetesTools.kubectl(
-              "--kubeconfig=/dev/null",
-              "--cache-dir=" + folder.resolve("cache"),
-              "--insecure-skip-tls-verify",
-              "--token=secret",
-              "--server=https://" + host + ":" + API_PORT)
-          .with(arguments);
-    }
-
-    @Override
-    public void close() {
-      program.kill();
-      program.close();
     }
   }
 
@@ -266,5 +200,10 @@ final class ApplicationsIT {
                 post.apply("auth/authenticate", login)
                     .with("-H", "Authorization: endedendedendedx.1")))
         .contains("\"token\"");
+  }
+
+  private ApiServerProcess apiServer(Kubernetes tenant, String store) throws IOException {
+    return new ApiServerProcess(
+        folder.resolve(tenant.namespace()), UserClient.awaitSecret(tenant, "apiserver"), store);
   }
 }

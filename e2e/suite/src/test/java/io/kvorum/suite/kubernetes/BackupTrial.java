@@ -2,6 +2,8 @@ package io.kvorum.suite.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.kvorum.suite.members.StoreContents;
+import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.s3.S3Server;
 import java.io.IOException;
@@ -113,6 +115,47 @@ final class BackupTrial {
         .filter(condition -> condition.path("reason").asText().equals(reason))
         .map(condition -> condition.path("message").asText())
         .findFirst();
+  }
+
+  /// Creates a StoreOperation, and returns its phase, reason and message when it has ended.
+  String operate(String name, String spec) {
+    kubernetes.apply("StoreOperation", name, spec);
+    return awaitEnd(name);
+  }
+
+  String awaitEnd(String operation) {
+    JsonNode ended =
+        await(
+            "storeoperations/" + operation,
+            "it has ended",
+            object -> object.at("/status/phase").asText().matches("Succeeded|Failed"));
+    JsonNode ready = Kubernetes.condition(ended, "Ready");
+    return "%s %s: %s"
+        .formatted(
+            ended.at("/status/phase").asText(),
+            ready.path("reason").asText(),
+            ready.path("message").asText());
+  }
+
+  /// Compacts the source of a standby past the revision that the standby has.
+  void outrun(String standby, EtcdServer etcd) {
+    kubernetes.patch(standby, "{\"paused\": true}");
+    awaitReason("storeclusters/" + standby, "Paused");
+    kubernetes.kubectl("delete", "job/" + standby + "-follow", "--cascade=foreground");
+    try (var source = new StoreContents(etcd.endpoint())) {
+      long last =
+          Stream.of("1", "2", "3")
+              .mapToLong(value -> source.put("missed", value, 0))
+              .max()
+              .orElseThrow();
+      Kubernetes.mustSucceed(
+          Program.command("etcdctl", "--endpoints=" + etcd.endpoint(), "compact", "" + last));
+    }
+    kubernetes.patch(standby, "{\"paused\": false}");
+  }
+
+  String clusterId(String cluster) {
+    return kubernetes.storeCluster(cluster).at("/status/clusterID").asText();
   }
 
   /// Waits until a schedule is Ready and has saved this revision.

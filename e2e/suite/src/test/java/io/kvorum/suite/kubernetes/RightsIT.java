@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.suite.charts.Chart;
+import io.kvorum.suite.members.StoreContents;
+import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +21,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /// `manifests/rbac.yaml` grants exactly the permissions that the operator uses.
 ///
@@ -51,13 +55,14 @@ final class RightsIT {
   }
 
   @Test
-  void rbacYaml_isWhatTheOperatorAsksFor() throws IOException {
+  void rbacYaml_isWhatTheOperatorAsksFor(@TempDir Path folder) throws IOException {
     // The operator looks for Events only when a Pod has been starting for a while.
     kubernetes.applyCluster(
         "stuck",
         "replicas: 1, podTemplate: {spec: {initContainers:"
             + " [{name: slow, image: busybox, command: [sleep, 1h]}]}}");
     askCertManager();
+    followAnEtcd(folder);
     liveALife();
     awaitAsked("list :events");
     stopTheOperator();
@@ -76,6 +81,25 @@ final class RightsIT {
         () -> !kubernetes.kubectl("get", "certificates", "-o", "name").isBlank());
     kubernetes.patch("issued", "{\"tls\": %s}".formatted(issuer.formatted("second")));
     awaitAsked("update cert-manager.io:certificates");
+  }
+
+  private void followAnEtcd(Path folder) {
+    var trial = new BackupTrial(kubernetes);
+    try (var etcd = new EtcdServer(folder);
+        var source = new StoreContents(etcd.endpoint())) {
+      var _ = source.put("any", "", 0);
+      trial.applyCluster(
+          "standby",
+          "bootstrap: {importFrom: {endpoints: ['http://%s']}}".formatted(etcd.endpoint()));
+      kubernetes.awaitCondition("standby", "Ready", "");
+      var _ =
+          trial.operate(
+              "cut",
+              "clusterRef: {name: standby}, type: CutOver, cutOver: {fence: Alarm, statefulSetRef: {name: none}}");
+      trial.outrun("standby", etcd);
+      awaitAsked("create kvorum.io:storeoperations");
+      kubernetes.kubectl("delete", "kvc/standby");
+    }
   }
 
   private void liveALife() {

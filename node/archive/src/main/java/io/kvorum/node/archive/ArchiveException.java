@@ -28,6 +28,8 @@ public final class ArchiveException extends RuntimeException {
     DISK_FULL("DiskFull"),
     DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
     NO_DATA("NoData"),
+    SOURCE_UNAVAILABLE("SourceUnavailable"),
+    SOURCE_REFUSED("SourceRefused"),
     INVALID_ARGUMENT("InvalidArgument"),
     INTERNAL("Internal");
 
@@ -42,7 +44,9 @@ public final class ArchiveException extends RuntimeException {
     }
 
     private boolean mayPass() {
-      return this == DESTINATION_UNAVAILABLE || this == STORE_UNAVAILABLE;
+      return this == DESTINATION_UNAVAILABLE
+          || this == STORE_UNAVAILABLE
+          || this == SOURCE_UNAVAILABLE;
     }
   }
 

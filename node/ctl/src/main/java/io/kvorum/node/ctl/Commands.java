@@ -8,6 +8,7 @@ import io.kvorum.node.ctl.diff.DiffCommand;
 import io.kvorum.node.ctl.discovery.DiscoveryCommand;
 import io.kvorum.node.ctl.migrate.MigrateCommand;
 import io.kvorum.node.ctl.migrate.MirrorCommand;
+import io.kvorum.node.ctl.migrate.StandbyCommand;
 import io.kvorum.node.ctl.snapshot.SnapshotCommands;
 import io.kvorum.node.ctl.v3.AuthCommands;
 import io.kvorum.node.ctl.v3.CheckCommands;
@@ -45,7 +46,9 @@ final class Commands {
           new Group("Snapshots", SnapshotCommands.ALL),
           new Group("Backups", BackupCommands.ALL),
           new Group("Authentication", AuthCommands.ALL),
-          new Group("Migration", List.of(MigrateCommand.MIGRATE, MirrorCommand.MAKE_MIRROR)),
+          new Group(
+              "Migration",
+              List.of(MigrateCommand.MIGRATE, StandbyCommand.STANDBY, MirrorCommand.MAKE_MIRROR)),
           new Group("Load tests", List.of(CheckCommands.PERFORMANCE, CheckCommands.DATA_SCALE)),
           new Group(
               "Other",

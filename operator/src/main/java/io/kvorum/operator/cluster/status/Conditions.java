@@ -124,7 +124,7 @@ final class Conditions {
         .or(() ->
             TlsRotationRules.progress(observed.certificates())
                 .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)))
-        .or(() -> Optional.ofNullable(cluster.result().auth()))
+        .or(() -> cluster.result().unfinished())
         .or(this::unreadyPod)
         .or(stalls::expandingVolume)
         .or(() -> hasMetThisSpec() ? Optional.empty() : progressing());
@@ -206,6 +206,7 @@ final class Conditions {
       case BOOTSTRAP_CLUSTER -> Reason.FORMING;
       case ADOPT_VOLUMES -> Reason.ADOPTING_VOLUMES;
       case RECOVER_QUORUM -> Reason.RECOVERING;
+      case RESTORE_CLUSTER -> Reason.RESTORING;
       case ADD_MEMBER -> Reason.ADDING_MEMBER;
       case REMOVE_MEMBER -> Reason.REMOVING_MEMBER;
       case REPLACE_MEMBER -> Reason.REPLACING_MEMBER;
@@ -241,7 +242,12 @@ final class Conditions {
           ConditionType.AVAILABLE,
           refusal.isEmpty(),
           refusal.orElse(
-              new Finding(Reason.QUORUM_AVAILABLE, "the cluster is serving reads and writes")));
+              cluster.result().standby() != null
+                  ? new Finding(
+                      Reason.STANDBY,
+                      "the cluster is serving reads; it takes no writes until its cut-over")
+                  : new Finding(
+                      Reason.QUORUM_AVAILABLE, "the cluster is serving reads and writes")));
     }
   }
 
@@ -291,7 +297,7 @@ final class Conditions {
           ConditionType.DATA_LOSS_POSSIBLE,
           false,
           asExpected("the operator knows of no recovery from a lost quorum"));
-    } else if (recovery.stage() == RecoveryRecord.Stage.ACKNOWLEDGED) {
+    } else if (recovery.stage() == RecoveryRecord.Stage.ACKNOWLEDGED || recovery.inPlace()) {
       list.add(
           ConditionType.DATA_LOSS_POSSIBLE,
           false,

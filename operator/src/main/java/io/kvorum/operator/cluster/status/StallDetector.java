@@ -18,6 +18,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 
 /// Finds the problem that the operator cannot fix by itself, for the `Stalled` condition.
 final class StallDetector {
@@ -44,6 +45,7 @@ final class StallDetector {
         .quotaTooSmall()
         .or(this::refusal)
         .or(this::volumesOfAnother)
+        .or(this::missingVolume)
         .or(this::lastingCorruption)
         .or(space::stall)
         .or(this::lockedOut)
@@ -51,8 +53,16 @@ final class StallDetector {
         .or(members::blockedContainer)
         .or(this::longWithoutQuorum)
         .or(() ->
-            Optional.ofNullable(cluster.result().auth())
-                .filter(found -> found.reason() != Reason.CONFIGURING_AUTH))
+            cluster
+                .result()
+                .unfinished()
+                .filter(found ->
+                    !Set.of(
+                            Reason.CONFIGURING_AUTH,
+                            Reason.CATCHING_UP,
+                            Reason.SOURCE_COMPACTED,
+                            Reason.JOB_FAILED)
+                        .contains(found.reason())))
         .or(() -> expandingVolume().filter(_ -> hasLasted(ConditionType.READY, "True")));
   }
 
@@ -66,7 +76,7 @@ final class StallDetector {
                 .map(why ->
                     new Finding(
                         Reason.POD_REFUSED,
-                        "the spec would produce an invalid Pod, so existing Pods are left unchanged: "
+                        "no Pod can be made from this spec, so existing Pods are left unchanged: "
                             + why)))
         .or(() ->
             cluster
@@ -92,6 +102,20 @@ final class StallDetector {
         : Optional.empty();
   }
 
+  private Optional<Finding> missingVolume() {
+    return observed.members().stream()
+        .filter(member ->
+            cluster.situation().isUnheard()
+                && member.record().volumeUid() == null
+                && member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Absent _))
+        .findFirst()
+        .map(member ->
+            new Finding(
+                Reason.DATA_LOST,
+                "StoreMember %s has come back without its PersistentVolumeClaim; bring that back too, or delete the StoreCluster and apply it with spec.bootstrap.restore"
+                    .formatted(member.name())));
+  }
+
   Optional<Finding> writesRefused() {
     return corruption().or(space::noSpace);
   }
@@ -113,7 +137,9 @@ final class StallDetector {
       return Optional.empty();
     }
     boolean overdue =
-        cluster.healthyVoters() == cluster.voters() && hasLasted(ConditionType.AVAILABLE, "True");
+        cluster.healthyVoters() == cluster.voters()
+            && hasLasted(ConditionType.AVAILABLE, "True")
+            && !CorruptionRules.isFenced(cluster.situation());
     return CorruptionRules.obstacle(cluster.situation())
         .or(() ->
             Optional.of(

@@ -129,7 +129,8 @@ public final class StatusBuilder {
             ? null
             : new StoreClusterStatus.Replacement(
                 replaced.member(), seconds(replaced.at()), replaced.reason()),
-        record.origin().latestData().orElse(null));
+        record.origin().latestData().orElse(null),
+        cluster.result().standby() == null ? null : cluster.result().standby().status());
   }
 
   /// Bookkeeping steps are not shown.

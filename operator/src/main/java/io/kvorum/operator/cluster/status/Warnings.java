@@ -1,10 +1,13 @@
 package io.kvorum.operator.cluster.status;
 
+import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
+import io.kvorum.crds.StorageSpec;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +24,8 @@ final class Warnings {
             cluster.alarm(),
             cluster.whyUnreachable().map(why -> new Finding(Reason.UNREACHABLE, why)),
             otherCluster(cluster),
+            ignoredBootstrap(cluster),
+            unusedVolumes(cluster),
             SuspensionRules.refusal(settings.desired(), cluster.observed())
                 .map(
                     why -> new Finding(Reason.SUSPENSION_REFUSED, "spec.suspendedMembers: " + why)),
@@ -52,5 +57,37 @@ final class Warnings {
                             .formatted(member.name(), id)))
                 : Stream.empty())
         .findFirst();
+  }
+
+  /// A manifest that may start empty is meant to stay as it is. So is an import, which is followed.
+  private static Optional<Finding> ignoredBootstrap(ClusterHealth cluster) {
+    ClusterSettings settings = cluster.settings();
+    RestoreRecord used = cluster.clusterRecord().origin().restore();
+    boolean isIgnored =
+        settings.restore() != null
+            ? settings.restore().ifEmpty() == BootstrapSpec.IfEmpty.FAIL
+                && (used == null || !used.settings().startsWith(settings.bootstrapHash()))
+            : settings.importFrom() != null && used == null && cluster.result().standby() == null;
+    return isIgnored && cluster.clusterRecord().bootstrapped()
+        ? Optional.of(
+            new Finding(
+                Reason.BOOTSTRAP_IGNORED,
+                "spec.bootstrap has no effect on a cluster that exists; use a StoreOperation of type Restore"))
+        : Optional.empty();
+  }
+
+  /// A backup tool may bring them back after the cluster has started without them.
+  private static Optional<Finding> unusedVolumes(ClusterHealth cluster) {
+    return cluster.observed().leftovers().earlier().volumes().stream()
+        .findFirst()
+        .filter(_ ->
+            cluster.hasQuorum()
+                && cluster.settings().desired().existingVolumes()
+                    != StorageSpec.ExistingVolumes.IGNORE)
+        .map(names ->
+            new Finding(
+                Reason.VOLUMES_EXIST,
+                "PersistentVolumeClaims %s hold data of a previous cluster that this one lacks; use a StoreOperation of type Restore with claimName, or delete them"
+                    .formatted(String.join(", ", names))));
   }
 }

@@ -88,6 +88,20 @@ public record BackupName(
             .formatHex(BackupFile.sha256().digest(text.getBytes(StandardCharsets.UTF_8)), 0, 4);
   }
 
+  /// The name that it would have after so many other backups.
+  public BackupName shifted(long offset) {
+    return new BackupName(
+        sequence + offset,
+        kind,
+        afterRevision,
+        revision,
+        time,
+        chain == NO_CHAIN ? chain : chain + offset,
+        sizeBytes,
+        ownerTag,
+        idTag);
+  }
+
   public boolean isFull() {
     return kind != Kind.DELTA;
   }

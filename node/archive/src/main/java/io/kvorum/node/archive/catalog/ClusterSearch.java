@@ -22,7 +22,7 @@ public final class ClusterSearch {
 
   /// Returns a catalog with at least one backup.
   ///
-  /// @param clusterId empty for the only cluster there is
+  /// @param clusterId empty for the only cluster that no other has succeeded
   public static Catalog find(Destination destination, String clusterId) {
     if (!clusterId.isEmpty()) {
       Catalog catalog = new ClusterFolder(destination, clusterId).list();
@@ -38,8 +38,9 @@ public final class ClusterSearch {
                   + " the cluster's ID")
               .formatted(destination.uri("")));
     }
-    if (clusterId.isEmpty() && found.size() == 1) {
-      return requireManifest(found.getFirst());
+    List<Catalog> heads = new Ancestry(found).heads();
+    if (clusterId.isEmpty() && heads.size() == 1) {
+      return requireManifest(heads.getFirst());
     }
     throw new ArchiveException(
         clusterId.isEmpty() ? Reason.AMBIGUOUS_CLUSTER : Reason.NO_BACKUP,
@@ -72,7 +73,7 @@ public final class ClusterSearch {
                 catalog.folder().uri(full.dataObject())));
   }
 
-  private static List<Catalog> all(Destination destination) {
+  static List<Catalog> all(Destination destination) {
     var byCluster = new TreeMap<String, List<StoredObject>>();
     for (StoredObject object : destination.list("")) {
       String first = object.name().substring(0, Math.max(0, object.name().indexOf('/')));
@@ -94,7 +95,7 @@ public final class ClusterSearch {
         .collect(Collectors.joining(", ", "", found.size() > MAX_CLUSTERS_SHOWN ? ", ..." : ""));
   }
 
-  private static Instant newestTime(Catalog catalog) {
+  public static Instant newestTime(Catalog catalog) {
     return newest(catalog).orElseThrow().time();
   }
 }

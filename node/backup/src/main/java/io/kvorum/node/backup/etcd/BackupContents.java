@@ -3,6 +3,7 @@ package io.kvorum.node.backup.etcd;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.core.kv.apply.HistoryImport;
+import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.read.HistoryWalk;
@@ -12,7 +13,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -126,6 +129,13 @@ public final class BackupContents {
             .map(value -> AccountRows.user(value, revision))
             .toList(),
         values(EtcdBuckets.AUTH_ROLES).stream().map(AccountRows::role).toList());
+  }
+
+  /// The hash of each user's password; empty for a user without one.
+  public Map<String, String> passwordHashes() {
+    return values(EtcdBuckets.AUTH_USERS).stream()
+        .map(value -> AccountRows.user(value, 1))
+        .collect(Collectors.toMap(User::name, User::passwordHash));
   }
 
   /// The scheduled and the finished compact revision; -1 if there is none.

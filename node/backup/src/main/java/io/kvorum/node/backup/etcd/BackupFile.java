@@ -1,15 +1,22 @@
 package io.kvorum.node.backup.etcd;
 
+import io.kvorum.node.backup.bolt.BoltBucket;
 import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.backup.bolt.BoltImage;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
 
 /// A backup on disk: a bbolt database followed by its SHA-256. A file copied from etcd's data
 /// directory has no hash.
@@ -36,6 +43,24 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
     long size = channel.size();
     boolean hashed = endsWithHash(size);
     return new BackupFile(channel, hashed ? size - HASH_BYTES : size, hashed);
+  }
+
+  /// Writes the backup of a store that has never been written to.
+  public static void writeEmpty(Path path) throws IOException {
+    var image = new ByteArrayOutputStream();
+    BoltImage.layOut(List.of(BoltBucket.of(EtcdBuckets.KEY, Map.of())))
+        .writeTo((bytes, length) -> image.write(bytes, 0, length));
+    Files.write(path, image.toByteArray());
+    addHash(path);
+  }
+
+  /// Makes a backup of a copy of etcd's database.
+  public static void addHash(Path path) throws IOException {
+    try (BackupFile file = open(path)) {
+      if (!file.hashed) {
+        Files.write(path, file.hash(), StandardOpenOption.APPEND);
+      }
+    }
   }
 
   /// Whether a backup of this size has a hash after its database.

@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -67,6 +68,9 @@ public final class Lessor {
   private long lastTick;
   private volatile boolean unsure;
 
+  /// The leases of a standby end only when those of its source have.
+  private volatile boolean standby;
+
   /// The term this member was elected in; 0 while it does not lead.
   private volatile long electedTerm;
 
@@ -79,6 +83,7 @@ public final class Lessor {
     this.settings = settings;
     this.lastTick = nowNanos;
     this.appliedTerm = view.appliedTerm();
+    standby = view.archive().standby().closed();
     view.leases().forEach(lease -> granted(lease, nowNanos));
   }
 
@@ -102,6 +107,7 @@ public final class Lessor {
     for (Outcome outcome : applied.outcomes()) {
       switch (outcome) {
         case Outcome.LeaseGranted(_, Lease lease) -> granted(lease, nowNanos);
+        case Outcome.StandbySet(_, Standby now) -> followStandby(now, nowNanos);
         case Outcome.LeaseRevoked(_, long id, _) -> revoked(id);
         case Outcome.LeaseCheckpointed(_, List<Lease> leases) ->
             leases.forEach(this::checkpointApplied);
@@ -109,6 +115,20 @@ public final class Lessor {
       }
     }
     reached(applied.view(), nowNanos);
+  }
+
+  /// When a standby opens, all clocks restart.
+  private void followStandby(Standby now, long nowNanos) {
+    synchronized (monitor) {
+      if (standby && !now.closed() && leadingTerm != 0) {
+        begin(nowNanos);
+      }
+      standby = now.closed();
+    }
+  }
+
+  public boolean isStandby() {
+    return standby;
   }
 
   private void reached(ReadView view, long now) {
@@ -154,6 +174,7 @@ public final class Lessor {
       }
     }
     gone.forEach(this::revoked);
+    followStandby(view.archive().standby(), nowNanos);
     reached(view, nowNanos);
   }
 
@@ -229,7 +250,7 @@ public final class Lessor {
     long late = nowNanos - lastTick - TICK_NANOS;
     lastTick = nowNanos;
     long term = leadingTerm;
-    if (term == 0) {
+    if (term == 0 || standby) {
       unscheduled.clear();
       return new Tick.Idle();
     }

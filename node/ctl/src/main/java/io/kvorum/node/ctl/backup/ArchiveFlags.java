@@ -37,6 +37,7 @@ record ArchiveFlags(FlagValues values) {
       List.of(
           WORK_DIR,
           FlagSpec.text("owner", "", "claim the cluster's folder; other owners are refused"),
+          FlagSpec.list("ancestors", "", "the IDs of the clusters that this one was restored from"),
           FlagSpec.toggle("take-over", "with --owner: replace the folder's owner"),
           FlagSpec.text("id", "", "if a run with this ID has finished, only report its backup"),
           FlagSpec.number(

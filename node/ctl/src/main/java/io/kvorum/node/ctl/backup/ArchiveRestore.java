@@ -6,7 +6,10 @@ import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.ctl.migrate.SecondClusterFlags;
 import io.kvorum.node.ctl.snapshot.SnapshotCommands;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +23,9 @@ final class ArchiveRestore {
       Stream.of(
               SnapshotCommands.RESTORE_FLAGS,
               List.of(
+                  FlagSpec.number(
+                      "bump-from",
+                      "with --bump-revision: count from this revision if it is higher"),
                   FlagSpec.toggle(
                       "if-missing",
                       "succeed if this member is restored already; redo an unfinished restore")))
@@ -39,7 +45,22 @@ final class ArchiveRestore {
               FlagSpec.toggle("from-data-dir", "SOURCE is the data directory of a stopped member"),
               FlagSpec.text("expect-cluster-id", "", "with --from-data-dir: refuse other clusters"),
               FlagSpec.text("save-to", "", "with --from-data-dir: first save it in this archive"),
+              FlagSpec.toggle(
+                  "from-store", "SOURCE is the endpoints of a running store; creates a standby"),
+              FlagSpec.number("max-bytes", "with --from-store: refuse a larger store"),
+              FlagSpec.toggle(
+                  "or-empty", "create an empty store if the archive was read and is empty"),
+              FlagSpec.text(
+                  "save-first",
+                  "",
+                  "first add a full or delta backup of --endpoints to the archive"),
+              FlagSpec.text("owner", "", "with --save-first: the owner of that backup"),
+              FlagSpec.text(
+                  "for-etcd",
+                  "",
+                  "also save DATA-DIR.db for etcdutl, and move this directory aside"),
               ArchiveFlags.WORK_DIR)
+          .withFlags(SecondClusterFlags.accessFlags("source-", "the source"))
           .withFlags(PASSED_ON)
           .withFlags(ArchiveFlags.COMMON)
           .withDetails(
@@ -57,11 +78,14 @@ final class ArchiveRestore {
 
   private ArchiveRestore() {}
 
-  private static ArchiveReport restore(ArchiveRun run) {
+  private static ArchiveReport restore(ArchiveRun run) throws IOException {
     var report = new ArchiveReport();
     try (RestoreSource source = RestoreSource.of(run)) {
       JsonObject restored = alreadyRestored(run).orElse(null);
       if (restored == null) {
+        if (run.flags().values().isSet("save-first")) {
+          BackupCommands.saveFirst(run, run.flags().values().text("save-first").equals("delta"));
+        }
         long beganNanos = System.nanoTime();
         restored = restoreFile(run, source.fetch(report), source);
         long millis = Duration.ofNanos(System.nanoTime() - beganNanos).toMillis();
@@ -69,7 +93,10 @@ final class ArchiveRestore {
       } else {
         describeAgain(run, source, restored, report);
       }
-      long revision = sourceRevision(run, restored);
+      long revision = restored.get("backupRevision").getAsLong();
+      if (run.flags().values().isSet("for-etcd")) {
+        prepareForEtcd(run);
+      }
       report.put("revision", revision);
       report.put("clusterID", restored.get("clusterID").getAsString());
       report.put("keys", restored.get("keys").getAsLong());
@@ -102,7 +129,8 @@ final class ArchiveRestore {
   private static JsonObject restoreFile(ArchiveRun run, Path file, RestoreSource source) {
     run.progress("restoring");
     try {
-      return new MemberProgram(run).call(PASSED_ON, "restore-snapshot", file.toString());
+      return new MemberProgram(run)
+          .call(PASSED_ON, "restore-snapshot", file.toString(), "--standby=" + source.isStandby());
     } catch (ArchiveException e) {
       throw e.reason() == Reason.DAMAGED
           ? new ArchiveException(Reason.DAMAGED, e.text().replace(file.toString(), source.uri()), e)
@@ -115,13 +143,19 @@ final class ArchiveRestore {
       ArchiveRun run, RestoreSource source, JsonObject restored, ArchiveReport report) {
     report.say("The data directory holds this restore already.");
     try {
-      source.describe(sourceRevision(run, restored), report);
+      source.describe(restored.get("backupRevision").getAsLong(), report);
     } catch (ArchiveException | DestinationException e) {
       report.warn(List.of("the source cannot be read any more: " + e.getMessage()));
     }
   }
 
-  private static long sourceRevision(ArchiveRun run, JsonObject restored) {
-    return restored.get("revision").getAsLong() - run.flags().count("bump-revision");
+  /// etcdutl refuses a directory that exists, such as that of an interrupted run.
+  private static void prepareForEtcd(ArchiveRun run) throws IOException {
+    String data = run.flags().values().text("data-dir");
+    new MemberProgram(run).save(Path.of(data), Path.of(data + ".db"));
+    Path target = Path.of(run.flags().values().text("for-etcd"));
+    if (Files.exists(target)) {
+      Files.move(target, Path.of(target + "." + System.currentTimeMillis()));
+    }
   }
 }

@@ -1,11 +1,17 @@
 package io.kvorum.node.ctl.backup;
 
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.catalog.Ancestry;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
+import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.catalog.ClusterSearch;
 import io.kvorum.node.archive.destination.Destination;
+import io.kvorum.node.archive.destination.DestinationException;
+import io.kvorum.node.archive.retention.AncestorPruner;
+import io.kvorum.node.archive.retention.RetentionPolicy;
 import io.kvorum.node.archive.save.Archiver;
 import io.kvorum.node.archive.save.BackupOutcome;
 import io.kvorum.node.archive.save.BackupRequest;
@@ -14,6 +20,7 @@ import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import java.io.IOException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Function;
@@ -107,9 +114,56 @@ public final class BackupCommands {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run.invocation())) {
       run.progress("listing " + destination.uri(""));
-      return report(
+      BackupOutcome outcome =
           work.apply(
-              new Archiver(destination, store, run.work(), InstantSource.system(), run::progress)));
+              new Archiver(destination, store, run.work(), InstantSource.system(), run::progress));
+      ArchiveReport report = report(outcome);
+      if (outcome.backup().backup().isFull()) {
+        followAncestry(
+            run,
+            new ClusterFolder(destination, store.origin().clusterID()),
+            outcome.backup().backup().time(),
+            report);
+      }
+      return report;
+    }
+  }
+
+  private static void followAncestry(
+      ArchiveRun run, ClusterFolder folder, Instant time, ArchiveReport report) {
+    BackupRequest request = run.flags().request(0);
+    Ancestry.note(
+        folder,
+        run.flags().values().list("ancestors").stream()
+            .filter(id -> id.matches("[0-9a-f]{1,16}"))
+            .toList(),
+        time);
+    try {
+      AncestorPruner.prune(
+              Ancestry.of(folder.destination()).clusters(),
+              folder.clusterId(),
+              request.retention(),
+              request.labels().owner())
+          .ifPresent(warning -> report.warn(List.of(warning)));
+    } catch (ArchiveException | DestinationException e) {
+      report.warn(List.of("retention did not finish for earlier clusters: " + e.getMessage()));
+    }
+  }
+
+  /// Saves the present state of the store that a restore replaces.
+  static void saveFirst(ArchiveRun run, boolean delta) throws IOException {
+    var request =
+        new BackupRequest(
+            new BackupManifest.Labels(run.flags().values().text("owner"), ""),
+            false,
+            0,
+            BackupRequest.DELTA_BYTES,
+            RetentionPolicy.KEEP_ALL);
+    try (Destination destination = run.flags().open(run.uri());
+        RemoteMember store = FollowerChoice.choose(run.invocation())) {
+      var archiver =
+          new Archiver(destination, store, run.work(), InstantSource.system(), run::progress);
+      var _ = delta ? archiver.saveChanges(request) : archiver.saveFull(request);
     }
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.node.ctl.backup;
 import com.google.gson.JsonObject;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.Ancestry;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
@@ -14,7 +15,10 @@ import io.kvorum.node.archive.restore.ChainTarget;
 import io.kvorum.node.archive.restore.RestorePoint;
 import io.kvorum.node.archive.restore.Retrieval;
 import io.kvorum.node.archive.save.SurvivorCopy;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagValues;
+import io.kvorum.node.ctl.migrate.ImportSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -23,6 +27,8 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /// Where a restore gets its file from.
 sealed interface RestoreSource extends AutoCloseable {
@@ -41,9 +47,18 @@ sealed interface RestoreSource extends AutoCloseable {
   @Override
   default void close() {}
 
+  /// Whether the restored store must wait for a cut-over.
+  default boolean isStandby() {
+    return false;
+  }
+
   /// Tells by the flags and the address what the source is.
   static RestoreSource of(ArchiveRun run) {
     String source = run.uri();
+    if (run.flags().values().on("from-store")) {
+      refuse(run, ARCHIVE_FLAGS, "an archive, not a running store");
+      return new FromStore(run);
+    }
     if (run.flags().values().on("from-data-dir")) {
       refuse(run, ARCHIVE_FLAGS, "an archive, not a data directory");
       return new FromDataDirectory(run, local(source));
@@ -107,6 +122,11 @@ sealed interface RestoreSource extends AutoCloseable {
 
     @Override
     public Path fetch(ArchiveReport report) {
+      if (run.flags().values().on("or-empty")
+          && destination.list("").stream()
+              .noneMatch(object -> object.name().matches(".*(/(full|delta|manifests)/.*|\\.db)"))) {
+        return fetchEmpty(report);
+      }
       Catalog catalog;
       try {
         catalog = catalog();
@@ -132,6 +152,17 @@ sealed interface RestoreSource extends AutoCloseable {
       put(report, catalog, last, target.time());
     }
 
+    private Path fetchEmpty(ArchiveReport report) {
+      Path file = run.work().newPath("empty.db");
+      try {
+        BackupFile.writeEmpty(file);
+      } catch (IOException e) {
+        throw ArchiveException.of(file, e);
+      }
+      report.put("uri", "nothing: " + uri() + " was empty");
+      return file;
+    }
+
     /// An object's name need not end in `.db`, so it is tried if there is no archive.
     private Path fetchObject(ArchiveException noArchive, ArchiveReport report) {
       if (noArchive.reason() != Reason.NO_BACKUP
@@ -154,6 +185,13 @@ sealed interface RestoreSource extends AutoCloseable {
 
     private static void put(ArchiveReport report, Catalog catalog, BackupName last, Instant time) {
       report.put("sourceClusterID", catalog.folder().clusterId());
+      report.put(
+          "ancestors",
+          Ancestry.noted(catalog).entrySet().stream()
+              .sorted(Map.Entry.<String, Instant>comparingByValue().reversed())
+              .map(Map.Entry::getKey)
+              .limit(16)
+              .collect(Collectors.joining(",")));
       report.put("uri", catalog.folder().uri(last.dataObject()));
       report.put("time", time.toString());
     }
@@ -219,6 +257,7 @@ sealed interface RestoreSource extends AutoCloseable {
 
   /// The data directory of a member that does not run.
   record FromDataDirectory(ArchiveRun run, Path directory) implements RestoreSource {
+    private static final String ETCD_DATABASE = "member/snap/db";
 
     @Override
     public String uri() {
@@ -229,7 +268,10 @@ sealed interface RestoreSource extends AutoCloseable {
     public Path fetch(ArchiveReport report) {
       String expected = run.flags().clusterId("expect-cluster-id");
       Path file = run.work().newPath("survivor.db");
-      JsonObject saved = new MemberProgram(run).saveSnapshot(directory, file);
+      JsonObject saved =
+          isOfEtcd()
+              ? copyOfEtcd(file, expected)
+              : new MemberProgram(run).saveSnapshot(directory, file);
       String clusterId = saved.get("clusterID").getAsString();
       if (!expected.isEmpty() && !expected.equals(clusterId)) {
         throw ArchiveFlags.invalid(
@@ -257,10 +299,71 @@ sealed interface RestoreSource extends AutoCloseable {
       put(report, new MemberProgram(run).inspect(directory));
     }
 
+    private boolean isOfEtcd() {
+      return Files.exists(directory.resolve(ETCD_DATABASE));
+    }
+
+    /// etcd's database does not tell its cluster's ID.
+    private JsonObject copyOfEtcd(Path file, String clusterId) {
+      try {
+        BackupFile.addHash(Files.copy(directory.resolve(ETCD_DATABASE), file));
+        var saved = new JsonObject();
+        saved.addProperty("clusterID", clusterId);
+        saved.addProperty(
+            "sha256", String.valueOf(Files.getLastModifiedTime(directory.resolve(ETCD_DATABASE))));
+        return saved;
+      } catch (IOException e) {
+        throw ArchiveException.of(file, e);
+      }
+    }
+
+    /// The copy of a standby is one too, or both it and its source would take writes.
+    @Override
+    public boolean isStandby() {
+      return !isOfEtcd() && new MemberProgram(run).inspect(directory).has("standby");
+    }
+
     private void put(ArchiveReport report, JsonObject member) {
       report.put("sourceClusterID", member.get("clusterID").getAsString());
       report.put("uri", uri());
       report.put("time", member.has("time") ? member.get("time").getAsString() : "");
+    }
+  }
+
+  /// A running etcd or Kvorum, which is only read.
+  record FromStore(ArchiveRun run) implements RestoreSource {
+    @Override
+    public String uri() {
+      return run.uri();
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      Path file = run.work().newPath("source.db");
+      run.progress("downloading a snapshot of " + uri());
+      try (var source = ImportSource.open(run.invocation())) {
+        source.requireImportable(run.flags().count("max-bytes"));
+        source.download(file);
+      } catch (CtlFailure e) {
+        throw new ArchiveException(
+            ImportSource.isAway(e) ? Reason.SOURCE_UNAVAILABLE : Reason.SOURCE_REFUSED,
+            ImportSource.explain(uri(), e),
+            e);
+      } catch (IOException e) {
+        throw ArchiveException.of(file, e);
+      }
+      describe(0, report);
+      return file;
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      report.put("uri", uri());
+    }
+
+    @Override
+    public boolean isStandby() {
+      return true;
     }
   }
 }

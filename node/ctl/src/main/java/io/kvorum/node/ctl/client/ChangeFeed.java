@@ -101,6 +101,9 @@ public final class ChangeFeed implements AutoCloseable {
         case Delivery.Closed(var from, Status status) -> {
           if (from.equals(stream)) {
             reopen(status);
+            if (System.nanoTime() - end > 0) {
+              return new Update.Idle();
+            }
           }
         }
       }

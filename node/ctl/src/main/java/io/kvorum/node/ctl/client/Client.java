@@ -51,7 +51,7 @@ public final class Client implements AutoCloseable {
   private final Session session;
   private final ChannelFactory transport;
 
-  /// The index of the connection for the next call. The clients of `as` share it.
+  /// The index of the connection for the next call. The clients of `as` and `within` share it.
   private AtomicInteger current = new AtomicInteger();
 
   /// The auth token and the credentials to renew it. All clients of a command share it.
@@ -126,8 +126,10 @@ public final class Client implements AutoCloseable {
 
   /// A client that shares this one's connections, with another timeout for each call.
   public Client within(Duration timeout) {
-    return new Client(
-        settings.withCommandTimeout(timeout), errors, transport, connections, session);
+    var client =
+        new Client(settings.withCommandTimeout(timeout), errors, transport, connections, session);
+    client.current = current;
+    return client;
   }
 
   /// A client for another thread. It shares this client's connections and does not own them.

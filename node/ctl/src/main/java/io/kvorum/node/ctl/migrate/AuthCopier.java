@@ -3,22 +3,32 @@ package io.kvorum.node.ctl.migrate;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.auth.UserAddOptions;
+import io.kvorum.node.proto.etcd.AuthDisableRequest;
+import io.kvorum.node.proto.etcd.AuthEnableRequest;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthRoleGetRequest;
 import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.node.proto.etcd.AuthRoleListRequest;
 import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
+import io.kvorum.node.proto.etcd.AuthStatusRequest;
+import io.kvorum.node.proto.etcd.AuthStatusResponse;
 import io.kvorum.node.proto.etcd.AuthUserAddRequest;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthUserGetRequest;
 import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.AuthUserListRequest;
 import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 
 /// Copies users, roles, permissions and role grants. The API does not return passwords, so a new
 /// user gets a random one.
@@ -68,12 +78,94 @@ final class AuthCopier {
     return new Copied(roles.size(), users.size(), added);
   }
 
+  /// Makes the accounts equal, with their passwords. Only the admin port takes a password's hash.
+  void mirror(Map<String, String> hashes) throws CtlFailure, IOException {
+    boolean enabled = isEnabled(source);
+    if (!enabled) {
+      var _ = target.read(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+    }
+    List<String> known = users(target);
+    for (Map.Entry<String, String> user : hashes.entrySet()) {
+      if (!known.contains(user.getKey())) {
+        var _ =
+            target.write(
+                AuthGrpc.getUserAddMethod(),
+                AuthUserAddRequest.newBuilder()
+                    .setName(user.getKey())
+                    .setHashedPassword(user.getValue())
+                    .setOptions(
+                        UserAddOptions.newBuilder().setNoPassword(user.getValue().isEmpty()))
+                    .build());
+      } else if (!user.getValue().isEmpty()) {
+        var _ =
+            target.read(
+                AuthGrpc.getUserChangePasswordMethod(),
+                AuthUserChangePasswordRequest.newBuilder()
+                    .setName(user.getKey())
+                    .setHashedPassword(user.getValue())
+                    .build());
+      }
+    }
+    var _ = run();
+    List<String> users = users(source);
+    for (String user : known.stream().filter(each -> !users.contains(each)).toList()) {
+      var _ =
+          target.write(
+              AuthGrpc.getUserDeleteMethod(),
+              AuthUserDeleteRequest.newBuilder().setName(user).build());
+    }
+    List<String> roles = roles(source);
+    for (String role : roles(target).stream().filter(each -> !roles.contains(each)).toList()) {
+      var _ =
+          target.write(
+              AuthGrpc.getRoleDeleteMethod(),
+              AuthRoleDeleteRequest.newBuilder().setRole(role).build());
+    }
+    if (enabled) {
+      var _ = target.read(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+    }
+  }
+
+  /// etcd 3.4 has no AuthStatus, but this tells in all releases.
+  private static boolean isEnabled(Client client) throws IOException {
+    try {
+      var _ =
+          client.read(
+              AuthGrpc.getAuthenticateMethod(),
+              AuthenticateRequest.newBuilder().setName("kvorum-probe").build());
+      return true;
+    } catch (CtlFailure e) {
+      return !e.text().equals("etcdserver: authentication is not enabled");
+    }
+  }
+
+  /// A text that changes with the source's accounts. In etcd 3.4 a new password does not show.
+  String version() throws CtlFailure, IOException {
+    try {
+      AuthStatusResponse status =
+          source.read(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
+      return status.getEnabled() + " " + status.getAuthRevision();
+    } catch (CtlFailure e) {
+      if (!e.text().contains("Unimplemented")) {
+        throw e;
+      }
+    }
+    var text = new StringBuilder();
+    for (String user : users(source)) {
+      text.append(user).append(grants(source, user));
+    }
+    for (String role : roles(source)) {
+      text.append(role).append(permissions(source, role));
+    }
+    return text.toString();
+  }
+
   private static List<String> roles(Client client) throws CtlFailure, IOException {
     var request = AuthRoleListRequest.getDefaultInstance();
     return client.read(AuthGrpc.getRoleListMethod(), request).getRolesList();
   }
 
-  private static List<String> users(Client client) throws CtlFailure, IOException {
+  static List<String> users(Client client) throws CtlFailure, IOException {
     var request = AuthUserListRequest.getDefaultInstance();
     return client.read(AuthGrpc.getUserListMethod(), request).getUsersList();
   }

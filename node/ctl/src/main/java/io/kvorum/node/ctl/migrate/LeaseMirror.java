@@ -167,6 +167,16 @@ final class LeaseMirror implements AutoCloseable {
     return true;
   }
 
+  /// Renews only those leases from now on that still have time in the source. False if none has.
+  boolean keepLiving() throws CtlFailure, IOException {
+    for (long id : copies.keySet()) {
+      if (timeToLive(source, id, false).getTTL() <= 0) {
+        copies.remove(id);
+      }
+    }
+    return !copies.isEmpty();
+  }
+
   static Set<Long> list(Client client) throws CtlFailure, IOException {
     var ids = new TreeSet<Long>();
     for (LeaseStatus lease :

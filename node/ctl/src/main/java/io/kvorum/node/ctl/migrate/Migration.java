@@ -117,7 +117,7 @@ final class Migration {
           "the target is at revision %d, ahead of the source at %d: create the target with migrate --data-dir first"
               .formatted(there, here));
     }
-    if (there > 1 && !sameHistory(there)) {
+    if (there > 1 && !sameHistory(source.client(), target.client(), there)) {
       try {
         MigrationVerifier.Result result = compare(there, there);
         if (!result.isEqual()) {
@@ -282,16 +282,17 @@ final class Migration {
             .formatted(
                 options.keepRevisions() ? ", create and mod revisions and versions" : "",
                 result.digest()));
-    if (options.keepRevisions() && sameHistory(at)) {
+    if (options.keepRevisions() && sameHistory(source.client(), target.client(), at)) {
       output.line("verified: HashKV, the hash of the history, is the same in both");
     }
   }
 
   /// Whether both clusters report the same HashKV. Hashes of different releases or compact
   /// revisions are not comparable, so false proves nothing.
-  private boolean sameHistory(long revision) throws ConsoleOutput.Closed {
-    HashKVResponse here = hash(source.client(), revision);
-    HashKVResponse there = hash(target.client(), revision);
+  static boolean sameHistory(Client source, Client target, long revision)
+      throws ConsoleOutput.Closed {
+    HashKVResponse here = hash(source, revision);
+    HashKVResponse there = hash(target, revision);
     return here != null
         && there != null
         && here.getCompactRevision() == there.getCompactRevision()

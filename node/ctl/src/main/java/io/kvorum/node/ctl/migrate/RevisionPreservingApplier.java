@@ -37,6 +37,9 @@ final class RevisionPreservingApplier implements ChangeApplier {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
+  /// A wider revision is often one range deletion, and would be too large key by key.
+  private static final int MAX_UNMERGED = 2_000;
+
   /// A revision in flight.
   private record Step(long revision, TxnPipeline.Sent sent) {}
 
@@ -121,7 +124,7 @@ final class RevisionPreservingApplier implements ChangeApplier {
 
   private List<RequestOp> operations(long revision, List<Event> changes)
       throws CtlFailure, IOException {
-    if (changes.size() <= maxOperations) {
+    if (changes.size() <= Math.min(maxOperations, MAX_UNMERGED)) {
       return changes.stream().map(TxnBatch::replay).toList();
     }
     List<RequestOp> operations = withRanges(changes);

@@ -6,11 +6,14 @@ import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
 /// The flags for a second cluster, such as `--source-cacert` or `--dest-user`.
-final class SecondClusterFlags {
+public final class SecondClusterFlags {
 
   private SecondClusterFlags() {}
 
@@ -24,7 +27,7 @@ final class SecondClusterFlags {
   }
 
   /// Only the TLS and user flags.
-  static List<FlagSpec> accessFlags(String prefix, String whose) {
+  public static List<FlagSpec> accessFlags(String prefix, String whose) {
     return List.of(
         FlagSpec.text(
             prefix + "cacert", "", "verify " + whose + " with these CA certificates (PEM)"),
@@ -36,7 +39,8 @@ final class SecondClusterFlags {
         FlagSpec.toggle(
             prefix + "insecure-skip-tls-verify", "do not verify the certificate of " + whose),
         FlagSpec.text(prefix + "user", "", "name[:password] for " + whose),
-        FlagSpec.text(prefix + "password", "", "password of that user"));
+        FlagSpec.text(prefix + "password", "", "password of that user"),
+        FlagSpec.text(prefix + "password-file", "", "file with that password"));
   }
 
   static CtlConfig settings(Invocation invocation, String prefix) throws CtlFailure {
@@ -44,7 +48,8 @@ final class SecondClusterFlags {
     return settings(invocation, prefix, CtlConfig.endpoints(flags.list(prefix + "endpoints")));
   }
 
-  static CtlConfig settings(Invocation invocation, String prefix, List<ClientEndpoint> endpoints) {
+  static CtlConfig settings(Invocation invocation, String prefix, List<ClientEndpoint> endpoints)
+      throws CtlFailure {
     FlagValues flags = invocation.flags();
     return invocation
         .settings()
@@ -57,7 +62,17 @@ final class SecondClusterFlags {
                 flags.on(prefix + "insecure-skip-tls-verify"),
                 !flags.on(prefix + "insecure-transport"),
                 ""),
-            new CtlConfig.Credentials(
-                flags.text(prefix + "user"), flags.text(prefix + "password")));
+            new CtlConfig.Credentials(flags.text(prefix + "user"), password(flags, prefix)));
+  }
+
+  private static String password(FlagValues flags, String prefix) throws CtlFailure {
+    String file = flags.text(prefix + "password-file");
+    try {
+      return file.isEmpty()
+          ? flags.text(prefix + "password")
+          : Files.readString(Path.of(file)).replaceFirst("\n$", "");
+    } catch (IOException e) {
+      throw CtlFailure.badArguments("cannot read --%spassword-file: %s".formatted(prefix, e));
+    }
   }
 }

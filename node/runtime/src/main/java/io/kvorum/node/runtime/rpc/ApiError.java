@@ -79,6 +79,9 @@ public enum ApiError {
   AWAITING_AUTH(
       Status.Code.UNAVAILABLE,
       "kvorum: the cluster serves no clients until authentication is set up"),
+  STANDBY(
+      Status.Code.FAILED_PRECONDITION,
+      "kvorum: this cluster is a standby, and takes no writes until its cut-over"),
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the response is too large for this member's memory; read the range"

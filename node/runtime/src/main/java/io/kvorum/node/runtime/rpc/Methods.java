@@ -123,6 +123,7 @@ public final class Methods {
         Hold                  ROOT     no   FORWARD
         Holds                 ROOT     no   FORWARD
         Clock                 USER     no   FORWARD
+        Standby               ROOT     no   FORWARD
       kvorum.Tenancy
         Accounts              ROOT     no   FORWARD
         SetTenant             ROOT     no   CLEAR

@@ -6,6 +6,7 @@ import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.runtime.rpc.ApiError;
+import java.util.function.BooleanSupplier;
 
 /// Checks a command against the request size limit and the free space, then proposes it.
 public final class Admission {
@@ -13,6 +14,7 @@ public final class Admission {
   private final RequestIds ids;
   private final int maxRequestBytes;
   private final Space space;
+  private final BooleanSupplier standby;
 
   /// Decides whether and when the store has room for a command.
   public interface Space {
@@ -20,7 +22,9 @@ public final class Admission {
     void whenRoomFor(Command command, UnaryCall<?> call, Runnable proceed);
   }
 
-  public Admission(Backend backend, RequestIds ids, int maxRequestBytes, Space space) {
+  public Admission(
+      Backend backend, RequestIds ids, int maxRequestBytes, Space space, BooleanSupplier standby) {
+    this.standby = standby;
     this.space = space;
     this.backend = backend;
     this.ids = ids;
@@ -35,6 +39,14 @@ public final class Admission {
   /// Proposes the command on behalf of a caller, or rejects it. Permissions are checked when the
   /// command is applied.
   public void propose(Command command, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
+    // A store never becomes a standby, so one that is open here is open when this is applied.
+    if (isStandby()
+        && !(command instanceof Command.AlarmRequest)
+        && !(credentials.caller() instanceof ClientIdentity.Known(Identity caller)
+            && caller.isCluster())) {
+      call.fail(ApiError.STANDBY);
+      return;
+    }
     if (!backend.accounts().enabled()) {
       call.ifAuthBegins = () -> propose(command, credentials, call);
       admit(command, call);
@@ -65,5 +77,9 @@ public final class Admission {
     } else {
       backend.submit(Request.Proposal.of(id, encoded, call));
     }
+  }
+
+  public boolean isStandby() {
+    return standby.getAsBoolean();
   }
 }

@@ -18,7 +18,9 @@ import io.kvorum.node.runtime.tls.TlsReloader;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -26,7 +28,8 @@ import javax.net.ssl.SSLSession;
 /// restore, can lock out whoever runs the cluster.
 ///
 /// A peer's certificate may do everything, as it could on the peer port. The backup password may do
-/// what a backup needs. Nothing else is admitted, even while authentication is disabled.
+/// what a backup or an import needs. Nothing else is admitted, even while authentication is
+/// disabled.
 public final class AdminPort implements ServerInterceptor {
   static final Context.Key<Boolean> ADMITTED = Context.keyWithDefault("admitted", false);
 
@@ -39,13 +42,27 @@ public final class AdminPort implements ServerInterceptor {
           "etcdserverpb.Maintenance/Snapshot",
           "kvorum.Archive/Changes",
           "kvorum.Archive/Hold",
-          "kvorum.Archive/Holds");
+          "kvorum.Archive/Holds",
+          "kvorum.Archive/Standby",
+          "etcdserverpb.Lease/LeaseKeepAlive");
+
+  /// What the follower of an import needs too. It is admitted only while the store is a standby.
+  private static final Pattern FOR_IMPORTS =
+      Pattern.compile("etcdserverpb\\.(KV/Txn|Watch/.*|Lease/.*|Auth/(?!Authenticate).*)");
+
+  private final BooleanSupplier standby;
 
   private final Supplier<String> password;
 
   /// @param passwordFile empty if there is no password
-  public AdminPort(String passwordFile) {
+  public AdminPort(String passwordFile, BooleanSupplier standby) {
+    this.standby = standby;
     password = TlsReloader.ofText(passwordFile);
+  }
+
+  /// Whether the current call has come through this port.
+  static boolean isCurrent() {
+    return ADMITTED.get();
   }
 
   @Override
@@ -53,7 +70,9 @@ public final class AdminPort implements ServerInterceptor {
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     String method = call.getMethodDescriptor().getFullMethodName();
     if (hasCertificate(call)
-        || (FOR_BACKUPS.contains(method) && isPassword(AuthInterceptor.token(headers)))) {
+        || ((FOR_BACKUPS.contains(method)
+                || (standby.getAsBoolean() && FOR_IMPORTS.matcher(method).matches()))
+            && isPassword(AuthInterceptor.token(headers)))) {
       return Contexts.interceptCall(
           Context.current().withValue(ADMITTED, true), call, headers, next);
     }

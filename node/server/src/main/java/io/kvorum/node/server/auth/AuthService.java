@@ -104,6 +104,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         change(client, header -> AuthUserAddResponse.newBuilder().setHeader(header).build());
     if (request.getOptions().getNoPassword()) {
       admission.propose(new AuthCommand.UserAdd(request.getName(), "", true), call);
+    } else if (AdminPort.isCurrent() && !request.getHashedPassword().isEmpty()) {
+      admission.propose(
+          new AuthCommand.UserAdd(request.getName(), request.getHashedPassword(), false), call);
     } else {
       hashed(
           request.getPassword(),
@@ -116,12 +119,19 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   public void userChangePassword(
       AuthUserChangePasswordRequest request,
       StreamObserver<AuthUserChangePasswordResponse> client) {
-    hashed(
-        request.getPassword(),
+    UnaryCall<AuthUserChangePasswordResponse> call =
         change(
             client,
-            header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build()),
-        hash -> new AuthCommand.ChangePassword(request.getName(), hash));
+            header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
+    if (AdminPort.isCurrent() && !request.getHashedPassword().isEmpty()) {
+      admission.propose(
+          new AuthCommand.ChangePassword(request.getName(), request.getHashedPassword()), call);
+    } else {
+      hashed(
+          request.getPassword(),
+          call,
+          hash -> new AuthCommand.ChangePassword(request.getName(), hash));
+    }
   }
 
   /// Proposes a command with a password's hash. Unauthorized callers are rejected before the

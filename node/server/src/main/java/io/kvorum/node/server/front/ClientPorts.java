@@ -142,7 +142,7 @@ public final class ClientPorts implements ClientFront {
                 config.http().v2() ? v2 : null,
                 isRoot));
     for (Listener listener : Listener.of(config.listen().adminUrls())) {
-      var admin = new AdminPort(config.auth().backupPasswordFile());
+      var admin = new AdminPort(config.auth().backupPasswordFile(), status::isStandby);
       ports.listenApart(
           listener,
           new Ports.Content(

@@ -308,4 +308,11 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
       return view.keys() >= 0 ? new Probe.Healthy() : new Probe.Unhealthy("no keys");
     }
   }
+
+  @Override
+  public boolean isStandby() {
+    try (ReadView view = retainView()) {
+      return view.archive().standby().closed();
+    }
+  }
 }

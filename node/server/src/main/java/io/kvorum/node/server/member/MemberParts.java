@@ -298,7 +298,8 @@ final class MemberParts {
             backend,
             config.limits().retention(),
             new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
-    admission = new Admission(backend, ids, config.limits().maxRequestBytes(), space);
+    admission =
+        new Admission(backend, ids, config.limits().maxRequestBytes(), space, lessor::isStandby);
   }
 
   private static MemberRecovery.Recovered recover(

@@ -132,6 +132,9 @@ final class InspectCommands {
         .maybeMember(new MemberId(directory.identity().memberId()))
         .filter(MemberRecord::started)
         .ifPresent(self -> result.addProperty("name", self.attributes().name()));
+    if (view.archive().standby().closed()) {
+      result.addProperty("standby", true);
+    }
     if (directory.isRemoved()) {
       result.addProperty("removed", true);
     }

@@ -10,6 +10,8 @@ import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.store.ArchiveRows;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
@@ -45,6 +47,7 @@ final class Restore {
   ///
   /// @param bumpRevision how many revisions to skip, so that new ones are above any that clients
   ///   saw; all earlier revisions are then compacted, which cancels old watches
+  /// @param bumpFrom the revision that they are added to, if the backup's is lower
   /// @param compact the revision to compact at, or 0
   /// @param leaseGraceSeconds how long no lease expires, regardless of its remaining TTL
   record Options(
@@ -53,8 +56,10 @@ final class Restore {
       Path logDirectory,
       boolean skipHashCheck,
       long bumpRevision,
+      long bumpFrom,
       long compact,
-      long leaseGraceSeconds) {}
+      long leaseGraceSeconds,
+      boolean standby) {}
 
   Restore(Options options, RestoredMember member, ProgressLines progress) {
     this.options = options;
@@ -128,19 +133,29 @@ final class Restore {
     file.addAccounts(filling);
     long revision = Math.max(Math.max(filling.revision(), skippedTo), found.scheduled());
     long compacted = compactRevision(found.scheduled(), revision);
-    long bumped = Math.addExact(revision, options.bumpRevision());
+    // A standby must keep the revisions of its source.
+    long bumped =
+        options.standby()
+            ? revision
+            : Math.addExact(Math.max(revision, options.bumpFrom()), options.bumpRevision());
     long compactRevision = bumped > revision ? bumped : compacted;
 
     var result = new JsonObject();
     result.addProperty("clusterID", Long.toHexString(member.identity().clusterId()));
     result.addProperty("memberID", Long.toHexString(member.identity().memberId()));
     result.addProperty("revision", bumped);
+    result.addProperty("backupRevision", revision);
     if (compactRevision >= 0) {
       result.addProperty("compactRevision", compactRevision);
     }
     result.addProperty("keys", filling.keys());
     result.addProperty("leases", leases.size());
     filling.finish(leases, bumped, new HistoryImport.Compacted(compactRevision, found.finished()));
+    if (options.standby()) {
+      KvStore.Batch batch = store.newBatch();
+      ArchiveRows.putStandby(batch, Standby.NEW);
+      store.write(batch);
+    }
     return result;
   }
 

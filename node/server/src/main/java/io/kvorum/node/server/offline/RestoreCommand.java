@@ -29,6 +29,11 @@ final class RestoreCommand {
       new Option("skip-hash-check", "false", "Accept a file without a valid hash.");
   private static final Option BUMP =
       new Option("bump-revision", "0", "Raise the revision by this amount.");
+  private static final Option BUMP_FROM =
+      new Option(
+          "bump-from", "0", "With --bump-revision: count from this revision if it is higher.");
+  private static final Option STANDBY =
+      new Option("standby", "false", "Take writes only from `ctl standby`, until its cut-over.");
   private static final Option MARK_COMPACTED =
       new Option("mark-compacted", "false", "With --bump-revision: compact all older revisions.");
   private static final Option LEASE_GRACE =
@@ -58,7 +63,9 @@ final class RestoreCommand {
               PEER_URLS,
               SKIP_HASH_CHECK,
               BUMP,
+              BUMP_FROM,
               MARK_COMPACTED,
+              STANDBY,
               LEASE_GRACE,
               COMPACT,
               IF_MISSING,
@@ -114,8 +121,10 @@ final class RestoreCommand {
         arguments.logDirectory(data),
         arguments.isOn(SKIP_HASH_CHECK),
         bump,
+        bump > 0 ? arguments.number(BUMP_FROM) : 0,
         arguments.number(COMPACT),
-        arguments.number(LEASE_GRACE));
+        arguments.number(LEASE_GRACE),
+        arguments.isOn(STANDBY));
   }
 
   private static RestoredMember member(OfflineArguments arguments) {

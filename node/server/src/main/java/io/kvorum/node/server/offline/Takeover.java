@@ -87,7 +87,8 @@ public final class Takeover {
           log + " holds the log of an earlier member: move it away, or choose another --wal-dir");
     }
     var options =
-        new Restore.Options(member.resolve("snap/db"), staging, stagedLog(), true, 0, 0, 0);
+        new Restore.Options(
+            member.resolve("snap/db"), staging, stagedLog(), true, 0, 0, 0, 0, false);
     try (var progress =
         new ProgressLines(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8))) {

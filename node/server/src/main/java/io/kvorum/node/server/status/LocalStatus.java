@@ -74,4 +74,9 @@ public interface LocalStatus {
     /// The read failed.
     record Unhealthy(String reason) implements Probe {}
   }
+
+  /// Whether the store takes writes only from the follower of an import.
+  default boolean isStandby() {
+    return false;
+  }
 }

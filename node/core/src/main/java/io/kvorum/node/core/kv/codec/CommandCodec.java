@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
+import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.model.V2Command;
 import java.util.List;
@@ -81,7 +82,8 @@ public final class CommandCodec {
     NOTE_TIME,
     PLACE_HOLD,
     RELEASE_HOLD,
-    SET_TENANT
+    SET_TENANT,
+    SET_STANDBY
   }
 
   private static final Kind[] KINDS = Kind.values();
@@ -154,6 +156,12 @@ public final class CommandCodec {
           writer.constant(Kind.PLACE_HOLD).text(archive).i64(firstRevision).i64(maxBytes);
       case ArchiveCommand.ReleaseHold(String archive, long upToRevision) ->
           writer.constant(Kind.RELEASE_HOLD).text(archive).i64(upToRevision);
+      case ArchiveCommand.SetStandby(Standby next) ->
+          writer
+              .constant(Kind.SET_STANDBY)
+              .i64(next.version())
+              .u8(next.closed() ? 1 : 0)
+              .bytes(next.note());
       case AuthCommand auth -> AuthCommandCodec.write(writer, auth);
       case V2Command v2 -> V2CommandCodec.write(writer, v2);
     }
@@ -225,6 +233,9 @@ public final class CommandCodec {
       case PLACE_HOLD ->
           new ArchiveCommand.PlaceHold(new Hold(reader.text(), reader.i64(), reader.i64()));
       case RELEASE_HOLD -> new ArchiveCommand.ReleaseHold(reader.text(), reader.i64());
+      case SET_STANDBY ->
+          new ArchiveCommand.SetStandby(
+              new Standby(reader.i64(), reader.u8() == 1, reader.bytes()));
       case ON_BEHALF -> onBehalf(reader);
       case AUTH_ENABLE,
           AUTH_DISABLE,

@@ -74,6 +74,9 @@ public sealed interface Outcome {
   /// A hold was placed, moved or released.
   record HoldsChanged(long revision) implements Success {}
 
+  /// The record after an attempt to replace it.
+  record StandbySet(long revision, Standby standby) implements Success {}
+
   /// Users or roles were changed, or were already as requested.
   record AccountsChanged(long revision) implements Success {}
 

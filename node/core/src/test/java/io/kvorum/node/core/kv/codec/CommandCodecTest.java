@@ -15,6 +15,7 @@ import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.model.V2Command;
@@ -88,6 +89,7 @@ final class CommandCodecTest {
           new ArchiveCommand.NoteTime(new TimeNote(300, 1_000)),
           new ArchiveCommand.PlaceHold(new Hold("a", 300, 4_096)),
           new ArchiveCommand.ReleaseHold("a", 300),
+          new ArchiveCommand.SetStandby(new Standby(3, true, Bytes.EMPTY)),
           new AuthCommand.SetTenant("r", new Tenant(Bytes.utf8("p"), 300)),
           new Command.OnBehalf(new Identity("u", 3, true), new Command.Compact(300)));
 

@@ -1,0 +1,77 @@
+package io.kvorum.suite.kubernetes;
+
+import io.kvorum.suite.charts.KubernetesTools;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Loopback;
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+
+/// A real kube-apiserver, ready to serve.
+final class ApiServerProcess implements AutoCloseable {
+  private static final int API_PORT = 6443;
+  private static final Duration BOUND = TrialCluster.SETTLES;
+  private final Path folder;
+  private final String host = Loopback.next(API_PORT);
+  final Program program;
+
+  /// @param own its folder, whose name is also the prefix of its keys
+  ApiServerProcess(Path own, Map<String, String> secret, String store) throws IOException {
+    folder = Files.createDirectory(own);
+    for (var file : secret.entrySet()) {
+      Files.writeString(own.resolve(file.getKey()), file.getValue());
+    }
+    Files.writeString(own.resolve("tokens"), "secret,admin,1,system:masters");
+    program =
+        Program.command(
+                KubernetesTools.folder().resolve("kube-apiserver").toString(),
+                "--etcd-servers=https://" + store,
+                "--etcd-cafile=ca.crt",
+                "--etcd-certfile=tls.crt",
+                "--etcd-keyfile=tls.key",
+                "--etcd-prefix=/" + own.getFileName(),
+                "--etcd-compaction-interval=0",
+                "--bind-address=" + host,
+                "--advertise-address=" + host,
+                "--endpoint-reconciler-type=none",
+                "--cert-dir=.",
+                "--token-auth-file=tokens",
+                "--service-cluster-ip-range=10.0.0.0/24",
+                "--service-account-issuer=test",
+                "--service-account-key-file=tls.crt",
+                "--service-account-signing-key-file=tls.key")
+            .in(own)
+            .start();
+    try {
+      program.awaitWhileAlive(
+          "it listens", BOUND, () -> program.errors().contains("Serving securely"));
+      Await.until(
+          "it is ready",
+          BOUND,
+          Duration.ofSeconds(1),
+          () -> kubectl("get", "--raw=/readyz").run(BOUND).exitCode() == 0);
+    } catch (AssertionError e) {
+      program.close();
+      throw new AssertionError(program.errors(), e);
+    }
+  }
+
+  Program.Launch kubectl(String... arguments) {
+    return KubernetesTools.kubectl(
+            "--kubeconfig=/dev/null",
+            "--cache-dir=" + folder.resolve("cache"),
+            "--insecure-skip-tls-verify",
+            "--token=secret",
+            "--server=https://" + host + ":" + API_PORT)
+        .with(arguments);
+  }
+
+  @Override
+  public void close() {
+    program.kill();
+    program.close();
+  }
+}

@@ -1,0 +1,252 @@
+package io.kvorum.plugin;
+
+import com.fasterxml.jackson.core.JsonPointer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.kvorum.crds.Api;
+import io.kvorum.operator.model.Naming;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/// Turns the values of Bitnami's etcd chart into manifests. Each value that is carried over is
+/// taken out of them, so what is left at the end is what was not.
+final class ChartConversion {
+  static final YAMLMapper YAML =
+      YAMLMapper.builder()
+          .enable(
+              YAMLGenerator.Feature.MINIMIZE_QUOTES,
+              YAMLGenerator.Feature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS)
+          .build();
+
+  /// Values that have a field of the same meaning in `spec`. A later one wins.
+  private static final List<Map.Entry<String, String>> FIELDS =
+      List.of(
+          Map.entry("/global/storageClass", "/storage/storageClassName"),
+          Map.entry("/global/defaultStorageClass", "/storage/storageClassName"),
+          Map.entry("/persistence/storageClass", "/storage/storageClassName"),
+          Map.entry("/persistence/size", "/storage/size"),
+          Map.entry("/resources", "/resources"),
+          Map.entry("/commonLabels", "/inheritedMetadata/labels"),
+          Map.entry("/commonAnnotations", "/inheritedMetadata/annotations"),
+          Map.entry("/podLabels", "/podTemplate/metadata/labels"),
+          Map.entry("/podAnnotations", "/podTemplate/metadata/annotations"),
+          Map.entry("/nodeSelector", "/podTemplate/spec/nodeSelector"),
+          Map.entry("/tolerations", "/podTemplate/spec/tolerations"),
+          Map.entry("/priorityClassName", "/podTemplate/spec/priorityClassName"),
+          Map.entry("/affinity/nodeAffinity", "/podTemplate/spec/affinity/nodeAffinity"));
+
+  private final ObjectNode values;
+  private final String name;
+  private final String source;
+  private final ObjectNode spec = YAML.createObjectNode();
+  private final List<String> notes = new ArrayList<>();
+
+  ChartConversion(ObjectNode values, String release, String name) {
+    this.values = values;
+    this.name = name;
+    String chart = take("/nameOverride").asText("etcd");
+    source =
+        take("/fullnameOverride").asText(release.contains(chart) ? release : release + "-" + chart);
+    if (source.equals(name)) {
+      throw new PluginException(
+          "the Pods and Services of both would have the same names; choose another --name");
+    }
+  }
+
+  String manifests(String namespace) throws IOException {
+    int replicas = take("/replicaCount").asInt(1);
+    spec.put("replicas", replicas);
+    FIELDS.forEach(field -> set(field.getValue(), take(field.getKey())));
+    if (spec.has("resources")) {
+      notes.add("resources: a member needs at least 256Mi of memory");
+    }
+    variables();
+    compaction();
+    ObjectNode from = spec.withObject("/bootstrap/importFrom");
+    boolean secure = take("/auth/client/secureTransport").asBoolean();
+    // The Service drops the Pods of a fenced source, so it could not be given back.
+    String domain =
+        "%s.%s.svc.%s:%d"
+            .formatted(
+                take("/headlessServiceName").asText(source + "-headless"),
+                namespace,
+                take("/clusterDomain").asText("cluster.local"),
+                take("/containerPorts/client").asInt(Naming.CLIENT_PORT));
+    ArrayNode endpoints = from.putArray("endpoints");
+    for (int pod = 0; pod < replicas; pod++) {
+      endpoints.add("%s://%s-%d.%s".formatted(secure ? "https" : "http", source, pod, domain));
+    }
+    password(from);
+    if (secure) {
+      tls(from);
+    }
+    String objects = YAML.writeValueAsString(object("StoreCluster", name, spec)) + backups();
+    left(values, "");
+    ObjectNode cutOver = YAML.createObjectNode().put("type", "CutOver");
+    cutOver.putObject("clusterRef").put("name", name);
+    List.of("/cutOver/serviceRef", "/cutOver/statefulSetRef")
+        .forEach(path -> cutOver.withObject(path).put("name", source));
+    cutOver.withObject("/cutOver").put("fence", "Alarm");
+    return notes.stream().map(note -> "# " + note + "\n").collect(Collectors.joining())
+        + objects
+        + "\n# When the cluster is Ready, create this to cut over:\n"
+        + YAML.writeValueAsString(object("StoreOperation", name + "-cut-over", cutOver))
+            .replaceAll("(?m)^", "# ");
+  }
+
+  private void variables() {
+    for (JsonNode variable : take("/extraEnvVars")) {
+      String value = variable.path("value").asText();
+      ObjectNode config = spec.withObject("/config");
+      switch (value.isEmpty() ? "" : variable.path("name").asText()) {
+        case "ETCD_QUOTA_BACKEND_BYTES" -> config.put("quotaBackendBytes", value);
+        case "ETCD_HEARTBEAT_INTERVAL" -> config.put("heartbeatInterval", value + "ms");
+        case "ETCD_ELECTION_TIMEOUT" -> config.put("electionTimeout", value + "ms");
+        case "ETCD_MAX_REQUEST_BYTES" ->
+            config.put("maxRequestBytes", variable.path("value").asLong());
+        case "ETCD_MAX_TXN_OPS" -> config.put("maxTxnOps", variable.path("value").asLong());
+        case "ETCD_AUTO_COMPACTION_MODE" -> values.put("autoCompactionMode", value);
+        case "ETCD_AUTO_COMPACTION_RETENTION" -> values.put("autoCompactionRetention", value);
+        default -> notes.add("Not carried over: the variable " + variable.path("name").asText());
+      }
+    }
+  }
+
+  private void compaction() {
+    boolean byRevision = take("/autoCompactionMode").asText().equals("revision");
+    String retention = take("/autoCompactionRetention").asText("0");
+    if (byRevision && retention.matches("[1-9]\\d{0,17}")) {
+      spec.withObject("/config/autoCompaction")
+          .put("mode", "Revision")
+          .put("revisions", Long.parseLong(retention));
+    } else if (!retention.equals("0")) {
+      spec.withObject("/config/autoCompaction")
+          .put("mode", "Periodic")
+          .put("retention", retention.matches("\\d+") ? retention + "h" : retention);
+    }
+  }
+
+  /// The other users come with the data.
+  private void password(ObjectNode from) {
+    boolean allowsNone = take("/auth/rbac/allowNoneAuthentication").asBoolean();
+    if (take("/auth/rbac/create").asBoolean(take("/auth/rbac/enabled").asBoolean(true))) {
+      var _ = take("/auth/rbac/rootPassword");
+      String secret = take("/auth/rbac/existingSecret").asText(source);
+      from.putObject("passwordSecretRef")
+          .put("name", secret)
+          .put("key", take("/auth/rbac/existingSecretPasswordKey").asText("etcd-root-password"));
+      set("/auth/rootPasswordSecretRef", from.path("passwordSecretRef"));
+      notes.add(
+          "Keep the Secret %s when you uninstall the chart: it has root's password."
+              .formatted(secret));
+      if (allowsNone) {
+        notes.add("Remove spec.auth if clients connect without a password today.");
+      }
+    }
+  }
+
+  private void tls(ObjectNode from) {
+    String secret = take("/auth/client/existingSecret").asText("");
+    String certificate = take("/auth/client/certFilename").asText("cert.pem");
+    String key = take("/auth/client/certKeyFilename").asText("key.pem");
+    boolean required = take("/auth/client/enableAuthentication").asBoolean();
+    if (secret.isEmpty()) {
+      notes.add(
+          "The source's CA is in no Secret; put it into one, and set importFrom.caSecretRef.");
+    } else {
+      from.putObject("caSecretRef")
+          .put("name", secret)
+          .put("key", take("/auth/client/caFilename").asText(required ? "ca.crt" : certificate));
+      if (required) {
+        from.putObject("certSecretRef").put("name", secret).put("key", certificate);
+        from.putObject("keySecretRef").put("name", secret).put("key", key);
+      }
+    }
+    spec.withObject("/tls/client")
+        .put("source", "Operator")
+        .put("clientAuth", required ? "Required" : "None")
+        .putArray("extraDNSNames")
+        .add(source);
+    notes.add(
+        "Not carried over: the CA. Before the cut-over, add the names that clients use to extraDNSNames, and either");
+    notes.add(
+        "  give clients the Secret %s-client-app, or set tls.client.source to Secret with a certificate of your CA."
+            .formatted(name));
+  }
+
+  private String backups() throws IOException {
+    if (!take("/disasterRecovery/enabled").asBoolean()) {
+      return "";
+    }
+    ObjectNode schedule =
+        YAML.createObjectNode()
+            .put("schedule", take("/disasterRecovery/cronjob/schedule").asText("*/30 * * * *"));
+    schedule.putObject("clusterRef").put("name", name);
+    schedule
+        .putObject("retention")
+        .put("keepLast", take("/disasterRecovery/cronjob/snapshotHistoryLimit").asInt(1));
+    // The chart's own claim goes with its release.
+    String existing = take("/disasterRecovery/pvc/existingClaim").asText("");
+    schedule
+        .withObject("/destination/volume")
+        .put("claimName", existing.isEmpty() ? name + "-backups" : existing)
+        .put("subPath", name);
+    ObjectNode claim = YAML.createObjectNode();
+    claim.putArray("accessModes").add("ReadWriteOnce");
+    claim
+        .withObject("/resources/requests")
+        .put("storage", take("/disasterRecovery/pvc/size").asText("2Gi"));
+    if (take("/disasterRecovery/pvc/storageClassName") instanceof TextNode storageClass) {
+      claim.set("storageClassName", storageClass);
+    }
+    return (existing.isEmpty()
+            ? YAML.writeValueAsString(
+                object("PersistentVolumeClaim", name + "-backups", claim).put("apiVersion", "v1"))
+            : "")
+        + YAML.writeValueAsString(object("StoreBackupSchedule", name, schedule));
+  }
+
+  private static ObjectNode object(String kind, String name, ObjectNode spec) {
+    ObjectNode object =
+        YAML.createObjectNode().put("apiVersion", Api.GROUP + "/" + Api.VERSION).put("kind", kind);
+    object.putObject("metadata").put("name", name);
+    return object.set("spec", spec);
+  }
+
+  /// Takes a value out. One that is empty counts as missing, as in the chart.
+  private JsonNode take(String path) {
+    JsonPointer pointer = JsonPointer.compile(path);
+    JsonNode value = values.at(pointer);
+    if (values.at(pointer.head()) instanceof ObjectNode parent) {
+      parent.remove(pointer.last().getMatchingProperty());
+    }
+    return isEmpty(value) ? values.missingNode() : value;
+  }
+
+  private static boolean isEmpty(JsonNode value) {
+    return value.isNull() || (value.isContainerNode() ? value.isEmpty() : value.asText().isEmpty());
+  }
+
+  private void set(String path, JsonNode value) {
+    JsonPointer pointer = JsonPointer.compile(path);
+    if (!value.isMissingNode()) {
+      spec.withObject(pointer.head()).set(pointer.last().getMatchingProperty(), value);
+    }
+  }
+
+  /// Only the names are listed, because a value may be a secret.
+  private void left(JsonNode value, String path) {
+    if (value.isObject()) {
+      value.properties().forEach(field -> left(field.getValue(), path + "." + field.getKey()));
+    } else if (!isEmpty(value)) {
+      notes.add("Not carried over: " + path.substring(1));
+    }
+  }
+}
