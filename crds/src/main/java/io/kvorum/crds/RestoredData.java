@@ -37,6 +37,6 @@ public record RestoredData(
   }
 
   public Stream<String> lineage() {
-    return Stream.ofNullable(ancestors).flatMap(List::stream);
+    return ancestors == null ? Stream.empty() : ancestors.stream();
   }
 }

@@ -4,14 +4,12 @@ import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.Reason;
-import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster as a source of backups.
@@ -51,7 +49,7 @@ public record BackupSource(
         members,
         !settings.runsEtcd(),
         obstacle(settings, status, members),
-        Stream.ofNullable(status.restoredFrom()).flatMap(RestoredData::lineage).toList());
+        status.restoredFrom() == null ? List.of() : status.restoredFrom().lineage().toList());
   }
 
   private static @Nullable Finding obstacle(

@@ -185,9 +185,8 @@ public final class VolumeJobs {
     StoreOperationSpec spec =
         operation == null ? null : Defaults.apply(operation.getSpec(), StoreOperationSpec.class);
     if (spec != null && spec.restore() != null) {
-      return conflict(spec)
-          .orElseGet(
-              () -> spec.restore().reimport() ? importFrom() : inPlace(step, spec.restore()));
+      StoreOperationSpec.Restore asked = spec.restore();
+      return conflict(spec).orElseGet(() -> asked.reimport() ? importFrom() : inPlace(step, asked));
     }
     return spec == null || spec.recoverQuorum() == null
         ? new Draft.Impossible("StoreOperation " + step.request() + " no longer exists")

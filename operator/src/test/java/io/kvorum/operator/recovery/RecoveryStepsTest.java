@@ -80,8 +80,8 @@ final class RecoveryStepsTest {
         .isEqualTo(
             "restore s3://old/prod --revision=7 --bump-revision=100 --mark-compacted=true"
                 + " --cluster-id=a1 --data-dir=/var/lib/kvorum/data --work-dir=/var/lib/kvorum-work"
-                + " --name=demo-1 --initial-cluster=demo-1=https://p"
-                + " --initial-advertise-peer-urls=https://p --initial-cluster-token=demo-7b1e0a52"
+                + " --initial-advertise-peer-urls=https://p --initial-cluster=demo-1=https://p"
+                + " --initial-cluster-token=demo-7b1e0a52 --name=demo-1"
                 + " --if-missing=true --result-file=/dev/termination-log");
   }
 

@@ -19,11 +19,11 @@ import picocli.CommandLine.Option;
       "Puts the load of a Kubernetes cluster on Kvorum and etcd.",
       "",
       "Three API servers renew Leases, update Nodes, replace Pods, record events, watch, list"
-          + " and compact. Each system gets a new cluster of three members with TLS. A trial"
+          + " and compact. Each system gets a new cluster with TLS. A trial"
           + " passes if 99 of 100 writes take less than a second and no watch lags more.",
       "",
       "  bench kubernetes --nodes 5000",
-      "  bench kubernetes --find          several minutes for each system"
+      "  bench kubernetes --find          half an hour for each system and size"
     })
 public final class KubernetesCommand implements Callable<Integer> {
 
@@ -45,6 +45,21 @@ public final class KubernetesCommand implements Callable<Integer> {
   @Option(names = "--warm-up", paramLabel = "SECONDS", description = "Load before the first trial.")
   double warmUpSeconds = 120;
 
+  @Option(
+      names = "--confirm",
+      paramLabel = "SECONDS",
+      description =
+          "Length of the trial that confirms a search. One over 600 s has two real compactions.")
+  double confirmSeconds = 690;
+
+  @Option(
+      names = "--members",
+      split = ",",
+      paramLabel = "N",
+      description =
+          "Cluster sizes. One member alone shows what each could do on a machine of its own.")
+  List<Integer> members = List.of(3, 1);
+
   @Mixin SystemsOptions systems = new SystemsOptions();
 
   @Option(
@@ -63,12 +78,23 @@ public final class KubernetesCommand implements Callable<Integer> {
   public Integer call() {
     var run =
         new KubernetesRun(
-            nodes, find, LoadPlan.seconds(warmUpSeconds), LoadPlan.seconds(durationSeconds));
-    KubernetesTable table =
-        endpoints.isEmpty()
-            ? run.onSystems(systems.parse(), systems.dataFolder())
-            : run.onEndpoints(endpoints.stream().map(LoadEndpoint::parse).toList(), security);
-    output.print(table::text, table::json);
-    return table.isSound() ? 0 : 1;
+            nodes,
+            find,
+            LoadPlan.seconds(warmUpSeconds),
+            LoadPlan.seconds(durationSeconds),
+            LoadPlan.seconds(confirmSeconds));
+    if (members.stream().anyMatch(size -> size < 1)) {
+      throw new IllegalArgumentException("--members needs 1 or more");
+    }
+    boolean isSound = true;
+    for (int size : endpoints.isEmpty() ? members : members.subList(0, 1)) {
+      KubernetesTable table =
+          endpoints.isEmpty()
+              ? run.onSystems(systems.parse(), size, systems.dataFolder())
+              : run.onEndpoints(endpoints.stream().map(LoadEndpoint::parse).toList(), security);
+      output.print(table::text, table::json);
+      isSound &= table.isSound();
+    }
+    return isSound ? 0 : 1;
   }
 }

@@ -26,6 +26,7 @@ public final class ComparisonOptions {
     LOADED,
     JOIN,
     FAILOVER,
+    ROLL,
     START,
     RETURN,
     MEMORY
@@ -52,6 +53,9 @@ public final class ComparisonOptions {
   @Option(names = "--returning-clients", paramLabel = "N", description = "Clients for 'return'.")
   int returningClients = 2_000;
 
+  @Option(names = "--roll-rate", paramLabel = "N", description = "Puts per second for 'roll'.")
+  int rollRate = 1_000;
+
   @Option(names = "--rounds", paramLabel = "N", description = "Number of rounds.")
   int rounds = 1;
 
@@ -74,7 +78,8 @@ public final class ComparisonOptions {
   int keySpaceSize = 10_000;
 
   void check() {
-    Stream<Integer> counts = Stream.of(loadedKeys, watchers, returningClients, rounds, trials);
+    Stream<Integer> counts =
+        Stream.of(loadedKeys, watchers, returningClients, rollRate, rounds, trials);
     if (Stream.concat(counts, Stream.concat(members.stream(), clients.stream()))
         .anyMatch(count -> count < 1)) {
       throw new IllegalArgumentException("every option that takes N needs 1 or more");

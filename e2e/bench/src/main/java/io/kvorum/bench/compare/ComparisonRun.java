@@ -43,6 +43,7 @@ public final class ComparisonRun {
     plan(Kind.LOADED, List.of(1), RestartCases::loaded);
     plan(Kind.JOIN, List.of(3), RestartCases::join);
     plan(Kind.FAILOVER, List.of(3), FailoverCase::measure);
+    plan(Kind.ROLL, List.of(3), RollCase::measure);
     plan(Kind.RETURN, List.of(1), RestartCases::returningClients);
     plan(Kind.MEMORY, options.members, RequestCases::memory);
   }

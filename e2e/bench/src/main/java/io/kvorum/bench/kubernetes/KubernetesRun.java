@@ -17,30 +17,31 @@ import java.util.Optional;
 /// @param nodes the size of the only trial, or of a search's first
 /// @param find whether to search for the largest size that passes
 /// @param duration the length of each trial
-public record KubernetesRun(int nodes, boolean find, Duration warmUp, Duration duration) {
-
-  private static final int MEMBERS = 3;
+/// @param confirmation the length of the trials that confirm a search
+public record KubernetesRun(
+    int nodes, boolean find, Duration warmUp, Duration duration, Duration confirmation) {
 
   public KubernetesRun {
     if (nodes < 1 || nodes > NodeSearch.MAX_NODES) {
       throw new IllegalArgumentException(
           "--nodes is %d; it must be between 1 and %d".formatted(nodes, NodeSearch.MAX_NODES));
     }
-    if (!duration.isPositive() || warmUp.isNegative()) {
+    if (!duration.isPositive() || !confirmation.isPositive() || warmUp.isNegative()) {
       throw new IllegalArgumentException(
-          "--duration must be more than 0, and --warm-up must not be negative");
+          "--duration and --confirm must be more than 0, and --warm-up must not be negative");
     }
   }
 
   /// Runs on a new cluster of each system in turn, with TLS.
-  public KubernetesTable onSystems(List<SystemUnderTest> systems, Path folder) {
+  public KubernetesTable onSystems(List<SystemUnderTest> systems, int members, Path folder) {
     List<String> versions = systems.stream().map(SystemUnderTest::version).toList();
     var all = new ArrayList<SystemTrials>();
     for (int i = 0; i < systems.size(); i++) {
       SystemUnderTest system = systems.get(i).withTls();
-      String description = "%s, %d members with TLS".formatted(versions.get(i), MEMBERS);
+      String description =
+          "%s, %d member%s with TLS".formatted(versions.get(i), members, members == 1 ? "" : "s");
       ProgressLine.say(system.name() + ": " + description);
-      try (var cluster = new BenchCluster(system, MEMBERS, folder)) {
+      try (var cluster = new BenchCluster(system, members, folder)) {
         all.add(
             new TrialSeries(this, cluster.endpoints(), cluster.security(), Optional.of(cluster))
                 .run(system.name(), description));

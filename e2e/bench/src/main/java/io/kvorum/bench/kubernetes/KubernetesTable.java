@@ -11,7 +11,7 @@ import java.util.Locale;
 public final class KubernetesTable {
 
   /// The wanted ratio of the largest number of nodes to that of the first system.
-  private static final double TARGET_RATIO = 3;
+  private static final double TARGET_RATIO = 4;
 
   /// A thread or a machine that is busier than this has no time to spare.
   private static final double SATURATED_SHARE = 0.85;
@@ -75,7 +75,9 @@ public final class KubernetesTable {
             ? String.format(Locale.ROOT, "%,.0f", trial.residentMegabytes().getAsDouble())
             : "-",
         trial.generatorCores(),
-        result.passed() ? "passed" : ("FAILED " + String.join("; ", result.faults())).strip());
+        result.passed()
+            ? (trial.confirms() ? "confirmed" : "passed")
+            : ("FAILED " + String.join("; ", result.faults())).strip());
   }
 
   static String progress(SystemTrials.Trial trial) {
@@ -94,8 +96,22 @@ public final class KubernetesTable {
     if (settings.find()) {
       lines.add(
           String.format(
-              Locale.ROOT, "Largest: %,d nodes%s", system.largestPassed(), ratio(system)));
+              Locale.ROOT,
+              "Largest that was confirmed: %,d nodes%s",
+              system.largestPassed(),
+              ratio(system)));
     }
+    system.trials().stream()
+        .map(SystemTrials.Trial::result)
+        .filter(result -> result.passed() && result.compactions() > 1)
+        .forEach(result ->
+            lines.add(
+                String.format(
+                    Locale.ROOT,
+                    "At %,d nodes, p99 was %,.1f ms in the minute after a compaction, and %,.1f ms otherwise.",
+                    result.nodes(),
+                    result.writes().compactingP99Millis(),
+                    result.writes().otherP99Millis())));
     lines.addAll(limits(system));
     return lines;
   }
@@ -169,7 +185,7 @@ public final class KubernetesTable {
           all.addObject()
               .put("name", system.name())
               .put("description", system.description())
-              .put("largestPassed", system.largestPassed());
+              .put("largestConfirmed", system.largestPassed());
       limits(system).forEach(node.putArray("limits")::add);
       ArrayNode trials = node.putArray("trials");
       system.trials().forEach(trial -> put(trials.addObject(), trial));
@@ -192,6 +208,8 @@ public final class KubernetesTable {
         .put("generatorCores", trial.generatorCores());
     trial.serverCores().ifPresent(value -> node.put("serverCores", value));
     trial.residentMegabytes().ifPresent(value -> node.put("residentMegabytes", value));
+    node.put("confirms", trial.confirms());
+    result.writes().p99ByPeriod().forEach(node.putArray("p99MillisEvery10Seconds")::add);
     result.shortfalls().forEach(node.putArray("shortfalls")::add);
   }
 }

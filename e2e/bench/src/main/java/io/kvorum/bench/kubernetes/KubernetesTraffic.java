@@ -25,6 +25,7 @@ final class KubernetesTraffic {
   private final Set<RegistryObject> busy = new HashSet<>();
 
   private long begunNanos;
+  private double compactionNanos;
 
   KubernetesTraffic(Connections connections, ObjectPopulation population, TrialTally tally) {
     this.population = population;
@@ -56,6 +57,7 @@ final class KubernetesTraffic {
   /// Starts the clock, and returns the flows of a trial.
   List<RequestFlow> begin(TrialPlan plan) {
     begunNanos = System.nanoTime();
+    compactionNanos = plan.compactionSeconds() * 1e9;
     int nodes = plan.nodes();
     addWrites(
         KubernetesModel.LEASE_RENEWAL_SECONDS / nodes,
@@ -149,7 +151,8 @@ final class KubernetesTraffic {
 
   private void acknowledged(RegistryResource resource, long revision, long dueNanos) {
     long now = System.nanoTime();
-    tally.writeAnswered(now - begunNanos - dueNanos);
+    double rounds = dueNanos / compactionNanos;
+    tally.writeAnswered(dueNanos, now - begunNanos - dueNanos, rounds >= 1 && rounds % 1 < 0.2);
     for (CacheWatch watch : watches) {
       if (watch.resource() == resource && revision != 0) {
         watch.audit().acknowledged(revision, now);

@@ -43,6 +43,11 @@ record NodeSearch(int passed, int failed, int doubtful) {
         : OptionalInt.empty();
   }
 
+  /// The size to confirm after this one has failed a long trial.
+  static int below(int nodes) {
+    return rounded(nodes - nodes / 6);
+  }
+
   private static int rounded(int nodes) {
     return nodes / STEP * STEP;
   }

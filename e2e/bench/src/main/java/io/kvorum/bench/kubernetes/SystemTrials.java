@@ -19,11 +19,17 @@ record SystemTrials(String name, String description, List<Trial> trials, Optiona
       TrialResult result,
       OptionalDouble serverCores,
       OptionalDouble residentMegabytes,
-      double generatorCores) {}
+      double generatorCores,
+      boolean confirms) {
+    Trial confirming() {
+      return new Trial(result, serverCores, residentMegabytes, generatorCores, true);
+    }
+  }
 
-  /// The largest number of nodes that passed, or 0.
+  /// The largest number of nodes that passed a confirming trial, or 0.
   int largestPassed() {
     return trials.stream()
+        .filter(Trial::confirms)
         .map(Trial::result)
         .filter(TrialResult::passed)
         .mapToInt(TrialResult::nodes)
@@ -35,7 +41,7 @@ record SystemTrials(String name, String description, List<Trial> trials, Optiona
   Optional<Trial> smallestFailed() {
     int passed = largestPassed();
     return trials.stream()
-        .filter(trial -> trial.result().nodes() > passed)
+        .filter(trial -> !trial.result().passed() && trial.result().nodes() > passed)
         .min(Comparator.comparingInt(trial -> trial.result().nodes()));
   }
 }

@@ -21,12 +21,16 @@ record TrialResult(
   /// The writes of objects. The percentiles are of those that were answered.
   ///
   /// @param missed those that were late, failed, got no answer or were never sent
+  /// @param compactingP99Millis of the writes in the first fifth of the time between compactions
   record Writes(
       long due,
       long answered,
       long missed,
       double p50Millis,
       double p99Millis,
+      double compactingP99Millis,
+      double otherP99Millis,
+      List<Double> p99ByPeriod,
       List<String> errors) {
 
     double missedShare() {

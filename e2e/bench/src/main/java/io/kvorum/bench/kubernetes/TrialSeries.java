@@ -22,6 +22,8 @@ final class TrialSeries {
   /// A store that is this far behind has failed the trial. Waiting longer only costs time.
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
+  private static final int MAX_CONFIRMATIONS = 6;
+
   private final KubernetesRun settings;
   private final List<LoadEndpoint> endpoints;
   private final SecurityOptions security;
@@ -54,6 +56,13 @@ final class TrialSeries {
         ProgressLine.say("  " + KubernetesTable.progress(trial));
         search = search.after(next.getAsInt(), trial.result().passed());
         next = settings.find() ? search.next() : OptionalInt.empty();
+      }
+      int nodes = settings.find() ? search.passed() : 0;
+      for (int attempt = 0; nodes > 0 && attempt < MAX_CONFIRMATIONS; attempt++) {
+        ProgressLine.say(String.format(Locale.ROOT, "  confirming %,d nodes", nodes));
+        trials.add(measure(nodes, settings.confirmation()).confirming());
+        ProgressLine.say("  " + KubernetesTable.progress(trials.getLast()));
+        nodes = trials.getLast().result().passed() ? 0 : NodeSearch.below(nodes);
       }
       return new SystemTrials(name, description, trials, Optional.empty());
     } catch (IllegalStateException e) {
@@ -96,7 +105,8 @@ final class TrialSeries {
           result,
           ofMembers(members -> (members.cpuSeconds() - servers) / seconds),
           ofMembers(BenchCluster::residentMegabytes),
-          (ServerProcess.ownCpuSeconds() - own) / seconds);
+          (ServerProcess.ownCpuSeconds() - own) / seconds,
+          false);
     }
   }
 

@@ -12,7 +12,12 @@ final class TrialTally {
   /// Error texts can hold ids, so their number is limited.
   private static final int MAX_TEXTS = 10;
 
+  private static final long PERIOD_NANOS = 10_000_000_000L;
+
   private final LatencyHistogram latencies = new LatencyHistogram();
+  private final LatencyHistogram compacting = new LatencyHistogram();
+  private final LatencyHistogram other = new LatencyHistogram();
+  private final SortedMap<Long, LatencyHistogram> periods = new TreeMap<>();
   private final SortedMap<String, Long> writeErrors = new TreeMap<>();
   private final SortedMap<String, Long> failures = new TreeMap<>();
   private final SortedMap<String, Long> faults = new TreeMap<>();
@@ -24,7 +29,9 @@ final class TrialTally {
     openWrites++;
   }
 
-  void writeAnswered(long nanos) {
+  void writeAnswered(long dueNanos, long nanos, boolean whileCompacting) {
+    (whileCompacting ? compacting : other).record(nanos);
+    periods.computeIfAbsent(dueNanos / PERIOD_NANOS, _ -> new LatencyHistogram()).record(nanos);
     openWrites--;
     latencies.record(nanos);
     if (nanos < KubernetesModel.LIMIT_NANOS) {
@@ -75,6 +82,9 @@ final class TrialTally {
         due - timelyWrites,
         latencies.percentileMillis(0.5),
         latencies.percentileMillis(0.99),
+        compacting.percentileMillis(0.99),
+        other.percentileMillis(0.99),
+        periods.values().stream().map(each -> each.percentileMillis(0.99)).toList(),
         texts(writeErrors));
   }
 

@@ -99,8 +99,9 @@ public final class Load {
     }
   }
 
-  private void stop() {
-    stopping = true;
+  /// Sends no further requests. Thread-safe.
+  public void stop() {
+    loop.execute(() -> stopping = true);
   }
 
   private void finishIfLast() {

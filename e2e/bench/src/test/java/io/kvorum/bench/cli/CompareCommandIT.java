@@ -135,10 +135,13 @@ class CompareCommandIT {
 
   @Test
   void threeMembersLoseOneAndGainOne() throws Exception {
-    JsonNode results = compare(SYSTEMS, "--cases=join,failover");
+    JsonNode results = compare(SYSTEMS, "--cases=join,failover,roll");
 
     assertThat(names(results))
         .containsExactly(
-            "50 keys: load", "fourth member caught up", "failover after kill -9 of the leader");
+            "50 keys: load",
+            "fourth member caught up",
+            "failover after kill -9 of the leader",
+            "rolling restart");
   }
 }

@@ -13,17 +13,20 @@ import org.junit.jupiter.api.Test;
 class KubernetesTableTest {
 
   private static final KubernetesRun SEARCH =
-      new KubernetesRun(4_000, true, Duration.ZERO, Duration.ofSeconds(20));
+      new KubernetesRun(
+          4_000, true, Duration.ZERO, Duration.ofSeconds(20), Duration.ofSeconds(690));
 
   private static SystemTrials.Trial trial(
       int nodes, long missed, double lagMillis, double generatorCores, String... faults) {
-    var writes = new TrialResult.Writes(10_000, 10_000, missed, 8, 90, List.of());
+    var writes =
+        new TrialResult.Writes(10_000, 10_000, missed, 8, 90, 100, 80, List.of(), List.of());
     var generator = new TrialResult.Generator(generatorCores, 20);
     return new SystemTrials.Trial(
         new TrialResult(nodes, 20, writes, lagMillis, 1, List.of(), List.of(faults), generator),
         OptionalDouble.of(1.8 - generatorCores),
         OptionalDouble.of(900),
-        generatorCores);
+        generatorCores,
+        false);
   }
 
   private static SystemTrials system(String name, SystemTrials.Trial... trials) {
@@ -36,8 +39,17 @@ class KubernetesTableTest {
         new KubernetesTable(
             SEARCH,
             List.of(
-                system("slow", trial(4_000, 100, 1_000, 0.2), trial(6_000, 101, 5, 0.3)),
-                system("fast", trial(18_000, 0, 3_000, 0.9), trial(12_000, 0, 5, 0.5)),
+                system(
+                    "slow",
+                    trial(4_000, 100, 1_000, 0.2),
+                    trial(6_000, 101, 5, 0.3),
+                    trial(4_000, 0, 5, 0.2).confirming()),
+                system(
+                    "fast",
+                    trial(18_000, 0, 3_000, 0.9),
+                    trial(12_000, 0, 5, 0.5),
+                    trial(12_000, 0, 2_000, 0.5).confirming(),
+                    trial(10_000, 0, 5, 0.5).confirming()),
                 system("wrong", trial(4_000, 0, 5, 0.2, WatchAudit.MISSING)),
                 new SystemTrials("dead", "version 1", List.of(), Optional.of("a member exited"))),
             2);

@@ -73,16 +73,19 @@ class KubernetesTrialIT {
 
   @Test
   void storeWithKeysIsRefused() {
-    var run = new KubernetesRun(NODES, false, Duration.ZERO, Duration.ofSeconds(1));
+    var run =
+        new KubernetesRun(
+            NODES, false, Duration.ZERO, Duration.ofSeconds(1), Duration.ofSeconds(1));
     assertThatThrownBy(() -> run.onEndpoints(cluster.endpoints(), cluster.security()))
         .hasMessageContaining("needs an empty store");
   }
 
   @Test
   void runStartsThreeMembersAndReportsTheirTrial(@TempDir Path folder) {
-    var run = new KubernetesRun(10, false, Duration.ZERO, Duration.ofMillis(200));
+    var run =
+        new KubernetesRun(10, false, Duration.ZERO, Duration.ofMillis(200), Duration.ofSeconds(1));
 
-    KubernetesTable table = run.onSystems(List.of(SystemUnderTest.parse("etcd")), folder);
+    KubernetesTable table = run.onSystems(List.of(SystemUnderTest.parse("etcd")), 3, folder);
 
     assertThat(table.json().at("/systems/0/trials/0/residentMegabytes").asDouble())
         .as(table.text())

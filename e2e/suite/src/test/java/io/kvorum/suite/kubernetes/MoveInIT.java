@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -246,20 +247,16 @@ final class MoveInIT {
   }
 
   private String followerPod() {
-    var found = new String[] {""};
-    Kubernetes.await(
-        "the follower runs",
-        BOUND,
+    Supplier<String> running =
         () ->
-            !(found[0] =
-                    kubernetes.kubectl(
-                        "get",
-                        "pods",
-                        "-l=job-name=new-follow",
-                        "--field-selector=status.phase=Running",
-                        "-o=jsonpath={.items[*].metadata.name}"))
-                .isEmpty());
-    return found[0];
+            kubernetes.kubectl(
+                "get",
+                "pods",
+                "-l=job-name=new-follow",
+                "--field-selector=status.phase=Running",
+                "-o=jsonpath={.items[*].metadata.name}");
+    Kubernetes.await("the follower runs", BOUND, () -> !running.get().isEmpty());
+    return running.get();
   }
 
   private void killFollower() {

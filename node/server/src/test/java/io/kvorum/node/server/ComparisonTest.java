@@ -43,8 +43,8 @@ final class ComparisonTest {
       assertThat(alarms(right))
           .containsExactly(
               AlarmMember.newBuilder().setMemberID(wrong.id).setAlarm(AlarmType.CORRUPT).build());
-      put(right, "k0", "new");
-      assertThat(get(cluster.follower(), "k0")).isEqualTo("new");
+      put(right, "k1", "new");
+      assertThat(get(cluster.follower(), "k1")).isEqualTo("new");
 
       // Once accused, it lets no client in before it has compared.
       wrong.resume();

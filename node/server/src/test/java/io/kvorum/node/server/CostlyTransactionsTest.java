@@ -42,8 +42,7 @@ final class CostlyTransactionsTest {
       List<TxnRequest.Builder> costly =
           List.of(
               reading(_ -> all.toBuilder().setMinModRevision(Long.MAX_VALUE)),
-              reading(_ -> all.toBuilder().setKeysOnly(true).setRevision(KEYS)),
-              reading(_ -> all.toBuilder().setCountOnly(true)),
+              reading(_ -> all.toBuilder().setMinModRevision(Long.MAX_VALUE).setRevision(KEYS)),
               TxnRequest.newBuilder()
                   .addAllCompare(Collections.nCopies(OPERATIONS, exist.build())));
       for (TxnRequest.Builder txn : costly) {
@@ -53,6 +52,11 @@ final class CostlyTransactionsTest {
       assertThat(answer(node, reading(_ -> all.toBuilder()))).contains("the response is too large");
       assertThat(answer(node, writing(reading(_ -> all.toBuilder())))).isEqualTo(TOO_MUCH);
       assertThat(Calls.get(node, "written")).isEmpty();
+
+      // These read no large value.
+      assertThat(answer(node, reading(_ -> all.toBuilder().setKeysOnly(true).setRevision(KEYS))))
+          .isEqualTo("OK");
+      assertThat(answer(node, reading(_ -> all.toBuilder().setCountOnly(true)))).isEqualTo("OK");
 
       TxnRequest.Builder eachOnce =
           reading(i ->

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.snapshot.StateFolder;
@@ -123,17 +123,10 @@ class MemberRecoveryTest {
   /// The row of the state's numbers ends with the feature level and two counts of bytes.
   private void raiseFeatureLevel() throws IOException {
     RocksStore store = RocksStore.open(generation(), StoreSettings.DEFAULT, _ -> {});
-    byte[] row;
-    byte[] key;
-    try (KvStore.Cursor cursor = store.latest().cursor(Space.META, new byte[] {'s'}, null)) {
-      assertThat(cursor.next()).isTrue();
-      key = cursor.key();
-      row = cursor.value();
-    }
-    ByteBuffer.wrap(row)
-        .putInt(row.length - 2 * Long.BYTES - Integer.BYTES, KvStateMachine.MAX_FEATURE_LEVEL + 1);
     KvStore.Batch batch = store.newBatch();
-    batch.put(Space.META, key, row);
+    AppliedState.read(store.latest())
+        .atFeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL + 1)
+        .write(batch);
     store.write(batch);
     store.flush();
     store.close();

@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -61,7 +62,7 @@ final class SmallDiskIT {
       assertThat(write(node, keys)).isEqualTo(NO_SPACE);
       assertThat(keys).isGreaterThan(100);
 
-      assertThat(deleteAll(node)).isEqualTo("OK");
+      assertThat(deleteAll(node, "k")).isEqualTo("OK");
       compact(node);
 
       awaitAlarms(node, 0);
@@ -76,6 +77,7 @@ final class SmallDiskIT {
       for (int key = 0; key < 40; key++) {
         assertThat(write(node, key)).isEqualTo("OK");
       }
+      writeLongKeys(node);
       Await.until(
           "the reserve is made",
           LocalCluster.BOUND,
@@ -85,7 +87,7 @@ final class SmallDiskIT {
 
       assertThat(write(node, 0)).isEqualTo(NO_SPACE);
 
-      assertThat(deleteAll(node)).endsWith(ApiError.DELETION_TOO_LARGE.text());
+      assertThat(deleteAll(node, "s")).endsWith(ApiError.DELETION_TOO_LARGE.text());
       for (int key = 0; key < 5; key++) {
         assertThat(delete(node, "k" + key)).isOne();
       }
@@ -127,8 +129,24 @@ final class SmallDiskIT {
     return errorOf(() -> node.kv().put(request.build()));
   }
 
-  private static String deleteAll(LocalCluster.Node node) {
-    var request = DeleteRangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l"));
+  /// The deletion of these takes as much room as they do.
+  private void writeLongKeys(LocalCluster.Node node) {
+    for (int batch = 0; batch < 500; batch++) {
+      var txn = TxnRequest.newBuilder();
+      for (int i = 0; i < 100; i++) {
+        var key = new byte[500];
+        random.nextBytes(key);
+        txn.addSuccessBuilder()
+            .getRequestPutBuilder()
+            .setKey(bytes("s0").concat(ByteString.copyFrom(key)));
+      }
+      var _ = node.kv().txn(txn.build());
+    }
+  }
+
+  private static String deleteAll(LocalCluster.Node node, String prefix) {
+    var request =
+        DeleteRangeRequest.newBuilder().setKey(bytes(prefix)).setRangeEnd(bytes(prefix + "~"));
     return errorOf(() -> node.kv().deleteRange(request.build()));
   }
 

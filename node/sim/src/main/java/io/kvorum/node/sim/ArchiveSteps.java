@@ -4,7 +4,7 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.TimeNote;
-import io.kvorum.node.core.kv.read.ChangeWalk;
+import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.sim.PlanStep.Background.Kind;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ final class ArchiveSteps {
   /// Whether the view has changes for every revision from the hold's first on.
   static boolean isKept(Hold hold, ReadView view) {
     long last = hold.firstRevision() - 1;
-    try (ChangeWalk changes = view.archive().changes(hold.firstRevision())) {
+    try (HistoryWalk changes = view.archive().changes(hold.firstRevision())) {
       while (changes.next() && changes.main() <= last + 1) {
         last = changes.main();
       }

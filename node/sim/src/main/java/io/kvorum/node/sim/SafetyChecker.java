@@ -47,6 +47,7 @@ final class SafetyChecker {
       long revision,
       long compactRevision,
       long keys,
+      long bytes,
       long term,
       List<Hold> holds,
       Optional<TimeNote> newestNote) {}
@@ -204,6 +205,7 @@ final class SafetyChecker {
             view.revision(),
             view.compactRevision(),
             view.keys(),
+            view.bytesInUse(),
             view.appliedTerm(),
             view.archive().holds(),
             view.archive().newestNote());

@@ -228,7 +228,7 @@ final class SimulatedApplyStage {
     MemoryStore content = process.takeFetched(snapshot);
     process.simulation.timeline.add(process.machine.id, "restores", snapshot);
     process.machine.install(content, snapshot.position());
-    kv = KvStateMachine.open(content);
+    kv = process.machine.open(content);
     compacting = false;
     cluster = SimulatedProcess.cluster(kv);
     publish(kv.view());

@@ -2,6 +2,8 @@ package io.kvorum.node.sim;
 
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.fakes.SimulatedDisk;
+import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.log.DamagedLogException;
@@ -336,5 +338,11 @@ final class SimulatedMachine {
   /// Whether the member would still know after a crash that this index is committed.
   boolean remembers(long index) {
     return durableCommit >= index;
+  }
+
+  /// Members differ in what they keep in LIVE, so that short runs meet every kind of row.
+  KvStateMachine open(MemoryStore content) {
+    return KvStateMachine.open(
+        content, new ApplyBounds(16 << 20, 32 << 20, 64 << 20, (int) (id.value() % 3 * 10)));
   }
 }

@@ -112,7 +112,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     this.number = number;
     this.ids = new RequestIds(machine.id.value() * 1_000_000_000L + number * 1_000_000L);
     this.tickUnits = random.nextInt(MIN_TICK_UNITS, MAX_TICK_UNITS + 1);
-    KvStateMachine kv = KvStateMachine.open(machine.store());
+    KvStateMachine kv = machine.open(machine.store());
     if (!machine.founders.isEmpty() && kv.appliedIndex() == 0) {
       kv.apply(List.of(founding(machine.founders))).view().close();
       machine.store().flush();

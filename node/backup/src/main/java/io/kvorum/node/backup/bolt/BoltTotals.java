@@ -17,4 +17,9 @@ public record BoltTotals(long rows, long bytes, int longestKey, long longestRow)
     return new BoltTotals(
         rows + 1, bytes + row, Math.max(longestKey, keyBytes), Math.max(longestRow, row));
   }
+
+  /// With more rows than this, `longestRow` does not matter.
+  public static boolean mayBeOneLeaf(long rows) {
+    return (rows - 1) * BoltFormat.ELEMENT_BYTES <= TreeSize.LEAF_BYTES;
+  }
 }

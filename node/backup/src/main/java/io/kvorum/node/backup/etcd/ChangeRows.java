@@ -2,16 +2,16 @@ package io.kvorum.node.backup.etcd;
 
 import io.kvorum.node.backup.bolt.BoltRows;
 import io.kvorum.node.backup.bolt.BoltTotals;
-import io.kvorum.node.core.kv.read.ChangeSizes;
-import io.kvorum.node.core.kv.read.ChangeWalk;
+import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.Tally;
 
 /// The changes in history order. If the current revision is above all of them, because a restore
 /// skipped revisions, an empty row records it. etcd's own tools do the same.
 final class ChangeRows implements BoltRows {
 
-  private final ChangeWalk walk;
+  private final HistoryWalk walk;
   private final long current;
   private long last;
   private boolean isOnLast;
@@ -25,7 +25,7 @@ final class ChangeRows implements BoltRows {
     this(view.archive().changes(firstRevision), Math.max(1, firstRevision - 1), view.revision());
   }
 
-  private ChangeRows(ChangeWalk walk, long last, long current) {
+  private ChangeRows(HistoryWalk walk, long last, long current) {
     this.walk = walk;
     this.last = last;
     this.current = current;
@@ -36,23 +36,24 @@ final class ChangeRows implements BoltRows {
     return isOnLast ? current : last;
   }
 
-  /// Counts the rows and their bytes.
+  /// The number of rows and their bytes.
   static BoltTotals totals(ReadView view) {
-    long rows = 0;
-    long bytes = 0;
+    Tally all = view.retained();
     long longest = 0;
-    long newest = 1;
-    try (ChangeSizes changes = view.changeSizes()) {
-      while (changes.next()) {
-        long row = KeyValueFormat.revisionKeySize(changes) + (long) KeyValueFormat.size(changes);
-        rows++;
-        bytes += row;
-        longest = Math.max(longest, row);
-        newest = Math.max(newest, changes.main());
+    if (BoltTotals.mayBeOneLeaf(all.rows())) {
+      try (var rows = new ChangeRows(view)) {
+        while (rows.next()) {
+          longest = Math.max(longest, (long) rows.keyBytes() + rows.valueBytes());
+        }
       }
     }
-    var totals = new BoltTotals(rows, bytes, EtcdRows.MAX_CHANGE_KEY_BYTES, longest);
-    return newest < view.revision() ? totals.plus(EtcdRows.REVISION_BYTES, 0) : totals;
+    var totals =
+        new BoltTotals(all.rows(), all.backupBytes(), EtcdRows.MAX_CHANGE_KEY_BYTES, longest);
+    try (HistoryWalk newest = view.archive().changes(view.revision())) {
+      return view.revision() == 1 || newest.next()
+          ? totals
+          : totals.plus(EtcdRows.REVISION_BYTES, 0);
+    }
   }
 
   @Override

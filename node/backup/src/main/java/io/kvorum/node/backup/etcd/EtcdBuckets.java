@@ -168,9 +168,8 @@ public record EtcdBuckets(
     rows.put(utf8(STORAGE_VERSION), utf8(apiVersion));
     if (view.compactRevision() >= 0) {
       rows.put(utf8(SCHEDULED_COMPACTION), EtcdRows.revision(view.compactRevision(), 0));
-    }
-    if (view.removedUpTo() >= 0) {
-      rows.put(utf8(FINISHED_COMPACTION), EtcdRows.revision(view.removedUpTo(), 0));
+
+      rows.put(utf8(FINISHED_COMPACTION), EtcdRows.revision(view.compactRevision(), 0));
     }
     return rows;
   }

@@ -61,7 +61,7 @@ final class ChangeRowsTest {
     var store = new MemoryStore();
     var filling = new HistoryImport(store);
     changes.forEach(filling::add);
-    filling.finish(List.of(), revision, new HistoryImport.Compacted(-1, -1));
+    filling.finish(List.of(), revision, -1);
     try (ReadView view = KvStateMachine.open(store).view()) {
       var bucket = new BoltBucket("key", ChangeRows.totals(view), () -> new ChangeRows(view));
       BoltImage image = BoltImage.layOut(List.of(bucket));

@@ -182,8 +182,7 @@ final class IncrementRowsTest {
         filling.add(EtcdRows.change(row.getKey().toByteArray(), row.getValue().toByteArray()));
       }
     }
-    filling.finish(
-        List.of(), chain.revision(), new HistoryImport.Compacted(view.compactRevision(), -1));
+    filling.finish(List.of(), chain.revision(), view.compactRevision());
     finish(new Compaction(store));
     try (ReadView restored = KvStateMachine.open(store).view()) {
       assertThat(restored.keys()).isEqualTo(view.keys());

@@ -1,8 +1,10 @@
 package io.kvorum.node.core.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.Committed;
@@ -19,63 +21,89 @@ import io.kvorum.node.core.kv.read.HistoryWalkTest;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// The state machine against one that is obviously right, over random commands.
 final class KvRandomTest {
 
   private static final int COMMANDS = 300;
+  private static final RangeQuery ALL = RangeQuery.of(KvScript.bytes("\0"), KvScript.bytes("\0"));
   private static final long EMPTY_BYTES = 4_096;
 
   @Test
   void apply_andEveryRead_agreeWithTheSlowOne() {
-    Seeds.forEach(
-        8,
-        random -> {
-          var slow = new SlowKv();
-          var store = new MemoryStore();
-          KvStateMachine kv = KvStateMachine.open(store, bounds(random));
-          var commands = new RandomCommands(random);
-          var compaction = new Compaction(store);
-          var counts = new PageCounts();
-          for (int i = 1; i <= COMMANDS; i++) {
-            Command command = commands.next(slow.revision());
-            long before = slow.revision();
-            Applied applied =
-                apply(
-                    kv, List.of(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, command))));
-            assertThat(applied.outcomes().getFirst())
-                .as("%s", command)
-                .isEqualTo(slow.apply(command));
-            if (applied.events() != null) {
-              assertThat(applied.events())
-                  .isEqualTo(slow.events(before + 1, slow.revision(), KeyRange.ALL));
-            }
-            if (random.nextInt(5) == 0) {
-              compaction.step(1 + random.nextInt(10));
-            }
-            try (ReadView view = applied.view()) {
-              RangeQuery query = commands.query(slow.revision());
-              assertThat(view.range(query, counts)).as("%s", query).isEqualTo(slow.range(query));
-              assertThat(view.keys()).isEqualTo(slow.at(slow.revision()).size());
-              assertThat(view.liveBytes())
-                  .isEqualTo(
-                      EMPTY_BYTES
-                          + slow.at(slow.revision()).values().stream()
-                              .mapToLong(live -> Rows.cost(live.key(), live.value().length()))
-                              .sum());
-              events(view, slow, random);
-            }
-          }
-        });
+    Seeds.forEach(8, random -> compareWithTheSlowOne(new MemoryStore(), random));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void plantedBug_isFound(FaultyStore.Bug bug) {
+    assertThatThrownBy(() ->
+            LongStream.rangeClosed(1, 8)
+                .forEach(seed ->
+                    compareWithTheSlowOne(FaultyStore.with(bug), new SplittableRandom(seed))))
+        .isInstanceOfAny(AssertionError.class, Invariant.Violation.class);
+  }
+
+  private static void compareWithTheSlowOne(KvStore store, RandomGenerator random) {
+    var slow = new SlowKv();
+    KvStateMachine kv = KvStateMachine.open(store, bounds(random));
+    var commands = new RandomCommands(random);
+    var compaction = new Compaction(store);
+    var counts = new PageCounts();
+    ReadView old = kv.view();
+    Outcome oldHash = old.hash(0);
+    for (int i = 1; i <= COMMANDS; i++) {
+      Command command = commands.next(slow.revision());
+      long before = slow.revision();
+      Applied applied =
+          apply(kv, List.of(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, command))));
+
+      assertThat(applied.outcomes().getFirst()).as("%s", command).isEqualTo(slow.apply(command));
+      if (applied.events() != null) {
+        assertThat(applied.events())
+            .isEqualTo(slow.events(before + 1, slow.revision(), KeyRange.ALL));
+      }
+      if (random.nextInt(5) == 0) {
+        compaction.step(1 + random.nextInt(30));
+      }
+      try (ReadView view = applied.view()) {
+        RangeQuery query = commands.query(slow.revision());
+        assertThat(view.range(query, counts)).as("%s", query).isEqualTo(slow.range(query));
+        RangeQuery past =
+            ALL.withRevision(
+                random.nextLong(Math.max(1, slow.compactRevision()), slow.revision() + 1));
+        assertThat(view.range(past, counts)).as("%s", past).isEqualTo(slow.range(past));
+        assertThat(view.keys()).isEqualTo(slow.at(slow.revision()).size());
+        assertThat(view.liveBytes())
+            .isEqualTo(
+                EMPTY_BYTES
+                    + slow.at(slow.revision()).values().stream()
+                        .mapToLong(live -> Rows.cost(live.key(), live.value().length()))
+                        .sum());
+        events(view, slow, random);
+      }
+      if (i % 50 == 0) {
+        assertThat(old.hash(0)).as("a view that compactions have passed").isEqualTo(oldHash);
+        old.close();
+        old = kv.view();
+        oldHash = old.hash(0);
+      }
+    }
+    old.close();
   }
 
   /// Applies as a member does: at once if possible. A refused attempt must leave no trace.
@@ -90,8 +118,9 @@ final class KvRandomTest {
   /// Every other time so narrow that whatever has two changes is written in parts.
   private static ApplyBounds bounds(RandomGenerator random) {
     return random.nextBoolean()
-        ? new ApplyBounds(16 << 20, 32 << 20, 1 << 20)
-        : new ApplyBounds(1 + random.nextInt(300), random.nextInt(5_000), 1 << 20);
+        ? new ApplyBounds(16 << 20, 32 << 20, 1 << 20, random.nextInt(40))
+        : new ApplyBounds(
+            1 + random.nextInt(300), random.nextInt(5_000), 1 << 20, random.nextInt(4));
   }
 
   private static void events(ReadView view, SlowKv slow, RandomGenerator random) {
@@ -186,9 +215,9 @@ final class KvRandomTest {
             assertThat(other.hash(0)).isEqualTo(one.hash(0));
             assertThat(other.leases()).isEqualTo(one.leases());
             assertThat(other.liveBytes()).isEqualTo(one.liveBytes());
-            RangeQuery all = RangeQuery.of(KvScript.bytes("\0"), KvScript.bytes("\0"));
-            assertThat(other.range(all, new PageCounts()))
-                .isEqualTo(one.range(all, new PageCounts()));
+            assertThat(other.retained()).isEqualTo(one.retained());
+            assertThat(other.range(ALL, new PageCounts()))
+                .isEqualTo(one.range(ALL, new PageCounts()));
           }
         });
   }

@@ -19,6 +19,7 @@ import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.HistorySizes;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.Rows;
 import java.util.List;
@@ -98,7 +99,8 @@ final class KvTest {
   @Test
   void storeOfAHigherFeatureLevel_isNotOpened() {
     KvStore.Batch batch = store.newBatch();
-    new AppliedState(1, 1, 1, -1, KvStateMachine.MAX_FEATURE_LEVEL + 1, 0, 0).write(batch);
+    new AppliedState(1, 1, 1, -1, KvStateMachine.MAX_FEATURE_LEVEL + 1, HistorySizes.NONE)
+        .write(batch);
     store.write(batch);
     assertThatThrownBy(() -> KvStateMachine.open(store)).isInstanceOf(FeatureLevelException.class);
   }

@@ -91,7 +91,7 @@ final class ArchiveRestore {
         long millis = Duration.ofNanos(System.nanoTime() - beganNanos).toMillis();
         report.put("restoreSeconds", millis / 1_000.0);
       } else {
-        describeAgain(run, source, restored, report);
+        describeAgain(source, restored, report);
       }
       long revision = restored.get("backupRevision").getAsLong();
       if (run.flags().values().isSet("for-etcd")) {
@@ -140,7 +140,7 @@ final class ArchiveRestore {
 
   /// The data directory is what counts, so a source that is gone by now is no failure.
   private static void describeAgain(
-      ArchiveRun run, RestoreSource source, JsonObject restored, ArchiveReport report) {
+      RestoreSource source, JsonObject restored, ArchiveReport report) {
     report.say("The data directory holds this restore already.");
     try {
       source.describe(restored.get("backupRevision").getAsLong(), report);

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// The changes of a key range from a revision on, in order and one revision at a time. The watch
 /// resumes at another endpoint when it breaks. Not thread-safe.
 ///
-/// The next response is requested only after the previous one is consumed, so memory is bounded.
+/// It reads ahead, up to a share of the heap. For as long as a watcher is behind, etcd reads all
+/// that it lacks ten times a second, and its writes wait meanwhile.
 public final class ChangeFeed implements AutoCloseable {
 
   private static final Duration RECONNECT_PAUSE = Duration.ofMillis(200);
@@ -34,6 +35,8 @@ public final class ChangeFeed implements AutoCloseable {
 
   /// Room for one response and the end of the stream, for both the old and the new stream.
   private static final int SIGNALS_MAX = 8;
+
+  private static final long MAX_AHEAD_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
   private static final Metadata WITH_LEADER = new Metadata();
 
@@ -66,6 +69,7 @@ public final class ChangeFeed implements AutoCloseable {
   private long next;
   private @Nullable FlowControlledWatch stream;
   private long brokenSince;
+  private long aheadBytes;
 
   /// @param from the first revision to deliver
   public ChangeFeed(RemoteStore store, long from) {
@@ -85,7 +89,8 @@ public final class ChangeFeed implements AutoCloseable {
   /// Waits for the next update, up to a timeout.
   public Update next(Duration timeout) throws CtlFailure, IOException {
     long end = System.nanoTime() + timeout.toNanos();
-    while (updates.isEmpty()) {
+    while (updates.isEmpty()
+        || (aheadBytes < MAX_AHEAD_BYTES && signals.peek() instanceof Delivery.Received)) {
       Delivery signal = poll(end - System.nanoTime());
       switch (signal) {
         case null -> {
@@ -108,7 +113,14 @@ public final class ChangeFeed implements AutoCloseable {
         }
       }
     }
+    if (updates.element() instanceof Update.Changes changes) {
+      aheadBytes -= size(changes.events());
+    }
     return updates.remove();
+  }
+
+  private static long size(List<Event> events) {
+    return events.stream().mapToLong(Event::getSerializedSize).sum();
   }
 
   /// Requests a `Progress` update, which follows all earlier changes.
@@ -133,6 +145,7 @@ public final class ChangeFeed implements AutoCloseable {
     } else if (response.getCanceled()) {
       takeCancel(response.getCancelReason());
     } else if (response.getEventsCount() > 0) {
+      aheadBytes += size(response.getEventsList());
       split(response.getEventsList());
     } else if (!response.getCreated() && response.getHeader().getRevision() >= next - 1) {
       updates.add(new Update.Progress(response.getHeader().getRevision()));

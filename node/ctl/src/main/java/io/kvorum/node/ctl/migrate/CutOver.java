@@ -27,6 +27,9 @@ final class CutOver {
   private static final int ROUNDS_PER_REPORT = 4;
   private static final int ROUNDS_PER_LOOK_AT_ACCOUNTS = 120;
 
+  private static final int FEW_REVISIONS = 1_000;
+  private static final int MAX_COMPARISONS = 5;
+
   /// The fence waits until the standby is this close to the source.
   private static final Duration MAX_LAG = Duration.ofSeconds(2);
 
@@ -34,7 +37,7 @@ final class CutOver {
   private record Mark(long revision, long unixMillis) {}
 
   /// The work before the fence, for one request.
-  private record Preparation(String request, long revision, FutureTask<?> task) {}
+  private record Preparation(String request, long revision, int round, FutureTask<?> task) {}
 
   private final SourceFollower follower;
   private final StandbyRecord record;
@@ -153,6 +156,7 @@ final class CutOver {
           new Preparation(
               state.getRequest(),
               at,
+              0,
               start(() -> {
                 follower.compareKeys(at);
                 follower.copyAccounts();
@@ -164,6 +168,20 @@ final class CutOver {
       preparation = null;
       try {
         await(done.task());
+        // What is written during one comparison is left for the next, and the last one is in the
+        // pause.
+        if (at - done.revision() > FEW_REVISIONS && done.round() < MAX_COMPARISONS) {
+          preparation =
+              new Preparation(
+                  done.request(),
+                  at,
+                  done.round() + 1,
+                  start(() -> {
+                    follower.compareChanges(done.revision(), at);
+                    return "";
+                  }));
+          return;
+        }
         follower.compareChanges(done.revision(), at);
         var _ = follower.advance(follower.source.keys().revision(), MAX_LAG);
         follower.copyLeases();

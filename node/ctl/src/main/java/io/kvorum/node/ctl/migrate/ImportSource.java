@@ -68,6 +68,8 @@ public record ImportSource(Client client) implements AutoCloseable {
     return new RemoteStore(client, KeySpan.EVERYTHING);
   }
 
+  /// Refuses a source that is empty, fenced or too large.
+  ///
   /// @param maxBytes 0 for no limit
   public void requireImportable(long maxBytes) throws CtlFailure, IOException {
     if (keys().revision() == 1) {

@@ -169,7 +169,7 @@ final class LeaseMirror implements AutoCloseable {
 
   /// Renews only those leases from now on that still have time in the source. False if none has.
   boolean keepLiving() throws CtlFailure, IOException {
-    for (long id : copies.keySet()) {
+    for (long id : List.copyOf(copies.keySet())) {
       if (timeToLive(source, id, false).getTTL() <= 0) {
         copies.remove(id);
       }

@@ -150,7 +150,7 @@ final class Restore {
     }
     result.addProperty("keys", filling.keys());
     result.addProperty("leases", leases.size());
-    filling.finish(leases, bumped, new HistoryImport.Compacted(compactRevision, found.finished()));
+    filling.finish(leases, bumped, compactRevision);
     if (options.standby()) {
       KvStore.Batch batch = store.newBatch();
       ArchiveRows.putStandby(batch, Standby.NEW);

@@ -12,8 +12,8 @@ import java.nio.file.Path;
 
 /// The disk space that a member has for new data.
 ///
-/// A deletion copies the values into the history before their files can go. So the space for a copy
-/// of all current values does not count as free, or a full store could not be emptied.
+/// A deletion adds about as much to the history as its keys have in LIVE. So the space for a copy
+/// of all of that does not count as free, or a full store could not be emptied.
 public final class MemberDisk {
   /// A large store does not give up half of its disk. It may have to be emptied in parts.
   private static final long MAX_COPY_BYTES = 1 << 30;

@@ -102,13 +102,17 @@ public final class CompactionStage implements StateObserver {
       onSwitched.run();
     }
     long finishedBefore = compaction.finishedRevision();
+    long bytesBefore = deletedBytes();
     boolean removed = false;
     while (!closing && !stateReplaced && compaction.step(STEP_CHANGES)) {
       removed = true;
       LockSupport.parkNanos(PAUSE_NANOS);
     }
     List<Runnable> finished = takeFinished();
-    if (removed || compaction.finishedRevision() != finishedBefore || !finished.isEmpty()) {
+    if (removed
+        || deletedBytes() != bytesBefore
+        || compaction.finishedRevision() != finishedBefore
+        || !finished.isEmpty()) {
       boolean worthAFlush = shouldFlush();
       // The current view still pins the removed rows, so refresh it before the flush.
       apply.refresh(() -> {
@@ -131,7 +135,7 @@ public final class CompactionStage implements StateObserver {
   }
 
   private long deletedBytes() {
-    return compaction.removedBytes() + compaction.droppedHeldBytes();
+    return compaction.removedBytes();
   }
 
   private List<Runnable> takeFinished() {

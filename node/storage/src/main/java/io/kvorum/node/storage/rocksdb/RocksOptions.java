@@ -15,6 +15,7 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.Env;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
@@ -31,6 +32,9 @@ import org.rocksdb.TablePropertiesCollectorFactory;
 final class RocksOptions implements AutoCloseable {
 
   private static final int BLOOM_BITS = 10;
+
+  /// Values that are read once must not evict the indexes and filters.
+  private static final double INDEX_SHARE_OF_CACHE = 0.5;
 
   /// The size of the filter for unflushed keys, as a share of their memory.
   private static final double MEMTABLE_BLOOM_SHARE = 0.01;
@@ -75,7 +79,7 @@ final class RocksOptions implements AutoCloseable {
   final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
   RocksOptions(StoreSettings settings, AbstractEventListener listener) {
-    cache = own(new LRUCache(settings.blockCacheBytes()));
+    cache = own(new LRUCache(settings.blockCacheBytes(), -1, false, INDEX_SHARE_OF_CACHE));
     files = own(fileManager());
     db =
         own(new DBOptions())
@@ -96,7 +100,8 @@ final class RocksOptions implements AutoCloseable {
         new ColumnFamilyDescriptor(
             RocksDB.DEFAULT_COLUMN_FAMILY, family(settings, CompressionType.NO_COMPRESSION, 0)));
     for (Space space : Space.values()) {
-      ColumnFamilyOptions family = family(settings, compression(space), rewriteDelaySeconds(space));
+      ColumnFamilyOptions family =
+          family(settings, compression(space), rewriteDelaySeconds(space, settings));
       if (space == Space.LIVE) {
         // Every put looks for the key's previous version, which is often in a file or nowhere.
         family.setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SHARE);
@@ -137,9 +142,11 @@ final class RocksOptions implements AutoCloseable {
     };
   }
 
-  /// The other spaces hold values. There the rewrite frees the disk space that a snapshot has kept.
-  private static int rewriteDelaySeconds(Space space) {
-    return space == Space.HISTORY ? HISTORY_REWRITE_DELAY_SECONDS : 0;
+  /// On a small disk, the rewrite must soon free the space that a snapshot has kept.
+  private static int rewriteDelaySeconds(Space space, StoreSettings settings) {
+    return space == Space.HISTORY && settings.diskBytes() >= LARGE_DISK_BYTES
+        ? HISTORY_REWRITE_DELAY_SECONDS
+        : 0;
   }
 
   private ColumnFamilyOptions family(
@@ -147,6 +154,9 @@ final class RocksOptions implements AutoCloseable {
     var table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
+            // A whole index can be larger than a shard of the cache. Each read would then load it.
+            .setIndexType(IndexType.kTwoLevelIndexSearch)
+            .setPartitionFilters(true)
             .setCacheIndexAndFilterBlocks(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)));

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.Holder;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
@@ -87,6 +88,17 @@ final class RocksReader implements KvStore.Snapshot {
   public byte @Nullable [] get(Space space, byte[] key) {
     enter();
     try {
+      // A `get` that misses the cache makes an exception in native code, which costs more than the
+      // read.
+      // This call also denies a row that it cannot read, so only a `get` may say that there is
+      // none.
+      var found = new Holder<byte[]>();
+      if (!mayWait && store.db().keyMayExist(store.family(space), options, key, found)) {
+        if (found.getValue() == null || found.getValue().length == 0) {
+          throw new WouldWaitException();
+        }
+        return found.getValue();
+      }
       byte[] row = store.db().get(store.family(space), options, key);
       // Some releases of RocksDB return an empty value when the row's file is not open.
       if (!mayWait && row != null && row.length == 0) {

@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.WouldWaitException;
+import io.kvorum.node.core.raft.Snapshot;
 import java.io.File;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
@@ -73,7 +74,7 @@ public final class RocksStore implements KvStore {
   private static final int EARLY_FLUSH_SHARE = 8;
 
   /// The version of the row layout, see `Rows` in the core.
-  private static final byte FORMAT = 1;
+  private static final byte FORMAT = 2;
 
   private static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.US_ASCII);
 
@@ -164,8 +165,14 @@ public final class RocksStore implements KvStore {
       close();
       throw new StoreFailure(
           StoreFailure.Kind.NEWER_FORMAT,
-          "the state in %s has format %s, but this version supports format %d; run a newer version"
-              .formatted(folder, Arrays.toString(found), FORMAT),
+          "the state in %s has format %s, but this version supports format %d; %s"
+              .formatted(
+                  folder,
+                  Arrays.toString(found),
+                  FORMAT,
+                  found.length == 1 && found[0] < FORMAT
+                      ? "save a backup with the version that wrote it, and restore that"
+                      : "run a newer version"),
           null);
     }
   }

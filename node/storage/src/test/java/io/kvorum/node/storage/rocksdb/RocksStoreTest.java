@@ -21,6 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// The port over RocksDB: what is seen, what is persisted, and how it ends.
 final class RocksStoreTest {
@@ -424,17 +426,18 @@ final class RocksStoreTest {
     store.close();
   }
 
-  @Test
-  void otherFormat_isRefused() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"1, save a backup with the version that wrote it", "3, run a newer version"})
+  void otherFormat_isRefused(byte format, String advice) throws Exception {
     RocksStore store = open();
-    store.db().put(bytes("format"), new byte[] {2});
+    store.db().put(bytes("format"), new byte[] {format});
     store.flush();
     store.close();
     assertThatThrownBy(this::open)
         .isInstanceOfSatisfying(
             StoreFailure.class,
             failure -> assertThat(failure.kind()).isEqualTo(StoreFailure.Kind.NEWER_FORMAT))
-        .hasMessageContaining("run a newer version");
+        .hasMessageContaining(advice);
   }
 
   @Test

@@ -3,13 +3,19 @@ package io.kvorum.node.core.kv.apply;
 import io.kvorum.node.core.invariant.Invariant;
 
 /// Memory limits for applying a batch. A single delete may change more than fits in the heap. The
-/// limits decide when changes are written and what is reported, never what the state becomes.
+/// limits decide when changes are written and what is reported, never what a read finds.
 ///
 /// @param writeBytes the approximate size of one write to the store; a command that changes more is
 ///   written in parts
 /// @param eventBytes the limit for a batch's events; beyond it, watchers read them from history
 /// @param answerBytes the limit for a batch's responses; a response beyond it is omitted
-public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes) {
+/// @param inlineBytes the largest value that is copied into LIVE, where a range reads it faster
+public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes, int inlineBytes) {
+  private static final int INLINE_BYTES = 512;
+
+  public ApplyBounds(int writeBytes, long eventBytes, long answerBytes) {
+    this(writeBytes, eventBytes, answerBytes, INLINE_BYTES);
+  }
 
   public ApplyBounds {
     Invariant.check(
@@ -30,5 +36,10 @@ public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes) {
 
   long portionBytes() {
     return writeBytes / 4;
+  }
+
+  /// A longer trail moves out of LIVE.
+  int trailBytes() {
+    return inlineBytes / 5;
   }
 }

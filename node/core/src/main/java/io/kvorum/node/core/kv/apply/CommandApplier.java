@@ -315,6 +315,8 @@ final class CommandApplier implements Access.Leases {
     if (revision > state.revision()) {
       return new Outcome.FutureRevision(state.revision());
     }
+    workspace.commit(state);
+    workspace.compactTo(revision);
     state = state.compacted(revision);
     return new Outcome.Compacted(state.revision(), revision);
   }

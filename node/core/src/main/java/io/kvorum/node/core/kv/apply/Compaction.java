@@ -1,40 +1,32 @@
 package io.kvorum.node.core.kv.apply;
 
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Hold;
+import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.ArchiveRows;
+import io.kvorum.node.core.kv.store.ChangePosition;
 import io.kvorum.node.core.kv.store.CompactionProgress;
-import io.kvorum.node.core.kv.store.HistoryRow;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
-import io.kvorum.node.core.kv.store.StoredVersion;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/// Deletes the versions that the compact revision has made invisible, in bounded steps alongside
-/// `apply`. Not thread-safe. Its progress is stored and survives a restart.
+/// Frees the disk space of compacted versions, in bounded steps alongside `apply`. No answer and no
+/// size depends on it. Not thread-safe. Its progress is stored and survives a restart.
 ///
-/// A pass visits the changes between the previous compact revision and the new one, so its cost
-/// depends on the number of writes, not of keys. Each change removes the version that it replaced.
-/// A deletion also removes itself, unless it is exactly at the compact revision: a watch that
-/// starts there still needs it, so the next pass removes it.
+/// A pass scans the changes since the last one. Each names the version that it replaced, so nothing
+/// is looked up, and the deleted rows lie together. A deletion also removes itself, unless it is
+/// exactly at the target: a watch that starts there still needs it.
 ///
-/// Older versions of a key are never removed later than newer ones, so an older version never
-/// becomes visible again.
-///
-/// Versions that a hold covers are set aside instead of dropped, see [HoldStep].
+/// A hold only makes the pass stop early.
 public final class Compaction {
-
-  /// A step ends when it has set this much aside for holds.
-  private static final int MAX_STEP_BYTES = 4 << 20;
-
   private final KvStore store;
   private final LongSupplier freeBytes;
   private final Consumer<Hold> onBroken;
-  private long droppedHeldBytes;
 
   public Compaction(KvStore store) {
     this(store, () -> Long.MAX_VALUE, _ -> {});
@@ -54,119 +46,113 @@ public final class Compaction {
     return CompactionProgress.read(store.latest()).finished();
   }
 
-  /// The cost of all versions ever removed, see [ReadView#bytesInUse].
+  /// The cost of all versions ever removed, once the running pass has ended.
   public long removedBytes() {
     return CompactionProgress.read(store.latest()).bytes();
   }
 
-  /// The size of the held rows that this object has deleted.
-  public long droppedHeldBytes() {
-    return droppedHeldBytes;
-  }
-
   /// Visits up to `maxChanges` changes and deletes the versions that they made obsolete. Returns
-  /// true if more remain. After the last step, the apply stage should publish a new view to show
-  /// the smaller `bytesInUse`.
+  /// true if more remain.
   public boolean step(int maxChanges) {
     try (KvStore.Snapshot snapshot = store.snapshot()) {
-      long compactRevision = AppliedState.read(snapshot).compactRevision();
-      CompactionProgress stored = CompactionProgress.read(snapshot);
-      CompactionProgress removal = stored;
-      if (!removal.isInProgress() && compactRevision > removal.finished()) {
-        removal = removal.towards(compactRevision);
-      }
+      var broken = new ArrayList<Hold>();
       KvStore.Batch batch = store.newBatch();
-      var held = new HoldStep(snapshot, batch, removal.target(), freeBytes);
-      boolean isTrimming = held.trim(maxChanges);
-      droppedHeldBytes += held.droppedBytes();
-      List<Hold> broken = !isTrimming && held.isOverBound() ? held.breakOldest() : List.of();
-      boolean isBusyWithHolds = isTrimming || !broken.isEmpty();
-      if (!isBusyWithHolds && removal.isInProgress()) {
-        removal = new Step(snapshot, batch, removal, held).run(maxChanges);
+      CompactionProgress stored = CompactionProgress.read(snapshot);
+      CompactionProgress next = plan(snapshot, stored, broken);
+      if (next.isInProgress()) {
+        next = plan(snapshot, remove(snapshot, next, maxChanges, batch), broken);
       }
-      if (held.maybeWriteProgress() || !removal.equals(stored)) {
-        removal.write(batch);
+      if (!next.equals(stored)) {
+        next.write(batch);
         store.write(batch);
       }
       broken.forEach(onBroken);
-      return isBusyWithHolds
-          || held.hasChangedBytes()
-          || held.isOverBound()
-          || compactRevision > removal.finished();
+      return next.isInProgress();
     }
   }
 
-  /// One step over a snapshot, whose removals are collected in a batch.
-  private static final class Step {
-
-    private final KvStore.Snapshot snapshot;
-    private final KvStore.Batch batch;
-    private final CompactionProgress removal;
-    private final HoldStep held;
-    private long bytes;
-
-    Step(
-        KvStore.Snapshot snapshot, KvStore.Batch batch, CompactionProgress removal, HoldStep held) {
-      this.snapshot = snapshot;
-      this.batch = batch;
-      this.removal = removal;
-      this.held = held;
+  /// Chooses the next target, unless a pass is running: the compact revision, or the one before the
+  /// oldest hold that keeps no more than it may.
+  private CompactionProgress plan(
+      KvStore.Reader reader, CompactionProgress last, List<Hold> broken) {
+    if (last.isInProgress()) {
+      return last;
     }
+    AppliedState state = AppliedState.read(reader);
+    long compacted = state.compactRevision();
+    long firstIntact = Math.max(last.firstIntact(), compacted);
+    long target = compacted;
+    long held = 0;
+    for (Hold hold :
+        ArchiveRows.holds(reader).stream()
+            .filter(each -> last.isIntact(each) && each.firstRevision() <= compacted)
+            .sorted(
+                Comparator.comparingLong(Hold::firstRevision)
+                    .thenComparingLong(each -> -each.maxBytes()))
+            .toList()) {
+      long stop = Math.max(last.removed(), hold.firstRevision() - 1);
+      long bytes =
+          state
+              .sizes()
+              .compacted()
+              .minus(HistoryWalk.compactedAt(reader, stop, state.sizes().obsolete()))
+              .cost();
+      if (bytes <= Math.max(0, Math.min(hold.maxBytes(), freeBytes.getAsLong()))) {
+        firstIntact = hold.firstRevision();
+        target = stop;
+        held = bytes;
+        break;
+      }
+      broken.add(hold);
+      firstIntact = Math.max(firstIntact, hold.firstRevision() + 1);
+    }
+    return new CompactionProgress(
+        target == last.removed() ? compacted : last.finished(),
+        last.removed(),
+        target,
+        last.next(),
+        firstIntact,
+        state.sizes().compacted().cost() - held,
+        held);
+  }
 
-    CompactionProgress run(int maxChanges) {
-      byte[] from = Rows.historyKey(removal.main(), removal.sub());
-      byte[] to = Rows.historyKey(removal.target() + 1, 0);
-      try (KvStore.Cursor history = snapshot.cursor(Space.HISTORY, from, to);
-          KvStore.Cursor rows = snapshot.cursor(Space.VERSIONS, Rows.NOTHING, null)) {
-        for (int looked = 0; history.next(); looked++) {
-          HistoryRow change = Rows.history(history.key(), history.value());
-          if (looked == maxChanges || held.isOverBound() || batch.sizeBytes() > MAX_STEP_BYTES) {
-            return removal.at(change.main(), change.sub(), bytes);
-          }
-          remove(change, rows);
+  private static CompactionProgress remove(
+      KvStore.Reader reader, CompactionProgress pass, int maxChanges, KvStore.Batch batch) {
+    CompactionProgress next = pass.done();
+    try (HistoryWalk change = HistoryWalk.from(reader, pass.next().main(), pass.next().sub())) {
+      for (int steps = 0;
+          change.next() && change.main() <= pass.target();
+          steps += change.steps()) {
+        if (steps >= maxChanges) {
+          next = pass.at(new ChangePosition(change.main(), change.sub()));
+          break;
         }
-      }
-      return removal.done(bytes);
-    }
-
-    private void remove(HistoryRow change, KvStore.Cursor rows) {
-      boolean replaces =
-          switch (change.kind()) {
-            case CREATE -> false;
-            case UPDATE, DELETE -> change.main() > removal.finished();
-          };
-      if (replaces) {
-        removeReplaced(change, rows);
-      }
-      if (change.kind() == HistoryRow.Kind.DELETE && change.main() < removal.target()) {
-        held.maybeKeep(change.key(), change.main(), change.sub(), Rows.NOTHING);
-        remove(change.key(), change.main(), change.sub(), 0);
+        remove(change, pass, batch);
       }
     }
-
-    /// Removes the version just before the change. Earlier changes have removed the older ones.
-    private void removeReplaced(HistoryRow change, KvStore.Cursor rows) {
-      byte[] own = Rows.versionKey(change.key(), change.main(), change.sub());
-      byte[] behind = Rows.versionsAfter(change.key());
-      boolean found = rows.seek(own);
-      if (found && Arrays.equals(rows.key(), own)) {
-        found = rows.next();
-      }
-      if (found && Arrays.compareUnsigned(rows.key(), behind) < 0) {
-        byte[] key = rows.key();
-        byte[] row = rows.value();
-        if (!Rows.isTombstone(row)) {
-          StoredVersion older = Rows.version(row, Rows.versionMain(key), Rows.versionSub(key));
-          held.maybeKeep(change.key(), older.mod(), older.sub(), row);
-          remove(change.key(), older.mod(), older.sub(), older.value().length());
-        }
+    // The note of the revision before the first stays: it says when that state was reached.
+    try (KvStore.Cursor notes =
+        ArchiveRows.notes(
+            reader,
+            next.isInProgress() ? Math.max(0, pass.next().main() - 1) : 0,
+            next.next().main() - 1)) {
+      while (notes.next()) {
+        batch.delete(Space.META, notes.key());
       }
     }
+    return next;
+  }
 
-    private void remove(Bytes key, long main, int sub, int valueBytes) {
-      batch.delete(Space.VERSIONS, Rows.versionKey(key, main, sub));
-      batch.delete(Space.HISTORY, Rows.historyKey(main, sub));
-      bytes += Rows.cost(key, valueBytes);
+  private static void remove(HistoryWalk change, CompactionProgress pass, KvStore.Batch batch) {
+    ChangePosition replaced = change.replaced();
+    if (replaced != null && change.main() > pass.removed()) {
+      batch.delete(Space.HISTORY, Rows.historyKey(replaced.main(), replaced.sub()));
+      if (change.movesTrail()) {
+        batch.delete(Space.VERSIONS, Rows.versionKey(change.key(), change.main(), change.sub()));
+      }
+    }
+    if (change.isDeletion() && change.main() < pass.target()) {
+      batch.delete(Space.HISTORY, Rows.historyKey(change.main(), change.sub()));
     }
   }
 }

@@ -85,30 +85,28 @@ public final class HistoryImport {
     return ids;
   }
 
-  /// The compaction state of the imported history.
-  ///
-  /// @param compactRevision the lowest readable revision; -1 if it was never compacted
-  /// @param removedUpTo the revision up to which obsolete versions are deleted
-  public record Compacted(long compactRevision, long removedUpTo) {}
-
   /// Adds the leases and writes the final counters. The applied index stays 0.
   ///
   /// @param currentRevision at least that of the newest change
-  public void finish(List<Lease> leases, long currentRevision, Compacted compacted) {
+  /// @param compactRevision the lowest readable revision; -1 if it was never compacted
+  public void finish(List<Lease> leases, long currentRevision, long compactRevision) {
     write(List.of());
     for (int from = 0; from < leases.size(); from += MAX_ROWS) {
       write(leases.subList(from, Math.min(from + MAX_ROWS, leases.size())));
     }
     Invariant.check(
         currentRevision >= revision, "no change is in the future", currentRevision, revision);
-    AppliedState state = sizes.atRevision(currentRevision).compacted(compacted.compactRevision());
-    long removed = Math.min(compacted.removedUpTo(), compacted.compactRevision());
+    var workspace = new Workspace(store, counts, sizes, BOUNDS);
+    workspace.compactTo(compactRevision);
+    AppliedState state =
+        workspace.withBytes(sizes).atRevision(currentRevision).compacted(compactRevision);
     KvStore.Batch batch = store.newBatch();
     state.write(batch);
     var buckets = new KeyCounts.Edit(KeyCounts.read(store.latest()));
     buckets.add(Bytes.EMPTY, counts.total());
     counts = buckets.write(batch, new PresentKeys(store.latest(), counts));
-    new CompactionProgress(removed, removed, Math.max(removed, 0), 0, 0).write(batch);
+    CompactionProgress.upTo(state.sizes().compacted().rows() == 0 ? compactRevision : -1)
+        .write(batch);
     store.write(batch);
   }
 

@@ -7,7 +7,6 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.KeyCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.AppliedState;
-import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
@@ -37,7 +36,6 @@ public final class KvStateMachine {
   private List<Alarm> alarms;
   private KeyCounts counts;
   private Accounts accounts;
-  private CompactionProgress compaction;
 
   private KvStateMachine(KvStore store, ApplyBounds bounds) {
     this.store = store;
@@ -48,7 +46,6 @@ public final class KvStateMachine {
     alarms = MetaRows.alarms(reader);
     counts = KeyCounts.read(reader);
     accounts = Accounts.read(reader);
-    compaction = CompactionProgress.read(reader);
   }
 
   public static KvStateMachine open(KvStore store) {
@@ -108,21 +105,9 @@ public final class KvStateMachine {
 
   /// Returns a view of the current state. The caller must close it.
   public ReadView view() {
-    followCompaction(store.latest());
-    return snapshot();
-  }
 
-  private ReadView snapshot() {
-    var facts = new ReadView.Facts(alarms, accounts, compaction.bytes());
+    var facts = new ReadView.Facts(alarms, accounts);
     return new ReadView(store.snapshot(), state, facts, counts);
-  }
-
-  /// [Compaction] runs beside this class, and changes its progress only until it has reached the
-  /// compact revision.
-  private void followCompaction(KvStore.Reader reader) {
-    if (compaction.finished() < state.compactRevision()) {
-      compaction = CompactionProgress.read(reader);
-    }
   }
 
   /// Applies consecutive entries, in one atomic write unless they change too much. The batch may
@@ -143,13 +128,13 @@ public final class KvStateMachine {
   public Applied applyAtOnce(List<Committed> batch) {
     Workspace workspace = workspace();
     workspace.neverWait();
-    followCompaction(workspace.stored());
+
     var applier = new CommandApplier(workspace, state, alarms, accounts, bounds.answerBytes());
     List<Outcome> outcomes = applier.apply(batch);
     if (applier.state().appliedIndex() > state.appliedIndex()) {
       workspace.commitAtOnce(applier.state());
       adopt(workspace, applier);
     }
-    return new Applied(outcomes, workspace.events(), snapshot());
+    return new Applied(outcomes, workspace.events(), view());
   }
 }

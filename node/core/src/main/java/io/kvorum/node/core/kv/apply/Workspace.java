@@ -10,20 +10,25 @@ import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.Tenant;
+import io.kvorum.node.core.kv.read.HistoryRow;
+import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.KeyCounts;
+import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.core.kv.read.KeyWalk;
 import io.kvorum.node.core.kv.read.Keyspace;
 import io.kvorum.node.core.kv.read.PastKeys;
 import io.kvorum.node.core.kv.read.PresentKeys;
 import io.kvorum.node.core.kv.store.AppliedState;
-import io.kvorum.node.core.kv.store.HistoryRow;
+import io.kvorum.node.core.kv.store.HistorySizes;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
+import io.kvorum.node.core.kv.store.Tally;
 import io.kvorum.node.core.kv.store.TenantUsage;
+import io.kvorum.node.core.kv.store.Trail;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.kv.v2.V2Store;
 import java.util.ArrayList;
@@ -89,8 +94,13 @@ final class Workspace implements Keyspace {
   private final V2Store v2;
   private @Nullable CachedReader cached;
   private KvStore.Batch batch;
-  private long bytesAdded;
-  private long bytesObsolete;
+  private Tally added;
+  private Tally obsolete;
+  private Tally compacted;
+
+  /// That of the batch's start. Trails need not reach further back.
+  private final long compactRevision;
+
   private boolean attachmentsChanged;
 
   /// Null once there were too many to hold.
@@ -113,8 +123,10 @@ final class Workspace implements Keyspace {
     this.store = store;
     this.bounds = bounds;
     this.counts = new KeyCounts.Edit(counts);
-    bytesAdded = state.bytesAdded();
-    bytesObsolete = state.bytesObsolete();
+    added = state.sizes().added();
+    obsolete = state.sizes().obsolete();
+    compacted = state.sizes().compacted();
+    compactRevision = state.compactRevision();
     committed = counts;
     batch = store.newBatch();
     v2 = V2Store.over(store);
@@ -147,7 +159,12 @@ final class Workspace implements Keyspace {
 
   /// Returns the state with the sizes that include the changes so far.
   AppliedState withBytes(AppliedState state) {
-    return state.withBytes(bytesAdded, bytesObsolete);
+    return state.withSizes(new HistorySizes(added, obsolete, compacted));
+  }
+
+  /// Takes what a compaction hides off the sizes. All changes must be committed.
+  void compactTo(long revision) {
+    compacted = HistoryWalk.compactedAt(stored(), revision, obsolete);
   }
 
   /// Whether it is time to commit.
@@ -225,7 +242,7 @@ final class Workspace implements Keyspace {
     if (current == null) {
       batch.delete(Space.LIVE, key.array());
     } else {
-      batch.put(Space.LIVE, key.array(), Rows.live(current));
+      batch.put(Space.LIVE, key.array(), Rows.live(current, bounds.inlineBytes()));
     }
   }
 
@@ -239,11 +256,9 @@ final class Workspace implements Keyspace {
           keys.subList(read, Math.min(keys.size(), read + KvStore.Reader.KEYS_AT_ONCE));
       List<byte @Nullable []> rows = stored().multiGet(Space.LIVE, some);
       for (int i = 0; i < some.size(); i++) {
-        byte[] row = rows.get(i);
-        bytes += row == null ? 0 : row.length;
         Bytes key = Bytes.wrap(some.get(i));
         if (!cells.containsKey(key)) {
-          remember(key, row == null ? null : Rows.live(row));
+          bytes += size(key, remember(key, decode(rows.get(i))).current);
         }
       }
       read += some.size();
@@ -284,8 +299,11 @@ final class Workspace implements Keyspace {
     if (known != null) {
       return known;
     }
-    byte[] row = stored().get(Space.LIVE, key.array());
-    return remember(key, row == null ? null : Rows.live(row));
+    return remember(key, decode(stored().get(Space.LIVE, key.array())));
+  }
+
+  private @Nullable StoredVersion decode(byte @Nullable [] row) {
+    return row == null ? null : HistoryRow.withValue(stored(), Rows.live(row));
   }
 
   @Override
@@ -315,14 +333,10 @@ final class Workspace implements Keyspace {
     StoredVersion old = cell.current;
     if (old == null) {
       counts.add(key, 1);
-    } else {
-      keepVersion(key, old);
     }
     moveLease(key, old == null ? 0 : old.lease(), next.lease());
     charge(key, old, next);
-    HistoryRow.Kind kind = old == null ? HistoryRow.Kind.CREATE : HistoryRow.Kind.UPDATE;
-    recordChange(key, next.mod(), next.sub(), kind, next.value().length());
-    cell.set(next, next.mod());
+    cell.set(next.withTrail(record(key, next.mod(), next.sub(), old, next)), next.mod());
     heldBytes += size(key, next);
     KeyValue previous = old == null ? null : previous(key, cell);
     emit(new Event(Event.Kind.PUT, next.of(key), previous));
@@ -356,7 +370,7 @@ final class Workspace implements Keyspace {
                 .count());
     try (KeyWalk walk = walk(new KeyRange(tenant.prefix(), null))) {
       while (walk.next() && tenant.contains(walk.key())) {
-        usage = usage.plus(1, cost(walk.key(), walk.stored()), 0);
+        usage = usage.plus(1, cost(walk.key(), walk.head()), 0);
       }
     }
     usages.put(tenant.prefix(), usage);
@@ -376,7 +390,7 @@ final class Workspace implements Keyspace {
   }
 
   private static long cost(Bytes key, @Nullable StoredVersion stored) {
-    return stored == null ? 0 : Rows.cost(key, stored.value().length());
+    return stored == null ? 0 : Rows.cost(key, stored.valueLength());
   }
 
   /// Counts a lease for its tenant, or takes it off with -1.
@@ -409,8 +423,7 @@ final class Workspace implements Keyspace {
       throw Invariant.unreachable("a key that does not exist is not deleted");
     }
     counts.add(key, -1);
-    keepVersion(key, old);
-    keepDeletion(key, main, sub);
+    var _ = record(key, main, sub, old, null);
     moveLease(key, old.lease(), 0);
     charge(key, old, null);
     cell.set(null, main);
@@ -419,21 +432,31 @@ final class Workspace implements Keyspace {
     emit(new Event(Event.Kind.DELETE, deleted, previous(key, cell)));
   }
 
-  /// Writes the tombstone and its history row, but not the deleted version.
+  /// Writes the deletion of a key whose versions are compacted.
   void keepDeletion(Bytes key, long main, int sub) {
-    batch.put(Space.VERSIONS, Rows.versionKey(key, main, sub), Rows.NOTHING);
-    recordChange(key, main, sub, HistoryRow.Kind.DELETE, 0);
-    bytesObsolete += Rows.cost(key, 0);
+    var _ = record(key, main, sub, null, null);
   }
 
-  private void keepVersion(Bytes key, StoredVersion old) {
-    batch.put(Space.VERSIONS, Rows.versionKey(key, old.mod(), old.sub()), Rows.version(old));
-    bytesObsolete += Rows.cost(key, old.value().length());
-  }
-
-  private void recordChange(Bytes key, long main, int sub, HistoryRow.Kind kind, int valueBytes) {
-    batch.put(Space.HISTORY, Rows.historyKey(main, sub), Rows.history(kind, key));
-    bytesAdded += Rows.cost(key, valueBytes);
+  /// Appends a change to the history, and returns the trail that stays in LIVE.
+  private Bytes record(
+      Bytes key, long main, int sub, @Nullable StoredVersion old, @Nullable StoredVersion next) {
+    Bytes trail = old == null ? Bytes.EMPTY : Trail.after(old, main, compactRevision);
+    boolean moves = trail.length() > (next == null ? 0 : bounds.trailBytes());
+    if (moves) {
+      batch.put(Space.VERSIONS, Rows.versionKey(key, main, sub), trail.array());
+    }
+    batch.put(
+        Space.HISTORY,
+        Rows.historyKey(main, sub),
+        HistoryRow.encode(key, old, next, moves, obsolete));
+    Tally own =
+        next == null ? KeyValueFormat.tombstone(key.length()) : KeyValueFormat.tally(key, next);
+    added = added.plus(own);
+    obsolete =
+        obsolete
+            .plus(old == null ? Tally.NONE : KeyValueFormat.tally(key, old))
+            .plus(next == null ? own : Tally.NONE);
+    return moves ? Bytes.EMPTY : trail;
   }
 
   private void moveLease(Bytes key, long from, long to) {
@@ -584,6 +607,11 @@ final class Workspace implements Keyspace {
     @Override
     public StoredVersion stored() {
       return stored == null ? live.stored() : stored;
+    }
+
+    @Override
+    public StoredVersion head() {
+      return stored == null ? live.head() : stored;
     }
 
     @Override

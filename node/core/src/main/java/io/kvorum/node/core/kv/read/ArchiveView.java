@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.ArchiveRows;
-import io.kvorum.node.core.kv.store.HoldProgress;
+import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
 import java.util.List;
 import java.util.Optional;
@@ -37,10 +37,8 @@ public final class ArchiveView {
   }
 
   /// Iterates over every change from a revision that is not refused. Close it before the view.
-  public ChangeWalk changes(long firstRevision) {
-    return firstRevision > state.compactRevision()
-        ? new HistoryWalk(reader, firstRevision)
-        : new HeldWalk(reader, firstRevision);
+  public HistoryWalk changes(long firstRevision) {
+    return HistoryWalk.from(reader, firstRevision, 0);
   }
 
   /// The replicated holds, sorted by archive.
@@ -54,12 +52,12 @@ public final class ArchiveView {
 
   /// The holds that this member has not broken.
   public List<Hold> intactHolds() {
-    return holds().stream().filter(HoldProgress.read(reader)::isIntact).toList();
+    return holds().stream().filter(CompactionProgress.read(reader)::isIntact).toList();
   }
 
   /// The size of the compacted changes that this member keeps for holds.
   public long heldBytes() {
-    return HoldProgress.read(reader).bytes();
+    return CompactionProgress.read(reader).heldBytes();
   }
 
   /// How many revisions the oldest hold waits for; 0 without a hold.

@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.charset.StandardCharsets;
@@ -27,9 +28,18 @@ record HistoryHash(ReadView view, long upTo, long visibleAt) {
     var hash = new CRC32C();
     hash.update(BUCKET);
     var row = new byte[0];
-    try (HistoryWalk walk = view.history()) {
-      while (walk.nextIntact() && walk.main() <= upTo) {
-        if (counts(walk)) {
+    try (HistoryWalk walk = HistoryWalk.from(view.reader(), 0, 0)) {
+      while (walk.next() && walk.main() <= upTo) {
+        StoredVersion live = walk.isDeletion() ? null : view.present().head(walk.key());
+        // Reads get a small value from LIVE, so damage there must change the hash too.
+        if (live != null
+            && live.isAt(walk.main(), walk.sub())
+            && !live.lacksValue()
+            && !live.withTrail(Bytes.EMPTY).equals(walk.stored())) {
+          hash.update(1);
+        }
+        if (walk.main() > view.compactRevision()
+            || (!walk.isDeletion() && view.past(visibleAt).shows(walk, live))) {
           int keySize = KeyValueFormat.revisionKeySize(walk);
           int size = keySize + KeyValueFormat.size(walk);
           row = row.length < size ? new byte[size] : row;
@@ -40,15 +50,5 @@ record HistoryHash(ReadView view, long upTo, long visibleAt) {
       }
     }
     return (int) hash.getValue();
-  }
-
-  private boolean counts(HistoryWalk walk) {
-    boolean compacted = walk.main() <= view.compactRevision();
-    return !compacted || (!walk.isDeletion() && (walk.isLive() || isVisible(walk.change())));
-  }
-
-  private boolean isVisible(HistoryWalk.Change change) {
-    StoredVersion newest = view.past(visibleAt).get(change.current().key());
-    return newest != null && newest.isAt(change.main(), change.sub());
   }
 }

@@ -2,6 +2,9 @@ package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.store.StoredVersion;
+import io.kvorum.node.core.kv.store.Tally;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -27,11 +30,23 @@ public final class KeyValueFormat {
 
   private KeyValueFormat() {}
 
-  public static int revisionKeySize(WalkedChange change) {
+  /// The size of one version.
+  public static Tally tally(Bytes key, StoredVersion stored) {
+    return new Tally(
+        1,
+        Rows.cost(key.length(), stored.valueLength()),
+        (long) REVISION_BYTES + size(stored.of(key)));
+  }
+
+  public static Tally tombstone(int keyLength) {
+    return new Tally(1, Rows.cost(keyLength, 0), REVISION_BYTES + 1L + bytesSize(keyLength));
+  }
+
+  public static int revisionKeySize(HistoryWalk change) {
     return change.isDeletion() ? REVISION_BYTES + 1 : REVISION_BYTES;
   }
 
-  public static void writeRevisionKey(WalkedChange change, byte[] into, int at) {
+  public static void writeRevisionKey(HistoryWalk change, byte[] into, int at) {
     writeRevision(change.main(), change.sub(), into, at);
     if (change.isDeletion()) {
       into[at + REVISION_BYTES] = 't';
@@ -54,7 +69,7 @@ public final class KeyValueFormat {
   }
 
   /// The length of a change's message. That of a deletion has only the key.
-  public static int size(WalkedChange change) {
+  public static int size(HistoryWalk change) {
     if (change.isDeletion()) {
       return bytesSize(change.keyLength());
     }
@@ -85,7 +100,7 @@ public final class KeyValueFormat {
     writeField(LEASE_TAG, kv.lease(), into, end);
   }
 
-  public static void write(ChangeWalk change, byte[] into, int at) {
+  public static void write(HistoryWalk change, byte[] into, int at) {
     int end = writeField(KEY_TAG, change.keyLength(), into, at);
     change.copyKey(into, end);
     end += change.keyLength();

@@ -15,6 +15,11 @@ public interface KeyWalk extends AutoCloseable {
 
   StoredVersion stored();
 
+  /// Like [#stored], but it may lack a large value.
+  default StoredVersion head() {
+    return stored();
+  }
+
   @Override
   void close();
 

@@ -28,7 +28,7 @@ final class MeteredSnapshot implements KvStore.Snapshot {
   /// @param bytes their size, including history
   MeteredSnapshot(KvStore.Snapshot snapshot, long keys, long bytes) {
     this.snapshot = snapshot;
-    this.leftBytes = ALLOWANCE_BYTES + keys * ROW_BYTES + bytes;
+    this.leftBytes = ALLOWANCE_BYTES + 2 * keys * ROW_BYTES + bytes;
   }
 
   void charge(long rows, long bytes) {

@@ -1,103 +1,116 @@
 package io.kvorum.node.core.kv.read;
 
-import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.store.ChangePosition;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
+import io.kvorum.node.core.kv.store.Trail;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that existed at an earlier revision: for each key, the newest version up to that
-/// revision, unless it is a tombstone.
+/// The keys that existed at an earlier revision. The version of a key is its current one, or in the
+/// first [Trail] that was closed after that revision, or else in the trail of the current one.
 ///
 /// @param revision the revision that is read, not below the compact revision
 /// @param current the revision that `present` shows
 public record PastKeys(PresentKeys present, long revision, long current) implements Keyspace {
-
   @Override
   public @Nullable StoredVersion get(Bytes key) {
-    StoredVersion live = present.get(key);
-    if (live != null && live.mod() <= revision) {
-      return live;
+    StoredVersion live = present.head(key);
+    return version(live, position(key, live));
+  }
+
+  /// Whether a version is the one that its key has at the revision.
+  boolean shows(HistoryWalk change, @Nullable StoredVersion live) {
+    return new ChangePosition(change.main(), change.sub()).equals(position(change.key(), live));
+  }
+
+  private @Nullable ChangePosition position(Bytes key, @Nullable StoredVersion live) {
+    ChangePosition found = inLive(live);
+    if (found != null) {
+      return found;
     }
-    byte[] from = Rows.versionAt(key, revision);
-    try (KvStore.Cursor versions =
-        present.reader().cursor(Space.VERSIONS, from, Rows.versionsAfter(key))) {
-      return versions.next() ? version(versions) : null;
+    try (KvStore.Cursor trails =
+        present
+            .reader()
+            .cursor(
+                Space.VERSIONS,
+                Rows.versionKey(key, revision + 1, 0),
+                Rows.versionsOf(key.next()))) {
+      return trails.next() ? inTrail(trails) : null;
     }
+  }
+
+  private @Nullable ChangePosition inLive(@Nullable StoredVersion live) {
+    return live == null
+        ? null
+        : live.mod() <= revision
+            ? new ChangePosition(live.mod(), live.sub())
+            : Trail.find(live.trail().array(), live.mod(), revision);
+  }
+
+  private @Nullable ChangePosition inTrail(KvStore.Cursor trails) {
+    return Trail.find(trails.value(), Rows.versionMain(trails.key()), revision);
+  }
+
+  private @Nullable StoredVersion version(
+      @Nullable StoredVersion live, @Nullable ChangePosition at) {
+    return at == null
+        ? null
+        : live != null && live.mod() <= revision
+            ? HistoryRow.withValue(present.reader(), live)
+            : HistoryRow.fetch(present.reader(), at.main(), at.sub());
   }
 
   @Override
   public KeyWalk walk(KeyRange range) {
-    return new PastWalk(present, range, revision);
+    return new PastWalk(range);
   }
 
-  /// Walks either the range or the changes since, whichever is shorter.
+  /// Undoes the creations and deletions since the revision, or walks the range if that is less
+  /// work.
   @Override
   public long count(KeyRange range) {
-    long now = present.count(range);
-    return current - revision <= now ? now - addedSince(range) : KeyWalk.count(this, range);
-  }
-
-  /// The keys created in the range since the revision, less those deleted.
-  private long addedSince(KeyRange range) {
-    long added = 0;
-    var row = new RowBuffer(0);
-    byte[] from = Rows.historyKey(revision + 1, 0);
-    byte[] to = Rows.historyKey(current + 1, 0);
-    try (KvStore.Cursor history = present.reader().cursor(Space.HISTORY, from, to)) {
-      while (history.next()) {
-        row.cutTo(0);
-        row.addValue(history);
-        int change =
-            switch (Rows.kind(row.array()[0])) {
-              case CREATE -> 1;
-              case UPDATE -> 0;
-              case DELETE -> -1;
-            };
-        if (change != 0 && range.wants(new ByteReader(row.array(), 1).restUpTo(row.used()))) {
-          added += change;
+    long count = present.count(range);
+    long steps = count;
+    if (current - revision > steps) {
+      return KeyWalk.count(this, range);
+    }
+    try (HistoryWalk change = HistoryWalk.from(present.reader(), revision + 1, 0)) {
+      while (steps >= 0 && change.next() && change.main() <= current) {
+        steps -= change.steps();
+        if ((change.isDeletion() || change.replaced() == null) && range.wants(change.key())) {
+          count += change.isDeletion() ? 1 : -1;
         }
       }
     }
-    return added;
+    return steps >= 0 ? count : KeyWalk.count(this, range);
   }
 
-  /// The version under the cursor; null for a tombstone.
-  static @Nullable StoredVersion version(KvStore.Cursor versions) {
-    byte[] row = versions.value();
-    if (Rows.isTombstone(row)) {
-      return null;
-    }
-    byte[] key = versions.key();
-    return Rows.version(row, Rows.versionMain(key), Rows.versionSub(key));
-  }
-
-  /// Merges the live keys with those that have older versions; both come in key order.
-  private static final class PastWalk implements KeyWalk {
-
+  /// Merges the live keys with those that have closed trails; both come in key order.
+  private final class PastWalk implements KeyWalk {
     /// Rows to step over one by one before it pays to seek.
     private static final int STEPS_BEFORE_SEEK = 4;
 
     private final KeyWalk live;
-    private final KvStore.Cursor versions;
-    private final long revision;
+    private final KvStore.Cursor trails;
     private boolean begun;
 
     /// The current key of each cursor; null once it is exhausted.
     private @Nullable Bytes liveKey;
 
-    private @Nullable Bytes versionsKey;
-    private @Nullable Bytes key;
-    private @Nullable StoredVersion stored;
+    private @Nullable Bytes trailKey;
+    private Bytes key = Bytes.EMPTY;
+    private @Nullable StoredVersion newest;
+    private @Nullable ChangePosition found;
 
-    PastWalk(PresentKeys present, KeyRange range, long revision) {
-      this.revision = revision;
+    PastWalk(KeyRange range) {
       live = present.walk(range);
       Bytes end = range.end();
-      versions =
+      trails =
           present
               .reader()
               .cursor(
@@ -111,85 +124,62 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
       if (!begun) {
         begun = true;
         liveKey = live.next() ? live.key() : null;
-        versionsKey = versions.next() ? Rows.userKey(versions.key()) : null;
+        trailKey = trails.next() ? Rows.userKey(trails.key()) : null;
       }
-      while (liveKey != null || versionsKey != null) {
-        Bytes next = least(liveKey, versionsKey);
-        StoredVersion found = null;
-        if (isSame(next, liveKey)) {
-          StoredVersion newest = live.stored();
-          found = newest.mod() <= revision ? newest : null;
+      found = null;
+      while (found == null && (liveKey != null || trailKey != null)) {
+        key =
+            Objects.requireNonNull(
+                liveKey == null || (trailKey != null && trailKey.compareTo(liveKey) < 0)
+                    ? trailKey
+                    : liveKey);
+        newest = null;
+        if (Objects.equals(key, liveKey)) {
+          newest = live.head();
+          found = inLive(newest);
           liveKey = live.next() ? live.key() : null;
         }
-        if (isSame(next, versionsKey)) {
-          if (found == null) {
-            found = newestUpToRevision(next);
-          }
-          stepPast(next);
+        if (found == null && skipTrailsUpTo(revision)) {
+          found = inTrail(trails);
         }
-        if (found != null) {
-          key = next;
-          stored = found;
-          return true;
-        }
+        var _ = skipTrailsUpTo(Long.MAX_VALUE - 1);
       }
-      return false;
+      return found != null;
+    }
+
+    /// Returns whether the key has a later trail.
+    private boolean skipTrailsUpTo(long main) {
+      for (int steps = 0;
+          Objects.equals(key, trailKey) && Rows.versionMain(trails.key()) <= main;
+          steps++) {
+        boolean more =
+            steps < STEPS_BEFORE_SEEK
+                ? trails.next()
+                : trails.seek(Rows.versionKey(key, main + 1, 0));
+        trailKey = more ? Rows.userKey(trails.key()) : null;
+      }
+      return Objects.equals(key, trailKey);
     }
 
     @Override
     public Bytes key() {
-      return here(key);
+      return key;
     }
 
     @Override
     public StoredVersion stored() {
-      return here(stored);
+      return Objects.requireNonNull(version(newest, found));
+    }
+
+    @Override
+    public StoredVersion head() {
+      return newest != null && newest.mod() <= revision ? newest : stored();
     }
 
     @Override
     public void close() {
       live.close();
-      versions.close();
-    }
-
-    private @Nullable StoredVersion newestUpToRevision(Bytes wanted) {
-      for (int steps = 0; Rows.versionMain(versions.key()) > revision; steps++) {
-        boolean more =
-            steps < STEPS_BEFORE_SEEK
-                ? versions.next()
-                : versions.seek(Rows.versionAt(wanted, revision));
-        versionsKey = more ? Rows.userKey(versions.key()) : null;
-        if (!isSame(wanted, versionsKey)) {
-          return null;
-        }
-      }
-      return version(versions);
-    }
-
-    private void stepPast(Bytes done) {
-      for (int steps = 0; isSame(done, versionsKey); steps++) {
-        boolean more =
-            steps < STEPS_BEFORE_SEEK ? versions.next() : versions.seek(Rows.versionsAfter(done));
-        versionsKey = more ? Rows.userKey(versions.key()) : null;
-      }
-    }
-
-    private static boolean isSame(Bytes wanted, @Nullable Bytes place) {
-      return place != null && place.equals(wanted);
-    }
-
-    private static Bytes least(@Nullable Bytes a, @Nullable Bytes b) {
-      if (a == null || b == null) {
-        return here(a == null ? b : a);
-      }
-      return a.compareTo(b) <= 0 ? a : b;
-    }
-
-    private static <T> T here(@Nullable T place) {
-      if (place == null) {
-        throw new IllegalStateException("the walk stands on no key");
-      }
-      return place;
+      trails.close();
     }
   }
 }

@@ -14,6 +14,12 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
 
   @Override
   public @Nullable StoredVersion get(Bytes key) {
+    StoredVersion head = head(key);
+    return head == null ? null : HistoryRow.withValue(reader, head);
+  }
+
+  /// Like [#get], but it may lack a large value.
+  @Nullable StoredVersion head(Bytes key) {
     byte[] row = reader.get(Space.LIVE, key.array());
     return row == null ? null : Rows.live(row);
   }
@@ -22,7 +28,7 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
   public KeyWalk walk(KeyRange range) {
     Bytes end = range.end();
     return new LiveWalk(
-        reader.cursor(Space.LIVE, range.start().array(), end == null ? null : end.array()));
+        reader, reader.cursor(Space.LIVE, range.start().array(), end == null ? null : end.array()));
   }
 
   @Override
@@ -32,10 +38,14 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
 
   /// Reads rows through one buffer: an array costs several times as much if native code makes it.
   private static final class LiveWalk implements KeyWalk {
-    private final KvStore.Cursor cursor;
-    private final RowBuffer buffer = new RowBuffer(0);
+    private static final int BUFFER_BYTES = 768;
 
-    LiveWalk(KvStore.Cursor cursor) {
+    private final KvStore.Reader reader;
+    private final KvStore.Cursor cursor;
+    private final byte[] buffer = new byte[BUFFER_BYTES];
+
+    LiveWalk(KvStore.Reader reader, KvStore.Cursor cursor) {
+      this.reader = reader;
       this.cursor = cursor;
     }
 
@@ -46,16 +56,19 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
 
     @Override
     public Bytes key() {
-      buffer.cutTo(0);
-      buffer.addKey(cursor);
-      return Bytes.wrap(Arrays.copyOf(buffer.array(), buffer.used()));
+      int length = cursor.key(buffer, 0);
+      return Bytes.wrap(length > buffer.length ? cursor.key() : Arrays.copyOf(buffer, length));
     }
 
     @Override
     public StoredVersion stored() {
-      buffer.cutTo(0);
-      buffer.addValue(cursor);
-      return Rows.live(buffer.array(), buffer.used());
+      return HistoryRow.withValue(reader, head());
+    }
+
+    @Override
+    public StoredVersion head() {
+      int length = cursor.value(buffer, 0);
+      return length > buffer.length ? Rows.live(cursor.value()) : Rows.live(buffer, length);
     }
 
     @Override

@@ -66,6 +66,7 @@ public final class RangeRead {
     long left = query.countOnly() ? 0 : query.endsAtLimit() ? query.limit() : Long.MAX_VALUE;
     try (KeyWalk walk = keys.walk(query.range())) {
       while (left > 0 && walk.next()) {
+        var _ = query.keysOnly() && query.isInKeyOrder() ? walk.head() : walk.stored();
         left--;
       }
     }
@@ -108,7 +109,7 @@ public final class RangeRead {
           break;
         }
         last = walk.key();
-        if (!maybePass(walk.stored().of(last))) {
+        if (!maybePass((query.keysOnly() ? walk.head() : walk.stored()).of(last))) {
           return null;
         }
         passed++;
@@ -133,12 +134,13 @@ public final class RangeRead {
   /// Walks the whole range, because the first keys in sort order are known only at the end.
   private @Nullable RangeResult whole() {
     var first = new FirstKeys(query);
+    boolean needsValues = !query.keysOnly() || query.target() == RangeQuery.SortTarget.VALUE;
     long count = 0;
     long passed = 0;
     try (KeyWalk walk = keys.walk(query.range())) {
       while (walk.next()) {
         count++;
-        KeyValue kv = walk.stored().of(walk.key());
+        KeyValue kv = (needsValues ? walk.stored() : walk.head()).of(walk.key());
         if (query.filter().passes(kv)) {
           passed++;
           if (!first.maybeAdd(kv, room)) {

@@ -24,6 +24,7 @@ import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.store.Tally;
 import io.kvorum.node.core.kv.store.TenantUsage;
 import io.kvorum.node.core.kv.v2.V2Store;
 import io.kvorum.node.core.kv.v2.V2View;
@@ -58,9 +59,7 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   }
 
   /// The state that is kept in memory.
-  ///
-  /// @param bytesRemoved see [CompactionProgress]
-  public record Facts(List<Alarm> alarms, Accounts accounts, long bytesRemoved) {}
+  public record Facts(List<Alarm> alarms, Accounts accounts) {}
 
   /// Retains the view for one more reader, unless the last one has already closed it.
   public boolean maybeRetain() {
@@ -96,17 +95,17 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// The size of the retained keys, values and history. The quota applies to this number.
   public long bytesInUse() {
-    return BASE_BYTES + state.bytesAdded() - facts.bytesRemoved();
+    return BASE_BYTES + retained().cost();
   }
 
   /// What would remain of [#bytesInUse] if all history were compacted.
   public long liveBytes() {
-    return BASE_BYTES + state.bytesAdded() - state.bytesObsolete();
+    return BASE_BYTES + state.sizes().added().cost() - obsoleteBytes();
   }
 
   /// The size of all history so far, whether it is compacted or not. It never shrinks.
   public long obsoleteBytes() {
-    return state.bytesObsolete();
+    return state.sizes().obsolete().cost();
   }
 
   /// The number of keys that exist.
@@ -232,7 +231,7 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     }
     if (revisionOf(query) < revision()) {
       // The counts know nothing of the keys that were deleted since, or of old versions.
-      return maxRetainedChanges();
+      return retained().rows();
     }
     long inRange = present.counts().estimate(range);
     if (!query.countOnly() && !query.endsAtLimit()) {
@@ -241,10 +240,6 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     long shown = query.countOnly() ? 0 : Math.min(query.limit(), inRange);
     // A count walks parts of two buckets.
     return shown + Math.min(2 * KeyCounts.MAX_BUCKET, inRange);
-  }
-
-  private long maxRetainedChanges() {
-    return (bytesInUse() - BASE_BYTES) / Rows.cost(Bytes.EMPTY, 0);
   }
 
   public long maxRowsOf(Command.Txn txn) {
@@ -279,7 +274,16 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// Iterates over all retained changes in history order. Close the walk before the view.
   public HistoryWalk history() {
-    return new HistoryWalk(snapshot, 0);
+    long compacted = compactRevision();
+    boolean isRemoved = CompactionProgress.read(snapshot).removed() >= compacted;
+    return new HistoryWalk(
+        snapshot.passing(Space.HISTORY),
+        change ->
+            isRemoved
+                || change.main() > compacted
+                || (change.isDeletion()
+                    ? change.main() == compacted
+                    : past(compacted).shows(change, present.head(change.key()))));
   }
 
   /// The changes, holds and revision clock, for incremental backups.
@@ -287,12 +291,12 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     return new ArchiveView(snapshot, state);
   }
 
-  /// Iterates over the same changes in key order, with sizes only. Close it before the view.
-  public ChangeSizes changeSizes() {
-    return new ChangeSizes(snapshot);
+  /// The size of what [#history] yields.
+  public Tally retained() {
+    return state.sizes().retained();
   }
 
-  /// The compact revision up to which obsolete versions are deleted.
+  /// The compact revision up to which obsolete versions are deleted, unless a hold keeps them.
   public long removedUpTo() {
     return CompactionProgress.read(snapshot).finished();
   }

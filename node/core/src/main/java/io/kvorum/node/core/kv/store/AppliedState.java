@@ -8,24 +8,20 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 /// The state machine's counters after some entry. They are one row, written with every batch.
 ///
 /// Invariant: `compactRevision <= revision`. Neither of them decreases, nor does the feature level.
-///
-/// @param bytesAdded the cost of all versions ever written, see `Rows.cost`
-/// @param bytesObsolete the cost of those that were replaced or deleted since, and of tombstones
 public record AppliedState(
     long appliedIndex,
     long appliedTerm,
     long revision,
     long compactRevision,
     int featureLevel,
-    long bytesAdded,
-    long bytesObsolete) {
+    HistorySizes sizes) {
 
   /// A new store: the first write gets revision 2, and the feature level is 1.
-  public static final AppliedState INITIAL = new AppliedState(0, 0, 1, -1, 1, 0, 0);
+  public static final AppliedState INITIAL = new AppliedState(0, 0, 1, -1, 1, HistorySizes.NONE);
 
   private static final byte[] KEY = Rows.meta('s', Rows.NOTHING);
   private static final int FORMAT = 1;
-  private static final int ROW_BYTES = 53;
+  private static final int ROW_BYTES = 96;
 
   public AppliedState {
     Invariant.check(
@@ -46,45 +42,31 @@ public record AppliedState(
   public void write(KvStore.Batch batch) {
     var writer = new ByteWriter(ROW_BYTES);
     writer.u8(FORMAT).i64(appliedIndex).i64(appliedTerm).i64(revision).i64(compactRevision);
-    batch.put(
-        Space.META, KEY, writer.i32(featureLevel).i64(bytesAdded).i64(bytesObsolete).toArray());
+    sizes.compacted().write(sizes.obsolete().write(sizes.added().write(writer.i32(featureLevel))));
+    batch.put(Space.META, KEY, writer.toArray());
   }
 
   public AppliedState applied(long index, long term) {
-    return new AppliedState(
-        index, term, revision, compactRevision, featureLevel, bytesAdded, bytesObsolete);
+    return new AppliedState(index, term, revision, compactRevision, featureLevel, sizes);
   }
 
   public AppliedState atRevision(long newRevision) {
     return new AppliedState(
-        appliedIndex,
-        appliedTerm,
-        newRevision,
-        compactRevision,
-        featureLevel,
-        bytesAdded,
-        bytesObsolete);
+        appliedIndex, appliedTerm, newRevision, compactRevision, featureLevel, sizes);
   }
 
   public AppliedState compacted(long newCompactRevision) {
     return new AppliedState(
-        appliedIndex,
-        appliedTerm,
-        revision,
-        newCompactRevision,
-        featureLevel,
-        bytesAdded,
-        bytesObsolete);
+        appliedIndex, appliedTerm, revision, newCompactRevision, featureLevel, sizes);
   }
 
   public AppliedState atFeatureLevel(int level) {
-    return new AppliedState(
-        appliedIndex, appliedTerm, revision, compactRevision, level, bytesAdded, bytesObsolete);
+    return new AppliedState(appliedIndex, appliedTerm, revision, compactRevision, level, sizes);
   }
 
-  public AppliedState withBytes(long added, long obsolete) {
+  public AppliedState withSizes(HistorySizes next) {
     return new AppliedState(
-        appliedIndex, appliedTerm, revision, compactRevision, featureLevel, added, obsolete);
+        appliedIndex, appliedTerm, revision, compactRevision, featureLevel, next);
   }
 
   private static AppliedState decode(byte[] row) {
@@ -98,8 +80,7 @@ public record AppliedState(
             reader.i64(),
             reader.i64(),
             reader.i32(),
-            reader.i64(),
-            reader.i64());
+            new HistorySizes(Tally.read(reader), Tally.read(reader), Tally.read(reader)));
     reader.end();
     return state;
   }

@@ -2,7 +2,6 @@ package io.kvorum.node.core.kv.store;
 
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.TimeNote;
@@ -19,7 +18,6 @@ import java.util.Optional;
 /// | `N` | | revision and time of the newest note; compaction leaves it |
 /// | `S` | | the record of an import |
 /// | `T` | revision (8) | the time of a note |
-/// | `H` | main (8), sub (4) | a held change: its user key, then its row of VERSIONS |
 public final class ArchiveRows {
   private static final byte[] HOLDS = Rows.meta('L', Rows.NOTHING);
   private static final byte[] NEWEST_NOTE = Rows.meta('N', Rows.NOTHING);
@@ -96,22 +94,5 @@ public final class ArchiveRows {
 
   private static byte[] number(long number) {
     return new ByteWriter(Long.BYTES).i64(number).toArray();
-  }
-
-  public static byte[] heldKey(long main, int sub) {
-    return Rows.meta('H', Rows.historyKey(main, sub));
-  }
-
-  public static long heldMain(byte[] heldKey) {
-    return new ByteReader(heldKey, 1).i64();
-  }
-
-  public static int heldSub(byte[] heldKey) {
-    return new ByteReader(heldKey, 1 + Long.BYTES).i32();
-  }
-
-  public static byte[] held(Bytes key, byte[] versionRow) {
-    var row = new ByteWriter(INITIAL_BYTES + key.length() + versionRow.length);
-    return row.bytes(key).raw(versionRow).toArray();
   }
 }

@@ -1,59 +1,79 @@
 package io.kvorum.node.core.kv.store;
 
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
+import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 
-/// How far compacted versions have been deleted.
+/// How far this member has removed compacted versions. It is not replicated.
 ///
-/// Everything up to `finished` is deleted. While `target` differs from it, a pass is running and
-/// visits the change `(main, sub)` next.
+/// What the changes up to `removed` have replaced is gone. While `target` is higher, a pass is
+/// running and visits the change at `next`.
 ///
-/// @param bytes the cost of all versions ever removed, see `Rows.cost`
-public record CompactionProgress(long finished, long target, long main, int sub, long bytes) {
-
-  private static final CompactionProgress INITIAL = new CompactionProgress(-1, -1, 0, 0, 0);
+/// @param finished the compact revision for which nothing is left to do
+/// @param firstIntact a hold that starts below it is broken
+/// @param bytes the cost of all that is ever removed up to `target`, see `Rows.cost`
+/// @param heldBytes the cost of the compacted versions after `target`
+public record CompactionProgress(
+    long finished,
+    long removed,
+    long target,
+    ChangePosition next,
+    long firstIntact,
+    long bytes,
+    long heldBytes) {
   private static final byte[] KEY = Rows.meta('c', Rows.NOTHING);
-  private static final int FORMAT = 1;
-  private static final int ROW_BYTES = 37;
+  private static final int ROW_BYTES = 60;
+
+  /// The progress of a store that has nothing to remove up to this compact revision.
+  public static CompactionProgress upTo(long revision) {
+    return new CompactionProgress(
+        revision, revision, revision, new ChangePosition(Math.max(revision, 0), 0), revision, 0, 0);
+  }
 
   public static CompactionProgress read(KvStore.Reader reader) {
     byte[] row = reader.get(Space.META, KEY);
     if (row == null) {
-      return INITIAL;
+      return upTo(-1);
     }
     var fields = new ByteReader(row);
-    int format = fields.u8();
-    Invariant.check(format == FORMAT, "the removal row has a known format", format, FORMAT);
-    var removal =
-        new CompactionProgress(
-            fields.i64(), fields.i64(), fields.i64(), fields.i32(), fields.i64());
-    fields.end();
-    return removal;
+    return new CompactionProgress(
+        fields.i64(),
+        fields.i64(),
+        fields.i64(),
+        new ChangePosition(fields.i64(), fields.i32()),
+        fields.i64(),
+        fields.i64(),
+        fields.i64());
   }
 
   public void write(KvStore.Batch batch) {
-    var writer = new ByteWriter(ROW_BYTES);
-    writer.u8(FORMAT).i64(finished).i64(target).i64(main).i32(sub).i64(bytes);
-    batch.put(Space.META, KEY, writer.toArray());
+    var row =
+        new ByteWriter(ROW_BYTES)
+            .i64(finished)
+            .i64(removed)
+            .i64(target)
+            .i64(next.main())
+            .i32(next.sub());
+    batch.put(Space.META, KEY, row.i64(firstIntact).i64(bytes).i64(heldBytes).toArray());
   }
 
   public boolean isInProgress() {
-    return target > finished;
+    return target > removed;
   }
 
-  /// Starts a pass. It revisits the last finished revision, whose tombstones were kept for watches
-  /// that start there.
-  public CompactionProgress towards(long compactRevision) {
-    return new CompactionProgress(finished, compactRevision, Math.max(finished, 0), 0, bytes);
+  public boolean isIntact(Hold hold) {
+    return hold.firstRevision() >= firstIntact;
   }
 
-  public CompactionProgress at(long nextMain, int nextSub, long removedBytes) {
-    return new CompactionProgress(finished, target, nextMain, nextSub, bytes + removedBytes);
+  public CompactionProgress at(ChangePosition position) {
+    return new CompactionProgress(
+        finished, removed, target, position, firstIntact, bytes, heldBytes);
   }
 
-  public CompactionProgress done(long removedBytes) {
-    return new CompactionProgress(target, target, target, 0, bytes + removedBytes);
+  /// The next pass revisits the target, whose tombstones are kept for watches that start there.
+  public CompactionProgress done() {
+    return new CompactionProgress(
+        finished, target, target, new ChangePosition(target, 0), firstIntact, bytes, heldBytes);
   }
 }

@@ -17,11 +17,11 @@ public interface KvStore {
 
   /// The maps. Each is ordered by unsigned bytes.
   enum Space {
-    /// User key → the newest version of every existing key.
+    /// User key → the newest version of every existing key, without a large value.
     LIVE,
-    /// Escaped user key and inverted revision → an overwritten version, or a tombstone.
+    /// Escaped user key and revision → where earlier versions are.
     VERSIONS,
-    /// Revision → what changed, without the value.
+    /// Revision → the change, with its value.
     HISTORY,
     /// Lease id → time to live.
     LEASE,

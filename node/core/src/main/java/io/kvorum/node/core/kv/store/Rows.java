@@ -11,26 +11,24 @@ import java.util.Arrays;
 ///
 /// | space | key | value |
 /// |---|---|---|
-/// | LIVE | user key | mod, sub, create, version, lease as varints; the value |
-/// | VERSIONS | escaped user key, 00 00, inverted main (8), inverted sub (4) | create, version, lease as varints; the value. Nothing: a tombstone |
-/// | HISTORY | main (8), sub (4) | kind (1); user key |
+/// | HISTORY | main (8), sub (4) | every change with its value, see `HistoryRow` |
+/// | LIVE | user key | mod, sub, create, version, lease, the value's length as varints; the `Trail` with its length; a small value |
+/// | VERSIONS | escaped user key, 00 00, main (8), sub (4) | the `Trail` that this change has moved out of LIVE |
 /// | LEASE | id (8) | granted and remaining seconds as varints; the tenant's prefix |
 /// | LEASE_KEYS | id (8), user key | nothing |
-/// | META | one letter, name | see `AppliedState`, `CompactionProgress`, `KeyCounts`, `Accounts`, `ArchiveRows`, `HoldProgress`, `TenantUsage` |
+/// | META | one letter, name | see `AppliedState`, `CompactionProgress`, `KeyCounts`, `Accounts`, `ArchiveRows`, `TenantUsage` |
 /// | V2 | | see `V2Rows` |
 ///
 /// A zero byte of a user key is escaped as 00 FF, so 00 00 ends the key and sorts below every
-/// longer one. Inverted revisions put the newest version first: the version at a revision is one
-/// seek away.
+/// longer one.
 public final class Rows {
 
   public static final byte[] NOTHING = new byte[0];
 
-  private static final int ROW_OVERHEAD = 32;
-  private static final int REVISION_BYTES = 12;
-  public static final int HISTORY_KEY_BYTES = REVISION_BYTES;
+  private static final int ROW_OVERHEAD = 48;
+  public static final int REVISION_BYTES = 12;
+
   private static final int ESCAPED_ZERO = 0xFF;
-  private static final HistoryRow.Kind[] KINDS = HistoryRow.Kind.values();
 
   /// The overhead of a version: revisions, counters and the store's own data. It is added to the
   /// value and to the key, which is stored twice.
@@ -40,13 +38,26 @@ public final class Rows {
 
   /// The bytes charged for a version or tombstone in sizes and the quota.
   public static long cost(Bytes key, int valueBytes) {
-    return 2L * key.length() + valueBytes + VERSION_OVERHEAD;
+    return cost(key.length(), valueBytes);
   }
 
-  public static byte[] live(StoredVersion stored) {
-    var writer = new ByteWriter(ROW_OVERHEAD + stored.value().length());
-    writer.varint(stored.mod()).varint(stored.sub());
-    return tail(writer, stored);
+  public static long cost(int keyBytes, int valueBytes) {
+    return 2L * keyBytes + valueBytes + VERSION_OVERHEAD;
+  }
+
+  /// Encodes a LIVE row. A larger value than `inlineBytes` is only in HISTORY.
+  public static byte[] live(StoredVersion stored, int inlineBytes) {
+    Bytes value = stored.valueLength() <= inlineBytes ? stored.value() : Bytes.EMPTY;
+    return new ByteWriter(ROW_OVERHEAD + stored.trail().length() + value.length())
+        .varint(stored.mod())
+        .varint(stored.sub())
+        .varint(stored.create())
+        .varint(stored.version())
+        .varint(stored.lease())
+        .varint(stored.valueLength())
+        .bytes(stored.trail())
+        .raw(value.array())
+        .toArray();
   }
 
   public static StoredVersion live(byte[] row) {
@@ -56,57 +67,24 @@ public final class Rows {
   /// Decodes a LIVE row in the first `length` bytes of the array.
   public static StoredVersion live(byte[] row, int length) {
     var reader = new ByteReader(row);
+    long mod = reader.varint();
+    int sub = (int) reader.varint();
+    long create = reader.varint();
+    long version = reader.varint();
+    long lease = reader.varint();
+    int valueLength = (int) reader.varint();
+    Bytes trail = reader.bytes();
     return new StoredVersion(
-        reader.varint(),
-        (int) reader.varint(),
-        reader.varint(),
-        reader.varint(),
-        reader.varint(),
-        reader.restUpTo(length));
-  }
-
-  public static byte[] version(StoredVersion stored) {
-    return tail(new ByteWriter(ROW_OVERHEAD + stored.value().length()), stored);
-  }
-
-  public static StoredVersion version(byte[] row, long main, int sub) {
-    var reader = new ByteReader(row);
-    return new StoredVersion(
-        main, sub, reader.varint(), reader.varint(), reader.varint(), reader.rest());
-  }
-
-  public static boolean isTombstone(byte[] versionRow) {
-    return versionRow.length == 0;
-  }
-
-  private static byte[] tail(ByteWriter writer, StoredVersion stored) {
-    return writer
-        .varint(stored.create())
-        .varint(stored.version())
-        .varint(stored.lease())
-        .raw(stored.value().array())
-        .toArray();
+        mod, sub, create, version, lease, reader.restUpTo(length), valueLength, trail);
   }
 
   public static byte[] versionKey(Bytes key, long main, int sub) {
-    return escaped(key, REVISION_BYTES).i64(~main).i32(~sub).toArray();
+    return escaped(key, REVISION_BYTES).i64(main).i32(sub).toArray();
   }
 
   /// The prefix of all the key's rows in VERSIONS.
   public static byte[] versionsOf(Bytes key) {
     return escaped(key, 0).toArray();
-  }
-
-  /// A position after all the key's rows in VERSIONS, and before those of the next key.
-  public static byte[] versionsAfter(Bytes key) {
-    byte[] after = versionsOf(key);
-    after[after.length - 1] = 1;
-    return after;
-  }
-
-  /// The position to seek to for the key's newest version at the revision.
-  public static byte[] versionAt(Bytes key, long revision) {
-    return versionKey(key, revision, -1);
   }
 
   public static Bytes userKey(byte[] versionKey) {
@@ -122,33 +100,8 @@ public final class Rows {
     return Bytes.wrap(length == end ? key : Arrays.copyOf(key, length));
   }
 
-  /// The length of the user key in a VERSIONS key of `length` bytes.
-  public static int userKeyLength(byte[] versionKey, int length) {
-    int end = length - REVISION_BYTES - 2;
-    int zeroes = 0;
-    for (int i = 0; i < end; i++) {
-      if (versionKey[i] == 0) {
-        zeroes++;
-        i++;
-      }
-    }
-    return end - zeroes;
-  }
-
   public static long versionMain(byte[] versionKey) {
-    return versionMain(versionKey, versionKey.length);
-  }
-
-  public static long versionMain(byte[] versionKey, int length) {
-    return ~new ByteReader(versionKey, length - REVISION_BYTES).i64();
-  }
-
-  public static int versionSub(byte[] versionKey) {
-    return versionSub(versionKey, versionKey.length);
-  }
-
-  public static int versionSub(byte[] versionKey, int length) {
-    return ~new ByteReader(versionKey, length - Integer.BYTES).i32();
+    return new ByteReader(versionKey, versionKey.length - REVISION_BYTES).i64();
   }
 
   public static ByteWriter escaped(Bytes key, int more) {
@@ -166,22 +119,6 @@ public final class Rows {
 
   public static byte[] historyKey(long main, int sub) {
     return new ByteWriter(REVISION_BYTES).i64(main).i32(sub).toArray();
-  }
-
-  public static byte[] history(HistoryRow.Kind kind, Bytes key) {
-    return new ByteWriter(1 + key.length()).constant(kind).raw(key.array()).toArray();
-  }
-
-  /// Decodes the first byte of a HISTORY row.
-  public static HistoryRow.Kind kind(byte first) {
-    Invariant.check(first >= 0 && first < KINDS.length, "a kind of change", first, KINDS.length);
-    return KINDS[first];
-  }
-
-  public static HistoryRow history(byte[] key, byte[] row) {
-    var place = new ByteReader(key);
-    var reader = new ByteReader(row);
-    return new HistoryRow(place.i64(), place.i32(), reader.constant(KINDS), reader.rest());
   }
 
   public static byte[] leaseKey(long id) {

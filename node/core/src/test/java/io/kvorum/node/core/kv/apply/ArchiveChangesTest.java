@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.read.ArchiveView;
+import io.kvorum.node.core.kv.store.Rows;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,7 +86,8 @@ final class ArchiveChangesTest {
     assertThat(broken).map(Hold::archive).containsExactly("old");
     assertThat(archive().refusal(18)).isEqualTo(new Outcome.RevisionCompacted(21));
     assertThat(archive().refusal(19)).isNull();
-    assertThat(archive().heldBytes()).isBetween(200L, 300L);
+    // What revisions 19 to 21 have replaced.
+    assertThat(archive().heldBytes()).isEqualTo(3 * Rows.cost(Bytes.utf8("k"), 100));
   }
 
   @Test

@@ -87,7 +87,7 @@ final class HistoryImportTest {
     var filling = new HistoryImport(store);
     Bytes key = Bytes.utf8("gone");
     filling.add(new HistoryWalk.Change(0, true, KeyValue.deleted(key, 7)));
-    filling.finish(List.of(), 9, new HistoryImport.Compacted(7, 7));
+    filling.finish(List.of(), 9, 7);
     try (ReadView view = KvStateMachine.open(store).view()) {
       assertThat(view.revision()).isEqualTo(9);
       assertThat(view.keys()).isZero();
@@ -105,10 +105,7 @@ final class HistoryImportTest {
       }
       assertThat(filling.revision()).isEqualTo(view.revision());
       assertThat(filling.keys()).isEqualTo(view.keys());
-      filling.finish(
-          view.leases(),
-          view.revision(),
-          new HistoryImport.Compacted(view.compactRevision(), view.removedUpTo()));
+      filling.finish(view.leases(), view.revision(), view.compactRevision());
     }
     return copy;
   }

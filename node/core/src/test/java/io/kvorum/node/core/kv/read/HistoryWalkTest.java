@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.store.Tally;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,16 +33,15 @@ public final class HistoryWalkTest {
         });
   }
 
-  /// More than is held at once: these values are looked up when it is their turn.
   @Test
-  void valuesWithoutRoom_areThere() {
+  void largeValues_areThere() {
     Seeds.forEach(2, random -> assertWalked(random(random, 300, 100_000)));
     Seeds.forEach(1, random -> assertWalked(random(random, 6, 5 << 20)));
   }
 
   /// Members find damage by comparing hashes, so the hash must survive it.
   @Test
-  void lostVersion_changesTheHash_andFailsAWalk() {
+  void lostVersion_changesTheHash_andFailsARead() {
     for (int valueBytes : List.of(1, 5 << 20)) {
       Bytes key = Bytes.utf8("k");
       Bytes value = Bytes.wrap(new byte[valueBytes]);
@@ -55,13 +55,12 @@ public final class HistoryWalkTest {
         sound = view.hash(0);
       }
       KvStore.Batch damage = store.newBatch();
-      damage.delete(KvStore.Space.VERSIONS, Rows.versionKey(key, 2, 0));
+      damage.delete(KvStore.Space.HISTORY, Rows.historyKey(2, 0));
       store.write(damage);
 
-      try (ReadView view = KvStateMachine.open(store).view();
-          HistoryWalk walk = view.history()) {
+      try (ReadView view = KvStateMachine.open(store).view()) {
         assertThat(view.hash(0)).isInstanceOf(Outcome.Hashed.class).isNotEqualTo(sound);
-        assertThatThrownBy(walk::next).hasMessageContaining("a version that is not there");
+        assertThatThrownBy(() -> view.past(2).get(key)).hasMessageContaining("lacks the version");
       }
     }
   }
@@ -70,7 +69,7 @@ public final class HistoryWalkTest {
     var store = new MemoryStore();
     var filling = new HistoryImport(store);
     written.forEach(filling::add);
-    filling.finish(List.of(), filling.revision(), new HistoryImport.Compacted(-1, -1));
+    filling.finish(List.of(), filling.revision(), -1);
     return store;
   }
 
@@ -78,49 +77,31 @@ public final class HistoryWalkTest {
     MemoryStore store = storeOf(written);
     try (ReadView view = KvStateMachine.open(store).view();
         HistoryWalk walk = view.history()) {
-      Set<List<Long>> facts = new HashSet<>();
+
       for (HistoryWalk.Change change : written) {
         assertThat(walk.next()).isTrue();
         assertThat(walk.change()).isEqualTo(change);
-        facts.add(facts(walk));
       }
       assertThat(walk.next()).isFalse();
       assertThat(walk.next()).isFalse();
-      assertSizesAre(view, facts);
+      assertWalksAgree(view);
     }
   }
 
   /// What a backup counts before it writes is what it writes.
   public static void assertWalksAgree(ReadView view) {
-    Set<List<Long>> facts = new HashSet<>();
+    Tally walked = Tally.NONE;
     try (HistoryWalk walk = view.history()) {
       while (walk.next()) {
-        facts.add(facts(walk));
+        walked =
+            walked.plus(
+                new Tally(
+                    1,
+                    Rows.cost(walk.key(), walk.valueLength()),
+                    (long) KeyValueFormat.revisionKeySize(walk) + KeyValueFormat.size(walk)));
       }
     }
-    assertSizesAre(view, facts);
-  }
-
-  private static void assertSizesAre(ReadView view, Set<List<Long>> expected) {
-    Set<List<Long>> found = new HashSet<>();
-    try (ChangeSizes sizes = view.changeSizes()) {
-      while (sizes.next()) {
-        assertThat(found.add(facts(sizes))).isTrue();
-      }
-    }
-    assertThat(found).isEqualTo(expected);
-  }
-
-  private static List<Long> facts(WalkedChange change) {
-    return List.of(
-        change.main(),
-        (long) change.sub(),
-        change.isDeletion() ? 1L : 0L,
-        change.createRevision(),
-        change.version(),
-        change.lease(),
-        (long) change.keyLength(),
-        (long) change.valueLength());
+    assertThat(view.retained()).isEqualTo(walked);
   }
 
   /// Some revisions change several keys, some keys lie side by side, many are overwritten or gone.
