@@ -175,12 +175,14 @@ public final class MemberArguments {
   }
 
   /// Tells Kvorum's member its memory request, by which it sizes its caches. The kubelet fills it
-  /// in, because an admission plugin may set or change the request.
-  List<EnvVar> memoryRequest() {
+  /// in, because an admission plugin may set or change the request. The member warms up before the
+  /// Service sends it clients.
+  List<EnvVar> tuning() {
     if (settings.runsEtcd()) {
       return List.of();
     }
     return List.of(
+        new EnvVar("ETCD_WARM_UP", "30s", null),
         new EnvVarBuilder()
             .withName("ETCD_MEMORY_REQUEST_BYTES")
             .withNewValueFrom()

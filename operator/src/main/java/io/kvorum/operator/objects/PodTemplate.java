@@ -198,7 +198,7 @@ public final class PodTemplate {
         .withCommand(Objects.requireNonNullElse(settings.spec().image().command(), List.of()))
         .withArgs(flags.flags(step))
         .withEnv(flags.env(step))
-        .addAllToEnv(flags.memoryRequest())
+        .addAllToEnv(flags.tuning())
         .addAllToEnv(flags.peerCheck())
         .addNewPort()
         .withName("etcd-client")

@@ -19,9 +19,14 @@ import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,6 +76,7 @@ public final class BenchCluster implements AutoCloseable {
   private final SecurityOptions security;
   private final List<String> peers = new ArrayList<>();
   private final List<LoadEndpoint> endpoints = new ArrayList<>();
+  private final List<String> metricsUrls = new ArrayList<>();
   private final List<ServerProcess> members = new ArrayList<>();
   private final Thread hook = new Thread(this::remove, "remove-cluster");
   private final double secondsToFirstWrite;
@@ -119,6 +125,7 @@ public final class BenchCluster implements AutoCloseable {
         IntStream.range(0, peers.size())
             .mapToObj(i -> "m" + i + "=" + peers.get(i))
             .collect(Collectors.joining(","));
+    metricsUrls.add("http://127.0.0.1:" + freePort());
     var command = new ArrayList<>(system.command());
     command.addAll(
         List.of(
@@ -128,6 +135,7 @@ public final class BenchCluster implements AutoCloseable {
             "--advertise-client-urls=" + system.clientUrl(endpoint),
             "--listen-peer-urls=" + peers.get(number),
             "--initial-advertise-peer-urls=" + peers.get(number),
+            "--listen-metrics-urls=" + metricsUrls.get(number),
             "--initial-cluster=" + cluster,
             "--initial-cluster-state=" + state,
             "--quota-backend-bytes=" + QUOTA_BYTES));
@@ -162,6 +170,20 @@ public final class BenchCluster implements AutoCloseable {
     var read = RangeRequest.newBuilder().setKey(KEY).build();
     await(number, "a read", channel -> kv(channel, LONG_CALL).range(read).hasHeader());
     return secondsSince(begun);
+  }
+
+  /// Restarts a stopped member as the operator would, and waits until its readiness probe passes.
+  public void restartUntilReady(int number) {
+    // etcd ignores this variable.
+    members.get(number).setVariable("ETCD_WARM_UP", "30s");
+    double _ = restart(number);
+    var probe = HttpRequest.newBuilder(URI.create(metricsUrls.get(number) + "/readyz")).build();
+    try (var http = HttpClient.newHttpClient()) {
+      while (http.sendAsync(probe, BodyHandlers.discarding()).join().statusCode()
+          == HttpURLConnection.HTTP_UNAVAILABLE) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(250));
+      }
+    }
   }
 
   /// Saves a snapshot of the first member with `etcdctl`. Returns the seconds that it took.

@@ -45,6 +45,11 @@ public final class ServerProcess {
     process = launch(builder);
   }
 
+  /// Sets a variable for the next start.
+  void setVariable(String name, String value) {
+    builder.environment().put(name, value);
+  }
+
   /// Fails with the tail of the log if the process has exited.
   void checkAlive() {
     if (!process.isAlive()) {

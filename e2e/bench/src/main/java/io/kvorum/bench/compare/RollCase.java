@@ -97,7 +97,7 @@ final class RollCase implements BenchWorkload {
   private void restart(BenchCluster cluster, int member) {
     members.set(member, null);
     cluster.member(member).stop();
-    double _ = cluster.restart(member);
+    cluster.restartUntilReady(member);
     connect(cluster, member);
     LockSupport.parkNanos(options.duration().toNanos());
   }

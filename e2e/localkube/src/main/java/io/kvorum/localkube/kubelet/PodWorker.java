@@ -335,6 +335,8 @@ final class PodWorker {
       site.cluster().client().writeKubeconfig(kubeconfig, namespace, account);
       line.environment().put("KUBECONFIG", kubeconfig.toString());
     }
+    // All Pods share this machine's cores, so a warm-up would slow the other members down.
+    line.environment().replace("ETCD_WARM_UP", System.getenv().getOrDefault("ETCD_WARM_UP", "0s"));
     boolean mounted = image.namedHosts() == ImageCatalogue.NamedHosts.MOUNT;
     if (!mounted) {
       String hosts = "-Djdk.net.hosts.file=" + site.hosts().path();

@@ -61,6 +61,9 @@ final class SpaceIT {
       StatusResponse fresh = maintenance.status(StatusRequest.getDefaultInstance());
       assertThat(fresh.getDbSize()).isGreaterThanOrEqualTo(fresh.getDbSizeInUse());
       long revision = overwrite(client);
+      // That moves all versions into files.
+      var _ =
+          maintenance.withDeadlineAfter(BOUND).defragment(DefragmentRequest.getDefaultInstance());
       long full = bytesIn(state);
       assertThat(full).isGreaterThan(VERSIONS * KEYS * (long) VALUE_BYTES / 2);
       Workload load = Workload.start(CLIENTS, "beside/", PAUSE, () -> endpoints, StoreClient::new);

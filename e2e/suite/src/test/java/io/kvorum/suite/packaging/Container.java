@@ -44,6 +44,11 @@ final class Container implements AutoCloseable {
   Program.Launch launch(String javaOptions, String... arguments) throws IOException {
     List<String> words = texts(image.configuration().at("/config/Entrypoint"));
     words.addAll(List.of(arguments));
+    return launch(javaOptions, words);
+  }
+
+  /// A command in place of the entry point, as a Pod can name one.
+  Program.Launch launch(String javaOptions, List<String> words) throws IOException {
     List<String> environment = texts(image.configuration().at("/config/Env"));
     environment.add("JAVA_TOOL_OPTIONS=" + javaOptions);
     Files.writeString(

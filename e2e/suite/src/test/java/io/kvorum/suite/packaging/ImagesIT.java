@@ -73,8 +73,8 @@ final class ImagesIT {
       assertThat(image.files())
           .filteredOn(Files::isExecutable)
           .map(file -> image.root().relativize(file).toString())
-          .allMatch(
-              path -> path.matches("opt/kvorum/java/.*|lib(64)?/ld-.*|usr/local/bin/(ctl|etcd.*)"));
+          .allMatch(path ->
+              path.matches("opt/kvorum/java/.*|lib(64)?/ld-.*|usr/local/bin/(ctl|console|etcd.*)"));
       assertThat(image.root().resolve("etc/os-release")).content().contains("ID=debian");
       assertThat(image.root().resolve("var/lib/dpkg/status.d/libc6"))
           .content()
@@ -135,6 +135,15 @@ final class ImagesIT {
               .startsWith(tool + " version: 3.6.");
         }
       }
+    }
+  }
+
+  @Test
+  void console_startsAsTheChartCallsIt() throws IOException {
+    try (var container = new Container(operator, folder)) {
+      assertThat(
+              printed(container.launch("", List.of("/usr/local/bin/console", "--help")).run(BOUND)))
+          .contains("--endpoints");
     }
   }
 

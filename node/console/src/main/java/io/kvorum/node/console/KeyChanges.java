@@ -33,6 +33,8 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
   private static final int MAX_COPIED_BYTES = 1 << 20;
   private static final Duration BUDGET = Duration.ofSeconds(3);
 
+  private static final Duration FIRST_CHANGE = Duration.ofMinutes(1);
+
   /// etcd 3.4 reports progress even to a watcher that is behind, and serves those every 100 ms.
   private static final Duration QUIET = Duration.ofMillis(150);
 
@@ -65,12 +67,15 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
   private long collect(RemoteStore part, long to, List<Change> changes)
       throws CtlFailure, IOException {
     long through = call.number("from");
-    long end = System.nanoTime() + BUDGET.toNanos();
+    // The store tells nothing while it skips the changes of other keys. A page that ended then
+    // would begin at the same revision again. So the budget counts from the first change.
+    long end = System.nanoTime() + FIRST_CHANGE.toNanos();
     int full = changes.size() + MAX_CHANGES;
     try (var feed = new ChangeFeed(part, through + 1)) {
       while (through < to && changes.size() < full && System.nanoTime() < end) {
         switch (feed.next(QUIET)) {
           case ChangeFeed.Update.Changes(long revision, List<Event> events) -> {
+            end = through == call.number("from") ? System.nanoTime() + BUDGET.toNanos() : end;
             events.forEach(event ->
                 changes.add(
                     new Change(revision, event.getKv().getKey(), event.getKv().getVersion())));

@@ -65,6 +65,8 @@ final class Node {
   /// Whether start-up is complete.
   private volatile boolean started;
 
+  private boolean isScratch;
+
   /// Why a run ends.
   private sealed interface End {
     record Asked(int signal) implements End {}
@@ -111,6 +113,12 @@ final class Node {
     } catch (RuntimeException | Error e) {
       return ProcessExit.logReason(StopReasons.ofDefect(e));
     }
+  }
+
+  /// Runs a member of the [WarmUp] until it is stopped. Its end is not that of the process.
+  void practise() throws IOException {
+    isScratch = true;
+    var _ = takePart();
   }
 
   /// Runs a member, or a proxy if discovery finds the cluster full.
@@ -244,7 +252,12 @@ final class Node {
       } catch (StartFailure taken) {
         fail(taken);
       }
-      ExitCode code = await(member);
+      ExitCode code;
+      try (var _ =
+          WarmUp.begin(
+              config.warmUp(), member.status(), scratch -> new Node(scratch, start, probe))) {
+        code = await(member);
+      }
       front.close(0);
       return code;
     }
@@ -295,7 +308,7 @@ final class Node {
       case End.Asked(int signal) -> {
         Signals.logReceived(signal);
         log.atInfo().addKeyValue("name", config.name()).log("closing etcd server");
-        member.close(true);
+        member.close(!isScratch);
         log.info("stopped serving peer traffic");
         log.atInfo().addKeyValue("name", config.name()).log("closed etcd server");
         yield ExitCode.GRACEFUL;
@@ -314,8 +327,8 @@ final class Node {
     return end.join();
   }
 
-  private static ExitCode exitCode(StopReason reason) {
-    return ProcessExit.logReason(StopReasons.explain(reason));
+  private ExitCode exitCode(StopReason reason) {
+    return isScratch ? ExitCode.FATAL : ProcessExit.logReason(StopReasons.explain(reason));
   }
 
   /// Handles the member's events: durations for the metrics, and its stop.

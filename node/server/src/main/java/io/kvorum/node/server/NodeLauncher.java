@@ -58,7 +58,12 @@ final class NodeLauncher {
     Logs.configure(config.logging());
     var node = new Node(config, start, probe);
     Signals.listen(signal -> onSignal(node, signal));
-    Thread.setDefaultUncaughtExceptionHandler((_, failure) -> node.fail(failure));
+    Thread.setDefaultUncaughtExceptionHandler((_, failure) -> {
+      // A failure of the warm-up's scratch cluster must not stop the member.
+      if (!Logs.isMuted()) {
+        node.fail(failure);
+      }
+    });
     return node.run(notices);
   }
 

@@ -30,6 +30,7 @@ final class Leader implements Role {
 
   private int heartbeatElapsed;
   private int quorumCheckElapsed;
+  private long losses;
   private MemberId transferTarget = MemberId.NONE;
   private int transferElapsed;
 
@@ -371,7 +372,10 @@ final class Leader implements Role {
     Peer best = null;
     for (Peer peer : peers) {
       boolean fit = raft.membership().isVoter(peer.id) && peer.isRecentlyActive();
-      if (fit && (best == null || peer.match() > best.match())) {
+      if (fit
+          && (best == null
+              || peer.match() > best.match()
+              || (peer.match() == best.match() && peer.lastLoss < best.lastLoss))) {
         best = peer;
       }
     }
@@ -380,6 +384,7 @@ final class Leader implements Role {
 
   void peerUnreachable(MemberId id) {
     peer(id).ifPresent(Peer::unreachable);
+    peer(id).ifPresent(peer -> peer.lastLoss = ++losses);
   }
 
   void snapshotReport(MemberId id, boolean delivered) {

@@ -17,6 +17,9 @@ final class Peer {
 
   private boolean wasActive = true;
 
+  /// How often this leader had lost a connection when it last lost this one.
+  long lastLoss;
+
   /// The highest round a heartbeat reply has echoed.
   private long ackedRound;
 

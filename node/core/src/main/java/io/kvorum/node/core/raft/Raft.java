@@ -361,7 +361,8 @@ public final class Raft {
         : new TransferOutcome.NotLeader(role.leader());
   }
 
-  /// The voter most likely to take over quickly: the active one with the longest log.
+  /// The voter most likely to take over quickly: the active one with the longest log. Among equals
+  /// it is the one that has been connected longest, because a member that has just started is slow.
   public Optional<MemberId> bestSuccessor() {
     return role instanceof Leader leader ? leader.bestSuccessor() : Optional.empty();
   }

@@ -22,6 +22,7 @@ import java.util.Optional;
 /// @param timing the tick and timeouts
 /// @param limits the limits of requests and membership
 /// @param memoryRequestBytes the memory that is reserved for the member; 0 if unknown
+/// @param warmUp how long the member may practise before it is ready; zero for not at all
 /// @param comparisons when the member compares its state with the other members'
 /// @param auth the authentication settings
 /// @param proxy the v2 proxy settings
@@ -41,6 +42,7 @@ public record NodeConfig(
     Timing timing,
     Limits limits,
     long memoryRequestBytes,
+    Duration warmUp,
     Comparisons comparisons,
     AuthSettings auth,
     V2ProxyConfig proxy) {

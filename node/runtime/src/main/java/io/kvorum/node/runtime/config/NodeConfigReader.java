@@ -92,6 +92,7 @@ public final class NodeConfigReader {
         timing(),
         limits(),
         settings.value(StoreFlags.MEMORY_REQUEST_BYTES),
+        settings.value(StoreFlags.WARM_UP),
         comparisons(),
         auth(),
         proxy());

@@ -42,6 +42,15 @@ final class StoreFlags {
           "Memory that is reserved for the member, such as its Pod's request. It sizes the"
               + " caches and is not a limit. 0 means 1 GiB, or less with a small heap.");
 
+  static final Flag<Duration> WARM_UP =
+      works(
+          "warm-up",
+          STORE,
+          duration(Duration.ZERO),
+          "0s",
+          "Longest time after a start in which the member practises on a scratch store, so that its"
+              + " code gets compiled. It votes and serves meanwhile, but fails /readyz while another member leads.");
+
   static final Flag<Duration> CORRUPT_CHECK_TIME =
       works(
           "corrupt-check-time",
@@ -121,6 +130,7 @@ final class StoreFlags {
               "this release has no downgrade job"),
           SNAPSHOT_CATCHUP_ENTRIES,
           MEMORY_REQUEST_BYTES,
+          WARM_UP,
           PROXY,
           PROXY_FAILURE_WAIT,
           PROXY_REFRESH_INTERVAL,

@@ -18,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.logging.LogManager;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
@@ -50,6 +51,10 @@ public final class Logs {
   /// Guards the two fields below. Nobody holds it while waiting for an output.
   private static final ReentrantLock ORDER = new ReentrantLock();
 
+  /// Set for the threads whose lines are dropped, and for those that they start.
+  private static final InheritableThreadLocal<BooleanSupplier> MUTED =
+      new InheritableThreadLocal<>();
+
   private static boolean isEnding;
   private static boolean hasEnded;
 
@@ -75,6 +80,17 @@ public final class Logs {
     if (!context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).iteratorForAppenders().hasNext()) {
       configure(new NodeConfig.Logging(NodeConfig.Logging.Level.INFO, false, List.of("stderr")));
     }
+  }
+
+  /// Drops the lines of this thread and of all that it starts, while the condition holds.
+  public static void muteWhile(BooleanSupplier condition) {
+    MUTED.set(condition);
+  }
+
+  /// Whether this thread's lines are dropped.
+  public static boolean isMuted() {
+    BooleanSupplier condition = MUTED.get();
+    return condition != null && condition.getAsBoolean();
   }
 
   /// Changes the log level.
@@ -143,6 +159,9 @@ public final class Logs {
 
     @Override
     protected void append(ILoggingEvent event) {
+      if (isMuted()) {
+        return;
+      }
       byte[] line = encoder.encode(event);
       ORDER.lock();
       try {

@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.tls;
 
 import io.kvorum.node.net.tls.Revocations;
 import io.kvorum.node.net.tls.Trust;
+import io.kvorum.node.runtime.logging.Logs;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -96,6 +97,10 @@ public final class TlsReloader<T> implements Supplier<T> {
 
   /// The thread ends when nobody uses the reloader any more.
   private static void follow(WeakReference<TlsReloader<?>> reference, Duration interval) {
+    // The members of a warm-up end before their certificates do, and their files are then deleted.
+    if (Logs.isMuted()) {
+      return;
+    }
     Thread.ofPlatform()
         .daemon()
         .name("tls-files")

@@ -9,6 +9,7 @@ import io.kvorum.node.server.status.LocalStatus.Probe;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /// `/livez` and `/readyz`, and their individual checks. `/livez` tells whether the process can read
 /// its store, `/readyz` whether it should get client traffic.
@@ -27,7 +28,8 @@ final class HealthChecks {
     DATA_CORRUPTION("data_corruption"),
     SERIALIZABLE_READ("serializable_read"),
     LINEARIZABLE_READ("linearizable_read"),
-    NON_LEARNER("non_learner");
+    NON_LEARNER("non_learner"),
+    WARMED_UP("warmed_up");
 
     private final String text;
 
@@ -42,14 +44,13 @@ final class HealthChecks {
   CompletableFuture<HttpAnswer> answer(HttpCall call) {
     String[] words = call.path().substring(1).split("/", 2);
     String type = words[0];
+    boolean isWarm = status.counters().warmingUp.sum() == 0;
     List<Check> all =
         type.equals("livez")
             ? List.of(Check.SERIALIZABLE_READ)
-            : List.of(
-                Check.DATA_CORRUPTION,
-                Check.SERIALIZABLE_READ,
-                Check.LINEARIZABLE_READ,
-                Check.NON_LEARNER);
+            : Stream.of(Check.values())
+                .filter(check -> check != Check.WARMED_UP || !isWarm)
+                .toList();
     List<Check> wanted;
     if (words.length == 1) {
       List<String> excluded = call.parameters("exclude");
@@ -75,6 +76,9 @@ final class HealthChecks {
       case DATA_CORRUPTION -> done(check, corruption());
       case NON_LEARNER ->
           done(check, status.currentStatus().learner() ? "not supported for learner" : "");
+      // A leader may be the only member that can take clients.
+      case WARMED_UP ->
+          done(check, status.currentStatus().leader() ? "" : "its code is being compiled");
       case SERIALIZABLE_READ -> read(check, false);
       case LINEARIZABLE_READ -> read(check, true);
     };

@@ -49,6 +49,8 @@ public final class MemberCounters {
   /// This field and the following ones are gauges.
   public final LongAdder defragmenting = new LongAdder();
 
+  public final LongAdder warmingUp = new LongAdder();
+
   public final LongAdder watchers = new LongAdder();
 
   public final LongAdder watchStreams = new LongAdder();

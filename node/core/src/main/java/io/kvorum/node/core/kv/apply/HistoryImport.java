@@ -26,7 +26,9 @@ import java.util.List;
 public final class HistoryImport {
 
   private static final int MAX_ROWS = 1_000;
-  private static final long MAX_BYTES = 4 << 20;
+
+  /// A larger batch is allocated in fresh pages, which costs as much as inserting its rows.
+  private static final long MAX_BYTES = 32 << 10;
 
   /// An import produces no events or responses.
   private static final ApplyBounds BOUNDS = new ApplyBounds(16 << 20, 0, 0);

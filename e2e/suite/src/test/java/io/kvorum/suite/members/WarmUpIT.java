@@ -1,0 +1,66 @@
+package io.kvorum.suite.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.testkit.Http;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A member with `--warm-up` is ready late, but votes and serves at once.
+@Tag("store")
+final class WarmUpIT {
+  private static final Duration BOUND = Duration.ofMinutes(3);
+
+  @TempDir private Path folder;
+
+  @Test
+  void follower_isNotReadyUntilItIsWarm_andLeavesNoTrace() throws IOException {
+    Path scratch = Files.createDirectory(folder.resolve("scratch"));
+    try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 2, false)) {
+      for (MemberProcess member : cluster.members()) {
+        member.start(
+            member
+                .launch()
+                .environment("KVORUM_JAVA_OPTS", "-Xmx512m -Djava.io.tmpdir=" + scratch)
+                .with(
+                    member
+                        .flags("--", true, cluster.initialCluster(), "new")
+                        .toArray(String[]::new))
+                .with("--warm-up=1m"));
+      }
+      // Two members have no quorum without each other.
+      cluster.members().forEach(MemberProcess::awaitHealthy);
+
+      assertThat(List.of(page(cluster.member(0), "/readyz"), page(cluster.member(1), "/readyz")))
+          .satisfiesExactlyInAnyOrder(
+              leader -> assertThat(leader.status()).isEqualTo(200),
+              follower -> assertThat(follower.body()).contains("[-]warmed_up failed"));
+
+      for (MemberProcess member : cluster.members()) {
+        member
+            .program()
+            .awaitWhileAlive(
+                "the warm-up has ended",
+                BOUND,
+                () -> member.program().errors().contains("ended the warm-up"));
+        assertThat(page(member, "/readyz").status()).isEqualTo(200);
+        assertThat(page(member, "/metrics").body()).containsPattern("current_revision 1\n");
+        assertThat(member.program().errors())
+            .containsOnlyOnce("now serving peer/client/metrics")
+            .containsPattern("the code is compiled|the time is over")
+            .doesNotContain("TLS files", "\"rounds\":0");
+      }
+      assertThat(scratch).isEmptyDirectory();
+    }
+  }
+
+  private static Http.Answer page(MemberProcess member, String path) throws IOException {
+    return Http.get(member.clientUrl() + path);
+  }
+}

@@ -1,0 +1,307 @@
+package io.kvorum.node.server;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.proto.etcd.Compare;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RequestOp;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.proto.etcd.WatchCreateRequest;
+import io.kvorum.node.proto.etcd.WatchGrpc;
+import io.kvorum.node.proto.etcd.WatchRequest;
+import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.NodeConfigReader;
+import io.kvorum.node.runtime.logging.Logs;
+import io.kvorum.node.server.snapshot.StateFolder;
+import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.server.status.LocalStatus.Probe;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.management.CompilationMXBean;
+import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Gets a member's code compiled before clients depend on it. A scratch cluster of two members runs
+/// in this process and serves made-up requests, until the compilers have little left to do.
+///
+/// The real member votes and serves meanwhile. Only `/readyz` waits. The warm-up ends early if real
+/// load arrives, which does the same job.
+final class WarmUp implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger("node");
+
+  /// A process with a smaller heap has no memory for two more members.
+  private static final long MIN_HEAP_BYTES = 320 << 20;
+
+  /// Code is optimised after 3,000 calls, and much of it runs once per batch.
+  private static final long MIN_ROUNDS = 4_000;
+
+  /// The compilers are done if they work for less than this in a second.
+  private static final long QUIET_MILLIS = 250;
+
+  private static final long REAL_CALLS_PER_SECOND = 100;
+  private static final int KEYS = 1_000;
+  private static final int CLIENTS = 4;
+
+  private final LocalStatus member;
+  private final Function<NodeConfig, Node> nodes;
+  private final CompletableFuture<String> end = new CompletableFuture<>();
+  private final LongAdder rounds = new LongAdder();
+
+  private final Thread thread = Thread.ofPlatform().name("warm-up").daemon().unstarted(this::run);
+  private volatile boolean isQuiet = true;
+
+  private WarmUp(LocalStatus member, Function<NodeConfig, Node> nodes) {
+    this.member = member;
+    this.nodes = nodes;
+  }
+
+  /// Begins in the background, unless the limit is zero or this JVM has no memory or compiler for
+  /// it.
+  static WarmUp begin(Duration limit, LocalStatus member, Function<NodeConfig, Node> nodes) {
+    var warmUp = new WarmUp(member, nodes);
+    if (limit.isPositive()
+        && Runtime.getRuntime().maxMemory() >= MIN_HEAP_BYTES
+        && ManagementFactory.getCompilationMXBean() != null) {
+      member.counters().warmingUp.increment();
+      var _ =
+          warmUp
+              .end
+              .completeOnTimeout("the time is over", limit.toMillis(), TimeUnit.MILLISECONDS)
+              .thenRun(member.counters().warmingUp::decrement);
+      warmUp.thread.start();
+    }
+    return warmUp;
+  }
+
+  private void run() {
+    long began = System.nanoTime();
+    // Joining the cluster comes first.
+    while (!end.isDone()
+        && !(member.probe(true).exceptionally(_ -> new Probe.Unhealthy("")).join()
+            instanceof Probe.Healthy)) {
+      pause();
+    }
+    // The name is fixed, so that the next start removes what a killed process has left.
+    Path folder =
+        Path.of(
+            System.getProperty("java.io.tmpdir"),
+            "kvorum-warm-up-" + Long.toHexString(member.currentStatus().memberId()));
+    try {
+      StateFolder.delete(folder);
+      Files.createDirectory(
+          folder,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Thread cluster = spawn(() -> practise(folder));
+      awaitCompilers();
+      cluster.join();
+      StateFolder.delete(folder);
+    } catch (IOException | UncheckedIOException | InterruptedException e) {
+      end.complete(e.toString());
+    }
+    isQuiet = false;
+    LOG.atInfo()
+        .addKeyValue("took", (System.nanoTime() - began) / 1_000_000 + "ms")
+        .addKeyValue("rounds", rounds.sum())
+        .addKeyValue("reason", end.join())
+        .log("ended the warm-up");
+  }
+
+  private void awaitCompilers() {
+    CompilationMXBean compilers = ManagementFactory.getCompilationMXBean();
+    while (!end.isDone()) {
+      long millis = compilers.getTotalCompilationTime();
+      long calls = realCalls();
+      pause();
+      if (realCalls() - calls > REAL_CALLS_PER_SECOND) {
+        end.complete("clients have come");
+      } else if (rounds.sum() >= MIN_ROUNDS
+          && compilers.getTotalCompilationTime() - millis < QUIET_MILLIS) {
+        end.complete("the code is compiled");
+      }
+    }
+  }
+
+  private long realCalls() {
+    return LongStream.of(member.counters().rangesAnswered.read().counts()).sum()
+        + LongStream.of(member.counters().writesAnswered.read().counts()).sum();
+  }
+
+  /// Waits for a second, or until the end.
+  private void pause() {
+    end.copy().completeOnTimeout("", 1, TimeUnit.SECONDS).join();
+  }
+
+  private interface Work {
+    void run() throws IOException, InterruptedException;
+  }
+
+  /// Runs a part of the scratch cluster, without a log. The warm-up ends when any part does.
+  private Thread spawn(Work work) {
+    return Thread.ofPlatform()
+        .name("warm-up")
+        .daemon()
+        .start(() -> {
+          Logs.muteWhile(() -> isQuiet);
+          try {
+            work.run();
+            end.complete("a scratch member has stopped");
+          } catch (IOException | InterruptedException | RuntimeException e) {
+            end.complete(e.toString());
+          }
+        });
+  }
+
+  private void practise(Path folder) throws IOException, InterruptedException {
+    var scratch = new ArrayList<Node>();
+    var threads = new ArrayList<Thread>();
+    var channels = new ArrayList<ManagedChannel>();
+    try {
+      List<Integer> ports = freePorts();
+      for (int i = 0; i < 2 && !end.isDone(); i++) {
+        Node node = nodes.apply(config(folder.resolve("m" + i), i, ports));
+        scratch.add(node);
+        threads.add(spawn(node::practise));
+      }
+      while (!end.isDone() && scratch.stream().anyMatch(Node::isStarting)) {
+        pause();
+      }
+      for (int i = 0; i < CLIENTS && !end.isDone(); i++) {
+        ManagedChannel channel = connect(folder.resolve("m" + i % 2), ports.get(2 + i % 2));
+        channels.add(channel);
+        String prefix = "/warm-up/" + i + "/";
+        threads.add(spawn(() -> load(channel, prefix)));
+      }
+      end.join();
+    } finally {
+      channels.forEach(ManagedChannel::shutdownNow);
+      scratch.forEach(node -> node.stop(0));
+      for (Thread part : threads) {
+        part.join();
+      }
+    }
+  }
+
+  /// The peer ports of both members, then their client ports.
+  private static List<Integer> freePorts() throws IOException {
+    InetAddress host = InetAddress.ofLiteral("127.0.0.1");
+    try (var a = new ServerSocket(0, 1, host);
+        var b = new ServerSocket(0, 1, host);
+        var c = new ServerSocket(0, 1, host);
+        var d = new ServerSocket(0, 1, host)) {
+      return Stream.of(a, b, c, d).map(ServerSocket::getLocalPort).toList();
+    }
+  }
+
+  /// A client needs the member's own key, so no other user of this machine gets in.
+  private static NodeConfig config(Path data, int number, List<Integer> ports) {
+    List<String> urls = ports.stream().map(port -> "https://127.0.0.1:" + port).toList();
+    List<String> flags =
+        List.of(
+            "--name=m" + number,
+            "--data-dir=" + data,
+            "--auto-tls",
+            "--peer-auto-tls",
+            "--client-cert-auth",
+            "--trusted-ca-file=" + ownFile(data, "cert.pem"),
+            "--memory-request-bytes=1",
+            "--initial-cluster=m0=%s,m1=%s".formatted(urls.get(0), urls.get(1)),
+            "--listen-peer-urls=" + urls.get(number),
+            "--initial-advertise-peer-urls=" + urls.get(number),
+            "--listen-client-urls=" + urls.get(2 + number),
+            "--advertise-client-urls=" + urls.get(2 + number));
+    return ((NodeConfigReader.Request.Run) NodeConfigReader.read(flags, Map.of(), () -> ""))
+        .config();
+  }
+
+  private static File ownFile(Path data, String name) {
+    return data.resolve("fixtures", "client", name).toFile();
+  }
+
+  private static ManagedChannel connect(Path data, int port) throws IOException {
+    File certificate = ownFile(data, "cert.pem");
+    return NettyChannelBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
+        .sslContext(
+            GrpcSslContexts.forClient()
+                .keyManager(certificate, ownFile(data, "key.pem"))
+                .trustManager(certificate)
+                .build())
+        .directExecutor()
+        .disableRetry()
+        .build();
+  }
+
+  /// Puts, reads and updates keys that a watch follows.
+  private void load(ManagedChannel channel, String prefix) {
+    var watch =
+        WatchCreateRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(prefix))
+            .setRangeEnd(ByteString.copyFromUtf8(prefix + "~"))
+            .setPrevKv(true);
+    ClientCall<WatchRequest, WatchResponse> events =
+        channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT.withWaitForReady());
+    events.start(new ClientCall.Listener<>() {}, new Metadata());
+    events.sendMessage(WatchRequest.newBuilder().setCreateRequest(watch).build());
+    events.request(Integer.MAX_VALUE);
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel).withWaitForReady();
+    for (int round = 0; !end.isDone(); round++) {
+      ByteString key = ByteString.copyFromUtf8(prefix + round % KEYS);
+      var put =
+          PutRequest.newBuilder()
+              .setKey(key)
+              .setValue(ByteString.copyFrom(new byte[round % 700]))
+              .build();
+      var get = RangeRequest.newBuilder().setKey(key).build();
+      long revision = kv.withDeadlineAfter(1, TimeUnit.MINUTES).put(put).getHeader().getRevision();
+      var _ = kv.range(get);
+      var _ =
+          kv.txn(
+              TxnRequest.newBuilder()
+                  .addCompare(
+                      Compare.newBuilder()
+                          .setKey(key)
+                          .setTarget(Compare.CompareTarget.MOD)
+                          .setModRevision(revision))
+                  .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                  .addFailure(RequestOp.newBuilder().setRequestRange(get))
+                  .build());
+      rounds.increment();
+    }
+  }
+
+  /// Ends the warm-up, and gives it a moment to remove its files.
+  @Override
+  public void close() {
+    end.complete("the member stops");
+    try {
+      thread.join(1_000);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
