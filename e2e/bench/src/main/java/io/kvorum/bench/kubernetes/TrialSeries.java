@@ -22,6 +22,9 @@ final class TrialSeries {
   /// A store that is this far behind has failed the trial. Waiting longer only costs time.
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
+  /// A confirmation is long, and ends at the first lag that fails it.
+  private static final Duration LIMIT = Duration.ofNanos(KubernetesModel.LIMIT_NANOS);
+
   private static final int MAX_CONFIRMATIONS = 6;
 
   private final KubernetesRun settings;
@@ -51,7 +54,7 @@ final class TrialSeries {
       NodeSearch search = NodeSearch.START;
       OptionalInt next = OptionalInt.of(settings.nodes());
       while (next.isPresent()) {
-        SystemTrials.Trial trial = measure(next.getAsInt(), settings.duration());
+        SystemTrials.Trial trial = measure(next.getAsInt(), settings.duration(), PATIENCE);
         trials.add(trial);
         ProgressLine.say("  " + KubernetesTable.progress(trial));
         search = search.after(next.getAsInt(), trial.result().passed());
@@ -60,7 +63,7 @@ final class TrialSeries {
       int nodes = settings.find() ? search.passed() : 0;
       for (int attempt = 0; nodes > 0 && attempt < MAX_CONFIRMATIONS; attempt++) {
         ProgressLine.say(String.format(Locale.ROOT, "  confirming %,d nodes", nodes));
-        trials.add(measure(nodes, settings.confirmation()).confirming());
+        trials.add(measure(nodes, settings.confirmation(), LIMIT).confirming());
         ProgressLine.say("  " + KubernetesTable.progress(trials.getLast()));
         nodes = trials.getLast().result().passed() ? 0 : NodeSearch.below(nodes);
       }
@@ -77,7 +80,7 @@ final class TrialSeries {
     Duration left = settings.warmUp();
     while (left.isPositive()) {
       SystemTrials.Trial trial =
-          measure(settings.nodes(), Collections.min(List.of(left, settings.duration())));
+          measure(settings.nodes(), Collections.min(List.of(left, settings.duration())), PATIENCE);
       left = left.minusNanos((long) Math.ceil(trial.result().seconds() * 1e9));
       ProgressLine.say("  warm-up, " + KubernetesTable.progress(trial));
       if (!trial.result().faults().isEmpty()) {
@@ -86,7 +89,7 @@ final class TrialSeries {
     }
   }
 
-  private SystemTrials.Trial measure(int nodes, Duration duration) {
+  private SystemTrials.Trial measure(int nodes, Duration duration, Duration patience) {
     try (var connections =
         new Connections(endpoints, ApiServerClient.CONNECTIONS, security).open()) {
       if (nodes > population.nodeCount()) {
@@ -95,7 +98,7 @@ final class TrialSeries {
       }
       cluster.ifPresent(BenchCluster::awaitRest);
       var trial =
-          new KubernetesTrial(new TrialPlan(nodes, duration, PATIENCE), connections, population);
+          new KubernetesTrial(new TrialPlan(nodes, duration, patience), connections, population);
       long begun = System.nanoTime();
       double servers = ofMembers(BenchCluster::cpuSeconds).orElse(0);
       double own = ServerProcess.ownCpuSeconds();

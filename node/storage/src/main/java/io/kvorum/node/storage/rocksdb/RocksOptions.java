@@ -195,6 +195,8 @@ final class RocksOptions implements AutoCloseable {
     // Evicts the blocks of deleted files from the cache; otherwise writes alone would fill it. A
     // higher number makes RocksDB search longer for such blocks.
     named.setProperty("uncache_aggressiveness", "300");
+    // A read that passes this many deleted rows in memory has them flushed, and so merged away.
+    named.setProperty("memtable_op_scan_flush_trigger", "50000");
     named.setProperty("bottommost_file_compaction_delay", Integer.toString(rewriteDelaySeconds));
     return own(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(named));
   }
