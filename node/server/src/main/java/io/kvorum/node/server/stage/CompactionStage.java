@@ -12,11 +12,14 @@ import java.util.function.Supplier;
 
 /// Deletes compacted revisions, in paced steps on its own thread.
 public final class CompactionStage implements StateObserver {
-  /// The changes scanned per step, and the pause after each. Compacting a million changes takes
-  /// about ten seconds and hardly affects clients.
+  /// The changes scanned per step, and the least pause after each. Compacting a million changes
+  /// takes about ten seconds on an idle machine.
   private static final int STEP_CHANGES = 1_000;
 
   private static final long PAUSE_NANOS = 5_000_000;
+
+  /// A busy machine makes a step slower, and so its pause longer.
+  private static final int PAUSE_PER_STEP = 3;
 
   /// Deleted rows use disk space until a flush and a RocksDB compaction. This many deleted bytes
   /// trigger a flush; fewer wait for the next regular one.
@@ -104,9 +107,12 @@ public final class CompactionStage implements StateObserver {
     long finishedBefore = compaction.finishedRevision();
     long bytesBefore = deletedBytes();
     boolean removed = false;
+    long began = System.nanoTime();
     while (!closing && !stateReplaced && compaction.step(STEP_CHANGES)) {
       removed = true;
-      LockSupport.parkNanos(PAUSE_NANOS);
+      LockSupport.parkNanos(
+          Math.clamp(PAUSE_PER_STEP * (System.nanoTime() - began), PAUSE_NANOS, 8 * PAUSE_NANOS));
+      began = System.nanoTime();
     }
     List<Runnable> finished = takeFinished();
     if (removed

@@ -43,7 +43,7 @@ final class RocksOptions implements AutoCloseable {
 
   /// The sizes of files and levels are meant for a disk of this size or more. On a smaller one they
   /// shrink with it, because a merge needs room for a copy of all the files that it reads.
-  private static final long LARGE_DISK_BYTES = 4L << 30;
+  static final long LARGE_DISK_BYTES = 4L << 30;
 
   private static final int FILES_PER_DISK = 128;
   private static final int FILES_OF_FIRST_LEVEL = 4;

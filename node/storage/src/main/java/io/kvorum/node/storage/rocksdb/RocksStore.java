@@ -25,6 +25,7 @@ import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactionJobInfo;
+import org.rocksdb.CompactionReason;
 import org.rocksdb.FlushJobInfo;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
@@ -126,7 +127,7 @@ public final class RocksStore implements KvStore {
   public static RocksStore open(
       Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
     RocksLibrary.load();
-    var events = new Events(settings.beforeWriting());
+    var events = new Events(settings);
     return open(folder, new RocksOptions(settings, events), events, onFailure);
   }
 
@@ -135,7 +136,7 @@ public final class RocksStore implements KvStore {
   public static RocksStore openCopy(Path source, Path folder, StoreSettings settings) {
     RocksLibrary.load();
     LinkedCopy.create(source, folder);
-    var events = new Events(settings.beforeWriting());
+    var events = new Events(settings);
     return open(folder, new RocksOptions(settings, events).withoutCompactions(), events, _ -> {});
   }
 
@@ -522,13 +523,18 @@ public final class RocksStore implements KvStore {
 
     private final LongConsumer beforeWriting;
 
-    Events(LongConsumer beforeWriting) {
+    /// Merges come in bursts after a compaction, and would take the CPU from clients. On a small
+    /// disk they cannot wait.
+    private final boolean mergesMayWait;
+
+    Events(StoreSettings settings) {
       super(
           EnabledEventCallback.ON_COMPACTION_BEGIN,
           EnabledEventCallback.ON_FLUSH_BEGIN,
           EnabledEventCallback.ON_FLUSH_COMPLETED,
           EnabledEventCallback.ON_COMPACTION_COMPLETED);
-      this.beforeWriting = beforeWriting;
+      beforeWriting = settings.beforeWriting();
+      mergesMayWait = settings.diskBytes() >= RocksOptions.LARGE_DISK_BYTES;
     }
 
     void written(long bytes) {
@@ -547,6 +553,10 @@ public final class RocksStore implements KvStore {
 
     @Override
     public void onCompactionBegin(RocksDB db, CompactionJobInfo info) {
+      // Such a merge runs on RocksDB's own thread, which keeps the priority.
+      if (mergesMayWait && info.compactionReason() == CompactionReason.kFilesMarkedForCompaction) {
+        ThreadPriority.lowerCurrent();
+      }
       beforeWriting.accept(
           info.inputFiles().stream().mapToLong(file -> new File(file).length()).sum());
     }
