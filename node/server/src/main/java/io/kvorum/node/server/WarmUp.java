@@ -65,6 +65,7 @@ final class WarmUp implements AutoCloseable {
   private static final long QUIET_MILLIS = 250;
 
   private static final long REAL_CALLS_PER_SECOND = 100;
+  private static final InetAddress HOST = InetAddress.ofLiteral("127.0.0.1");
   private static final int KEYS = 1_000;
   private static final int CLIENTS = 4;
 
@@ -209,11 +210,11 @@ final class WarmUp implements AutoCloseable {
 
   /// The peer ports of both members, then their client ports.
   private static List<Integer> freePorts() throws IOException {
-    InetAddress host = InetAddress.ofLiteral("127.0.0.1");
-    try (var a = new ServerSocket(0, 1, host);
-        var b = new ServerSocket(0, 1, host);
-        var c = new ServerSocket(0, 1, host);
-        var d = new ServerSocket(0, 1, host)) {
+
+    try (var a = new ServerSocket(0, 1, HOST);
+        var b = new ServerSocket(0, 1, HOST);
+        var c = new ServerSocket(0, 1, HOST);
+        var d = new ServerSocket(0, 1, HOST)) {
       return Stream.of(a, b, c, d).map(ServerSocket::getLocalPort).toList();
     }
   }
@@ -245,7 +246,7 @@ final class WarmUp implements AutoCloseable {
 
   private static ManagedChannel connect(Path data, int port) throws IOException {
     File certificate = ownFile(data, "cert.pem");
-    return NettyChannelBuilder.forAddress(new InetSocketAddress("127.0.0.1", port))
+    return NettyChannelBuilder.forAddress(new InetSocketAddress(HOST, port))
         .sslContext(
             GrpcSslContexts.forClient()
                 .keyManager(certificate, ownFile(data, "key.pem"))
