@@ -98,10 +98,13 @@ final class RocksOptions implements AutoCloseable {
             .setListeners(List.of(listener));
     families.add(
         new ColumnFamilyDescriptor(
-            RocksDB.DEFAULT_COLUMN_FAMILY, family(settings, CompressionType.NO_COMPRESSION, 0)));
+            RocksDB.DEFAULT_COLUMN_FAMILY,
+            family(settings, CompressionType.NO_COMPRESSION, 0, DELETION_TRIGGER)));
     for (Space space : Space.values()) {
+      // Only a compaction deletes history, and a few of its deletions may free large values.
+      long deletions = space == Space.HISTORY ? 1 : DELETION_TRIGGER;
       ColumnFamilyOptions family =
-          family(settings, compression(space), rewriteDelaySeconds(space, settings));
+          family(settings, compression(space), rewriteDelaySeconds(space, settings), deletions);
       if (space == Space.LIVE) {
         // Every put looks for the key's previous version, which is often in a file or nowhere.
         family.setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SHARE);
@@ -150,7 +153,10 @@ final class RocksOptions implements AutoCloseable {
   }
 
   private ColumnFamilyOptions family(
-      StoreSettings settings, CompressionType compression, int rewriteDelaySeconds) {
+      StoreSettings settings,
+      CompressionType compression,
+      int rewriteDelaySeconds,
+      long deletions) {
     var table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
@@ -162,7 +168,8 @@ final class RocksOptions implements AutoCloseable {
             .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)));
     long fileBytes = Math.min(settings.diskBytes(), LARGE_DISK_BYTES) / FILES_PER_DISK;
     ColumnFamilyOptions family =
-        own(new ColumnFamilyOptions(withDeletionTrigger(namedOptions(rewriteDelaySeconds))))
+        own(new ColumnFamilyOptions(
+                withDeletionTrigger(namedOptions(rewriteDelaySeconds), deletions)))
             .setTableFormatConfig(table)
             .setCompressionType(compression)
             .setWriteBufferSize(settings.unflushedBytes())
@@ -179,11 +186,11 @@ final class RocksOptions implements AutoCloseable {
 
   /// Only `Options` has a setter for the trigger, so the column family's options are derived from
   /// it.
-  private Options withDeletionTrigger(ColumnFamilyOptions family) {
+  private Options withDeletionTrigger(ColumnFamilyOptions family, long deletions) {
     TablePropertiesCollectorFactory trigger =
         own(
             TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
-                DELETION_WINDOW, DELETION_TRIGGER, DELETION_RATIO));
+                DELETION_WINDOW, deletions, DELETION_RATIO));
     var options = own(new Options(db, family));
     options.setTablePropertiesCollectorFactory(List.of(trigger));
     return options;
