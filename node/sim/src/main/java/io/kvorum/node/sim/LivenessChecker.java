@@ -55,10 +55,12 @@ final class LivenessChecker {
       requireLeasesToEnd();
     }
     // A change that was requested before the faults ended may have added a member meanwhile.
-    require("all members have caught up", () -> allReach(goal));
+    // A write of that time may have been acknowledged meanwhile too.
+    long lastGoal = simulation.oracle.highestApplied();
+    require("all members have caught up", () -> allReach(lastGoal));
     Invariant.check(!currentMembers().isEmpty(), "a member is left to hold what was acknowledged");
     for (SimulatedProcess process : currentMembers()) {
-      simulation.oracle.holdsAcknowledged(process.state().view(), goal);
+      simulation.oracle.holdsAcknowledged(process.state().view(), lastGoal);
       simulation.oracle.checkState(process.machine.id, process.state().view(), true);
     }
   }
