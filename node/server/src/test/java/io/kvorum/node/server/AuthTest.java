@@ -41,6 +41,8 @@ import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MemberListRequest;
+import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
@@ -54,6 +56,7 @@ import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
@@ -72,8 +75,13 @@ class AuthTest {
 
   @TempDir Path folder;
 
-  /// Root, and a user who may read and write `k`.
   private static void enable(LocalCluster.Node node) {
+    addUsers(node);
+    var _ = auth(node, "").authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  /// Root, and a user who may read and write `k`.
+  private static void addUsers(LocalCluster.Node node) {
     AuthGrpc.AuthBlockingStub auth = auth(node, "");
     var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("k").build());
     for (String name : List.of("root", "user")) {
@@ -86,7 +94,6 @@ class AuthTest {
             AuthRoleGrantPermissionRequest.newBuilder().setName("k").setPerm(permission).build());
     grant(auth, "user", "k");
     grant(auth, "root", "root");
-    var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
   private static void grant(AuthGrpc.AuthBlockingStub auth, String user, String role) {
@@ -141,6 +148,46 @@ class AuthTest {
           .extracting(WatchResponse::getCancelReason)
           .asString()
           .contains("invalid auth token");
+    }
+  }
+
+  /// The log has these writes behind the command that enables auth, but without their user.
+  @Test
+  void writesUnderWayWhenAuthBegins_areMadeInTheirUsersName() throws Exception {
+    try (var cluster = LocalCluster.started(folder, 1)) {
+      var node = cluster.node(1);
+      addUsers(node);
+      var answers = new LinkedBlockingQueue<String>();
+      var puts = new ArrayList<ClientCall<PutRequest, PutResponse>>();
+      for (int i = 0; i < 100; i++) {
+        var headers = new Metadata();
+        headers.put(LocalCluster.CERTIFIED_USER, "user");
+        var put = node.channel().newCall(KVGrpc.getPutMethod(), CallOptions.DEFAULT);
+        put.start(
+            new ClientCall.Listener<>() {
+              @Override
+              public void onClose(Status status, Metadata trailers) {
+                answers.add(status.isOk() ? "OK" : status.toString());
+              }
+            },
+            headers);
+        put.request(1);
+        puts.add(put);
+      }
+      long before = Calls.put(node, "k", "v").getHeader().getRevision();
+
+      var _ =
+          AuthGrpc.newFutureStub(node.channel()).authEnable(AuthEnableRequest.getDefaultInstance());
+      for (var put : puts) {
+        put.sendMessage(putRequest("k", "v"));
+        put.halfClose();
+      }
+
+      for (var _ : puts) {
+        assertThat(answers.poll(30, TimeUnit.SECONDS)).isEqualTo("OK");
+      }
+      assertThat(node.stopped()).isNotDone();
+      assertThat(node.status().currentStatus().revision()).isEqualTo(before + puts.size());
     }
   }
 

@@ -1,10 +1,17 @@
 package io.kvorum.node.server;
 
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
@@ -18,6 +25,8 @@ import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
@@ -54,6 +63,10 @@ public final class LocalCluster implements AutoCloseable {
   private static final int PEER_PORT = 2380;
   private static final int CLIENT_PORT = 2379;
   public static final long CLUSTER_ID = 0xc1;
+
+  /// Names the caller as a certificate would, in a call that begins while auth is disabled.
+  static final Metadata.Key<String> CERTIFIED_USER =
+      Metadata.Key.of("certified-user", Metadata.ASCII_STRING_MARSHALLER);
 
   private final Path folder;
   private final List<Node> nodes = new ArrayList<>();
@@ -387,6 +400,23 @@ public final class LocalCluster implements AutoCloseable {
       this.services = List.copyOf(services);
       NettyServerBuilder builder = NettyServerBuilder.forAddress(address).directExecutor();
       services.forEach(builder::addService);
+      builder.intercept(
+          new ServerInterceptor() {
+            @Override
+            public <Q, S> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+              String user = headers.get(CERTIFIED_USER);
+              if (user == null) {
+                return next.startCall(call, headers);
+              }
+              ClientIdentity.Credentials named =
+                  () ->
+                      new ClientIdentity.Known(
+                          new Identity(user, ((Backend) status).accounts().revision(), true));
+              Context context = Context.current().withValue(ClientIdentity.Credentials.KEY, named);
+              return Contexts.interceptCall(context, call, headers, next);
+            }
+          });
       try {
         server = builder.build().start();
       } catch (IOException failure) {

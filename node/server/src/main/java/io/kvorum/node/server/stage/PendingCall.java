@@ -21,7 +21,7 @@ public abstract class PendingCall implements Caller {
     this.home = current == null ? ImmediateEventExecutor.INSTANCE : current;
   }
 
-  /// Receives the answer. Called once.
+  /// Receives the answer to a request. From then on the call may make another request.
   protected abstract void answered(Answer answer);
 
   EventExecutor home() {
@@ -29,7 +29,7 @@ public abstract class PendingCall implements Caller {
   }
 
   void settle(Answer settled) {
-    Invariant.check(answer == null, "a call is answered once");
+    Invariant.check(answer == null, "a request is answered once");
     answer = settled;
   }
 
@@ -38,10 +38,7 @@ public abstract class PendingCall implements Caller {
       throw Invariant.unreachable("a call completes after it is settled");
     }
     Answer settled = answer;
-    if (settled instanceof Answer.TooManyRequests) {
-      // It may be submitted again.
-      answer = null;
-    }
+    answer = null;
     answered(settled);
   }
 }
