@@ -191,10 +191,31 @@ public final class BenchCluster implements AutoCloseable {
     var command = new ArrayList<>(List.of("etcdctl", "snapshot", "save", folder + "/snapshot.db"));
     command.add("--endpoints=" + system.clientUrl(endpoints.getFirst()));
     certificates.ifPresent(files -> command.addAll(files.etcdctlFlags()));
+    return secondsToRun(command);
+  }
+
+  /// Restores that snapshot in place of the only member, which has stopped. Returns the seconds
+  /// until it has answered a linearizable read.
+  public double restoreSnapshot() {
+    delete(folder.resolve("m0"));
+    var command = new ArrayList<>(system.restoringTool());
+    command.addAll(
+        List.of(
+            "snapshot",
+            "restore",
+            folder + "/snapshot.db",
+            "--name=m0",
+            "--data-dir=" + folder.resolve("m0"),
+            "--initial-cluster=m0=" + peers.getFirst(),
+            "--initial-advertise-peer-urls=" + peers.getFirst()));
+    return secondsToRun(command) + restart(0);
+  }
+
+  private double secondsToRun(List<String> command) {
     long begun = System.nanoTime();
-    var etcdctl = new ServerProcess(command, folder.resolve("snapshot.out"));
-    if (etcdctl.awaitExit() != 0) {
-      throw etcdctl.failure("etcdctl snapshot save failed");
+    var tool = new ServerProcess(command, folder.resolve("tool.out"));
+    if (tool.awaitExit() != 0) {
+      throw tool.failure(String.join(" ", command) + " failed");
     }
     return secondsSince(begun);
   }
@@ -368,6 +389,10 @@ public final class BenchCluster implements AutoCloseable {
     }
     removed = true;
     members.forEach(ServerProcess::kill);
+    delete(folder);
+  }
+
+  private static void delete(Path folder) {
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);

@@ -34,6 +34,21 @@ public record SystemUnderTest(String name, List<String> command, boolean tls) {
     return Stream.concat(command.stream(), Stream.of(flag)).toList();
   }
 
+  /// The program that has `snapshot restore`. etcd has it in `etcdutl`, and up to 3.4 in `etcdctl`.
+  List<String> restoringTool() {
+    if (command.contains("node")) {
+      return List.of(command.getFirst(), "ctl");
+    }
+    Path beside = Path.of(command.getFirst()).getParent();
+    return List.of(
+        Stream.of((beside == null ? System.getenv("PATH") : beside.toString()).split(":", -1))
+            .map(folder -> Path.of(folder, "etcdutl"))
+            .filter(Files::isExecutable)
+            .map(Path::toString)
+            .findFirst()
+            .orElse("etcdctl"));
+  }
+
   String clientUrl(LoadEndpoint endpoint) {
     return (tls ? "https://" : "http://") + endpoint;
   }

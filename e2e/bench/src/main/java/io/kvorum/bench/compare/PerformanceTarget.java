@@ -35,7 +35,9 @@ record PerformanceTarget(BenchMetric figure, double bound, boolean absolute) {
           new Bounds("1 M keys: load, 1 ", Map.of(RATE, 1.5, RESIDENT, 1.0)),
           new Bounds("1 M keys: all of them", Map.of(SECONDS, 0.07)),
           new Bounds("1 M keys: (restart|the same)", Map.of(SECONDS, 0.3)),
-          new Bounds("1 M keys: etcdctl snapshot", Map.of(SECONDS, 0.8)),
+          new Bounds("1 M keys: (etcdctl snapshot|restore)", Map.of(SECONDS, 0.8)),
+          new Bounds(
+              "1 M keys: (one key|a tenth|a range|a watcher)", Map.of(SECONDS, 1.0, RATE, 1.0)),
           new Bounds("rolling restart", Map.of(P99, 1.0)),
           new Bounds("fourth member", Map.of(SECONDS, 0.6)),
           new Bounds("all clients served", Map.of(SECONDS, 0.9)),

@@ -95,7 +95,7 @@ final class RestartCases {
     }
   }
 
-  /// One member with many keys: load, memory, paging, snapshot and restarts.
+  /// One member with many keys: load, memory, paging, snapshot, restarts and restore.
   static void loaded(ComparisonTurn turn) {
     try (BenchCluster cluster = turn.start()) {
       fill(turn, cluster);
@@ -105,6 +105,8 @@ final class RestartCases {
       add(turn, cluster, "restart to first linearizable read", cluster.restart(0));
       cluster.member(0).kill();
       add(turn, cluster, "the same after kill -9", cluster.restart(0));
+      cluster.member(0).kill();
+      add(turn, cluster, "restore to first linearizable read", cluster.restoreSnapshot());
     }
   }
 
@@ -149,7 +151,7 @@ final class RestartCases {
         Map.of(BenchMetric.SECONDS, seconds, BenchMetric.RESIDENT, cluster.residentMegabytes()));
   }
 
-  private static String named(ComparisonTurn turn, String name) {
+  static String named(ComparisonTurn turn, String name) {
     int keys = turn.options().loadedKeys;
     return keys % MILLION == 0
         ? keys / MILLION + " M keys: " + name

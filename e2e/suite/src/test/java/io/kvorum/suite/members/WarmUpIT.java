@@ -23,19 +23,7 @@ final class WarmUpIT {
   void follower_isNotReadyUntilItIsWarm_andLeavesNoTrace() throws IOException {
     Path scratch = Files.createDirectory(folder.resolve("scratch"));
     try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 2, false)) {
-      for (MemberProcess member : cluster.members()) {
-        member.start(
-            member
-                .launch()
-                .environment("KVORUM_JAVA_OPTS", "-Xmx512m -Djava.io.tmpdir=" + scratch)
-                .with(
-                    member
-                        .flags("--", true, cluster.initialCluster(), "new")
-                        .toArray(String[]::new))
-                .with("--warm-up=1m"));
-      }
-      // Two members have no quorum without each other.
-      cluster.members().forEach(MemberProcess::awaitHealthy);
+      start(cluster, "-Xmx512m -Djava.io.tmpdir=" + scratch, "1m");
 
       assertThat(List.of(page(cluster.member(0), "/readyz"), page(cluster.member(1), "/readyz")))
           .satisfiesExactlyInAnyOrder(
@@ -58,6 +46,30 @@ final class WarmUpIT {
       }
       assertThat(scratch).isEmptyDirectory();
     }
+  }
+
+  @Test
+  void memberWithLittleMemory_isReadyAtOnce() throws IOException {
+    try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 2, false)) {
+      start(cluster, "-Xmx256m", "1h");
+      for (MemberProcess member : cluster.members()) {
+        assertThat(page(member, "/readyz?verbose").body()).contains("[+]warmed_up ok");
+      }
+    }
+  }
+
+  private static void start(MemberCluster cluster, String javaOptions, String limit) {
+    for (MemberProcess member : cluster.members()) {
+      member.start(
+          member
+              .launch()
+              .environment("KVORUM_JAVA_OPTS", javaOptions)
+              .with(
+                  member.flags("--", true, cluster.initialCluster(), "new").toArray(String[]::new))
+              .with("--warm-up=" + limit));
+    }
+    // Two members have no quorum without each other.
+    cluster.members().forEach(MemberProcess::awaitHealthy);
   }
 
   private static Http.Answer page(MemberProcess member, String path) throws IOException {

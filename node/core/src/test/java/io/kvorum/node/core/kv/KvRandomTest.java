@@ -189,7 +189,8 @@ final class KvRandomTest {
                 assertThat(outcome).isEqualTo(outcomes.get(i));
               }
             }
-            assertThat(applied.view().present().counts().agreesWith(applied.view().present()))
+            assertThat(
+                    applied.view().present().counts().agreesWith(applied.view().present().reader()))
                 .isTrue();
             applied.view().close();
             new Compaction(store).step(1 + random.nextInt(30));

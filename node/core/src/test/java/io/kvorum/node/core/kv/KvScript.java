@@ -209,7 +209,7 @@ public final class KvScript implements Golden.Interpreter {
     Applied applied = kv.apply(entries);
     view.close();
     view = applied.view();
-    if (!view.present().counts().agreesWith(view.present())) {
+    if (!view.present().counts().agreesWith(view.present().reader())) {
       throw new AssertionError("the counts are not those of the keys");
     }
     return applied;

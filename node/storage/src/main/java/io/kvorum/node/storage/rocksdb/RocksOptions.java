@@ -105,6 +105,11 @@ final class RocksOptions implements AutoCloseable {
       long deletions = space == Space.HISTORY ? 1 : DELETION_TRIGGER;
       ColumnFamilyOptions family =
           family(settings, compression(space), rewriteDelaySeconds(space, settings), deletions);
+      if (space == Space.HISTORY) {
+        // Only rows that exist are looked up, and the files hardly overlap.
+        var table = (BlockBasedTableConfig) family.tableFormatConfig();
+        family.setTableFormatConfig(table.setFilterPolicy(null).setPartitionFilters(false));
+      }
       if (space == Space.LIVE) {
         // Every put looks for the key's previous version, which is often in a file or nowhere.
         family.setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SHARE);

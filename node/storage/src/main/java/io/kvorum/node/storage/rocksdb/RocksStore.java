@@ -5,7 +5,6 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.WouldWaitException;
-import io.kvorum.node.core.raft.Snapshot;
 import java.io.File;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
@@ -194,10 +193,15 @@ public final class RocksStore implements KvStore {
   }
 
   @Override
+  public Loader newLoader() {
+    // It holds two runs.
+    return new SortedLoader(this, options.db.dbWriteBufferSize() / 2);
+  }
+
+  @Override
   public void write(Batch batch) {
     users.enter();
     try {
-
       awaitingRoom(() -> write(batch, writeOptions));
     } catch (RocksDBException e) {
       throw failed("write a batch", e);
@@ -218,7 +222,6 @@ public final class RocksStore implements KvStore {
   public void writeAtOnce(Batch batch) {
     users.enter();
     try {
-
       write(batch, withoutStall);
     } catch (RocksDBException e) {
       // Nothing is written, so a thread that may wait can try again. It reports a failure.
@@ -493,6 +496,11 @@ public final class RocksStore implements KvStore {
   @SuppressWarnings("EnumOrdinal") // The families were opened in the order of the spaces.
   ColumnFamilyHandle family(Space space) {
     return families.get(space.ordinal() + 1);
+  }
+
+  @SuppressWarnings("EnumOrdinal") // As above.
+  Options options(Space space) {
+    return new Options(options.db, options.families.get(space.ordinal() + 1).getOptions());
   }
 
   StoreFailure failed(String operation, RocksDBException cause) {

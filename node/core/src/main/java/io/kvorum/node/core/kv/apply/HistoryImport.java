@@ -13,10 +13,10 @@ import io.kvorum.node.core.kv.read.PresentKeys;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 
 /// Fills an empty store with the history of another one, in revision order. The resulting rows are
@@ -25,23 +25,17 @@ import java.util.List;
 /// An import is not atomic. If it is interrupted, the store must be discarded.
 public final class HistoryImport {
 
-  private static final int MAX_ROWS = 1_000;
-
-  /// A larger batch is allocated in fresh pages, which costs as much as inserting its rows.
-  private static final long MAX_BYTES = 32 << 10;
-
   /// An import produces no events or responses.
   private static final ApplyBounds BOUNDS = new ApplyBounds(16 << 20, 0, 0);
 
   private final KvStore store;
-  private final List<HistoryWalk.Change> changes = new ArrayList<>();
+  private final KvStore.Loader loader;
   private final SeenKeys seen = new SeenKeys();
 
-  /// One bucket for all keys. [#finish] splits it, which is far cheaper than doing so on the way.
-  private KeyCounts counts;
+  /// Its counts have one bucket for all keys. [#finish] splits it, which is far cheaper than doing
+  /// so on the way.
+  private final Workspace workspace;
 
-  private long changesBytes;
-  private AppliedState sizes = AppliedState.INITIAL;
   private long revision = 1;
 
   public HistoryImport(KvStore store) {
@@ -49,32 +43,45 @@ public final class HistoryImport {
     Invariant.check(
         AppliedState.read(store.latest()).equals(AppliedState.INITIAL),
         "an import begins with nothing");
-    counts = KeyCounts.read(store.latest());
+    loader = store.newLoader();
+    workspace = new Workspace(store, KeyCounts.read(store.latest()), AppliedState.INITIAL, BOUNDS);
+    workspace.loadInto(loader);
   }
 
   /// Appends a change.
   public void add(HistoryWalk.Change change) {
-    changes.add(change);
-    changesBytes += change.current().key().length() + change.current().value().length();
-    if (changes.size() == MAX_ROWS || changesBytes > MAX_BYTES) {
-      write(List.of());
+    KeyValue kv = change.current();
+    byte[] row = seen.add(kv.key()) ? null : loader.getLive(kv.key().array());
+    // No event needs the old value, so a large one is not read.
+    workspace.keep(kv.key(), row == null ? null : Rows.live(row));
+    revision = change.main();
+    if (!change.isDeletion()) {
+      workspace.put(
+          kv.key(),
+          new StoredVersion(
+              revision, change.sub(), kv.createRevision(), kv.version(), kv.lease(), kv.value()));
+    } else if (row != null) {
+      workspace.delete(kv.key(), revision, change.sub());
+    } else {
+      // The history may hold a deletion without the version that it deleted.
+      workspace.keepDeletion(kv.key(), revision, change.sub());
     }
+    workspace.loadRows();
   }
 
   /// The revision of the newest change so far.
   public long revision() {
-    return changes.isEmpty() ? revision : changes.getLast().main();
+    return revision;
   }
 
   /// The number of keys that exist so far.
   public long keys() {
-    write(List.of());
-    return counts.total();
+    return workspace.counts().total();
   }
 
   /// The ids of the leases that the keys so far are attached to.
   public List<Long> attachedLeases() {
-    write(List.of());
+    loader.finish();
     var ids = new ArrayList<Long>();
     try (KvStore.Cursor rows = store.latest().passing(KvStore.Space.LEASE_KEYS)) {
       while (rows.next()) {
@@ -92,21 +99,21 @@ public final class HistoryImport {
   /// @param currentRevision at least that of the newest change
   /// @param compactRevision the lowest readable revision; -1 if it was never compacted
   public void finish(List<Lease> leases, long currentRevision, long compactRevision) {
-    write(List.of());
-    for (int from = 0; from < leases.size(); from += MAX_ROWS) {
-      write(leases.subList(from, Math.min(from + MAX_ROWS, leases.size())));
-    }
+    leases.forEach(workspace::putLease);
+    loader.finish();
     Invariant.check(
         currentRevision >= revision, "no change is in the future", currentRevision, revision);
-    var workspace = new Workspace(store, counts, sizes, BOUNDS);
     workspace.compactTo(compactRevision);
     AppliedState state =
-        workspace.withBytes(sizes).atRevision(currentRevision).compacted(compactRevision);
+        workspace
+            .withBytes(AppliedState.INITIAL)
+            .atRevision(currentRevision)
+            .compacted(compactRevision);
     KvStore.Batch batch = store.newBatch();
     state.write(batch);
     var buckets = new KeyCounts.Edit(KeyCounts.read(store.latest()));
-    buckets.add(Bytes.EMPTY, counts.total());
-    counts = buckets.write(batch, new PresentKeys(store.latest(), counts));
+    buckets.add(Bytes.EMPTY, keys());
+    var _ = buckets.write(batch, new PresentKeys(store.latest(), workspace.counts()));
     CompactionProgress.upTo(state.sizes().compacted().rows() == 0 ? compactRevision : -1)
         .write(batch);
     store.write(batch);
@@ -120,52 +127,5 @@ public final class HistoryImport {
     KvStore.Batch batch = store.newBatch();
     Accounts.copy(batch, enabled, authRevision, users, roles);
     store.write(batch);
-  }
-
-  private void write(List<Lease> leases) {
-    var workspace = new Workspace(store, counts, sizes, BOUNDS);
-    var isNew = new BitSet(changes.size());
-    var toRead = new ArrayList<byte[]>();
-    for (int i = 0; i < changes.size(); i++) {
-      Bytes key = changes.get(i).current().key();
-      if (seen.add(key)) {
-        isNew.set(i);
-      } else {
-        toRead.add(key.array());
-      }
-    }
-    int used = 0;
-    int fetched = 0;
-    for (int i = 0; i < changes.size(); i++) {
-      if (isNew.get(i)) {
-        workspace.keep(changes.get(i).current().key(), null);
-      } else if (used++ == fetched) {
-        fetched += workspace.prefetch(toRead.subList(fetched, toRead.size()));
-      }
-      write(workspace, changes.get(i));
-      revision = changes.get(i).main();
-    }
-    leases.forEach(workspace::putLease);
-    workspace.commitRows();
-    counts = workspace.counts();
-    sizes = workspace.withBytes(sizes);
-    changes.clear();
-    changesBytes = 0;
-  }
-
-  /// The history may hold a deletion without the version that it deleted.
-  private static void write(Workspace workspace, HistoryWalk.Change change) {
-    KeyValue kv = change.current();
-    long main = change.main();
-    if (!change.isDeletion()) {
-      workspace.put(
-          kv.key(),
-          new StoredVersion(
-              main, change.sub(), kv.createRevision(), kv.version(), kv.lease(), kv.value()));
-    } else if (workspace.get(kv.key()) != null) {
-      workspace.delete(kv.key(), main, change.sub());
-    } else {
-      workspace.keepDeletion(kv.key(), main, change.sub());
-    }
   }
 }

@@ -202,9 +202,7 @@ final class Workspace implements Keyspace {
     store.write(batch);
     batch = store.newBatch();
     attachmentsChanged = false;
-    cells.clear();
-    readBytes = 0;
-    heldBytes = 0;
+    forgetCells();
   }
 
   /// Like `commit`, but never waits. The workspace takes no further changes.
@@ -222,11 +220,22 @@ final class Workspace implements Keyspace {
     withBytes(state).write(batch);
   }
 
-  /// Writes the buffered changes without the key counts and the state, for an import that writes
-  /// those once at its end. The workspace must not be used again.
-  void commitRows() {
+  /// From now on the rows go to a loader, for an import that writes the key counts and the state
+  /// once at its end.
+  void loadInto(KvStore.Loader loader) {
+    batch = loader;
+  }
+
+  /// Passes the buffered changes to the loader, and forgets them.
+  void loadRows() {
     writeChangedCells();
-    store.write(batch);
+    forgetCells();
+  }
+
+  private void forgetCells() {
+    cells.clear();
+    readBytes = 0;
+    heldBytes = 0;
   }
 
   private void writeChangedCells() {

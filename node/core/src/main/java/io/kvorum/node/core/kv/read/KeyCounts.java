@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// A bucket extends from its boundary to the next one. Immutable: each view has its own counts. A
 /// changed bucket is written as a META row in the same batch, so startup reads buckets and no keys.
 ///
+/// An empty bucket is a gap. Walks skip it, because the store keeps deleted rows for a while and
+/// would have to step over each.
+///
 /// Invariant: the first boundary is the empty key, and the counts match LIVE. After each batch a
 /// bucket holds at most `MAX_BUCKET` keys.
 public final class KeyCounts {
@@ -36,6 +39,9 @@ public final class KeyCounts {
 
   private static final int SMALL_BUCKET = MAX_BUCKET / 4;
 
+  /// Each gap may keep two small buckets apart, so more than this many are forgotten.
+  static final int MAX_GAPS = 256;
+
   /// Counts the keys in part of a bucket by walking them.
   @FunctionalInterface
   public interface Counter {
@@ -44,20 +50,23 @@ public final class KeyCounts {
 
   private final SortedTree<Long> buckets;
 
-  private KeyCounts(SortedTree<Long> buckets) {
+  /// The boundaries of the empty buckets.
+  private final SortedTree<Long> gaps;
+
+  private KeyCounts(SortedTree<Long> buckets, SortedTree<Long> gaps) {
     this.buckets = buckets;
+    this.gaps = gaps;
   }
 
   public static KeyCounts read(KvStore.Reader reader) {
-    SortedTree<Long> buckets = SortedTree.<Long>empty().put(Rows.NOTHING, 0L, 0);
+    KeyCounts counts = new KeyCounts(SortedTree.empty(), SortedTree.empty()).with(Rows.NOTHING, 0);
     byte[] from = Rows.meta('n', Rows.NOTHING);
     try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.prefixEnd(from))) {
       while (cursor.next()) {
-        long count = new ByteReader(cursor.value()).varint();
-        buckets = buckets.put(Rows.metaName(cursor.key()), count, count);
+        counts = counts.with(Rows.metaName(cursor.key()), new ByteReader(cursor.value()).varint());
       }
     }
-    return new KeyCounts(buckets);
+    return counts;
   }
 
   public long total() {
@@ -72,6 +81,24 @@ public final class KeyCounts {
     long below = buckets.sumBelow(floor(range.start()));
     Bytes end = range.end();
     return (end == null ? buckets.sum() : buckets.sumBelow(end.array())) - below;
+  }
+
+  /// The part of a range from its first bucket with keys up to the next gap; empty if it has none.
+  KeyRange firstStretch(KeyRange range) {
+    if (gaps.sum() == 0) {
+      return range;
+    }
+    byte[] from = range.start().array();
+    while (countOf(floor(Bytes.wrap(from))) == 0) {
+      from = buckets.higherKey(from);
+      if (from == null) {
+        return new KeyRange(range.start(), range.start());
+      }
+    }
+    byte[] gap = gaps.higherKey(from);
+    return new KeyRange(
+        Bytes.wrap(from),
+        gap != null && range.wants(Bytes.wrap(gap)) ? Bytes.wrap(gap) : range.end());
   }
 
   /// The number of keys in the range.
@@ -111,11 +138,13 @@ public final class KeyCounts {
   }
 
   private KeyCounts with(byte[] boundary, long count) {
-    return new KeyCounts(buckets.put(boundary, count, count));
+    return new KeyCounts(
+        buckets.put(boundary, count, count),
+        count == 0 ? gaps.put(boundary, 0L, 1) : gaps.remove(boundary));
   }
 
   private KeyCounts without(byte[] boundary) {
-    return new KeyCounts(buckets.remove(boundary));
+    return new KeyCounts(buckets.remove(boundary), gaps.remove(boundary));
   }
 
   /// The changes of one batch.
@@ -157,8 +186,12 @@ public final class KeyCounts {
         if (count > MAX_BUCKET) {
           split(boundary, count, keys);
         } else if (count < SMALL_BUCKET && counts.buckets.get(boundary) != null) {
-          maybeMerge(boundary, count);
+          maybeMerge(boundary, counts.buckets.higherKey(boundary));
+          maybeMerge(counts.buckets.lowerKey(boundary), boundary);
         }
+      }
+      if (counts.gaps.sum() > MAX_GAPS) {
+        forgetGaps();
       }
       for (byte[] boundary : changed) {
         byte[] row = Rows.meta('n', boundary);
@@ -197,15 +230,23 @@ public final class KeyCounts {
       return new KeyRange(Bytes.wrap(boundary), end == null ? null : Bytes.wrap(end));
     }
 
-    private void maybeMerge(byte[] boundary, long count) {
-      byte[] next = counts.buckets.higherKey(boundary);
-      if (next != null && count + counts.countOf(next) <= HALF_BUCKET) {
-        merge(boundary, next);
-        return;
+    /// A gap merges only with another gap.
+    private void maybeMerge(byte @Nullable [] left, byte @Nullable [] right) {
+      if (left != null
+          && right != null
+          && (counts.countOf(left) == 0) == (counts.countOf(right) == 0)
+          && counts.countOf(left) + counts.countOf(right) <= HALF_BUCKET) {
+        merge(left, right);
       }
-      byte[] previous = counts.buckets.lowerKey(boundary);
-      if (previous != null && count + counts.countOf(previous) <= HALF_BUCKET) {
-        merge(previous, boundary);
+    }
+
+    private void forgetGaps() {
+      for (SortedTree.Walk<Long> gap = counts.gaps.walk(); gap.next(); ) {
+        byte[] previous = counts.buckets.lowerKey(gap.key());
+        if (previous != null) {
+          merge(previous, gap.key());
+          maybeMerge(previous, counts.buckets.higherKey(previous));
+        }
       }
     }
 
@@ -221,18 +262,16 @@ public final class KeyCounts {
     }
   }
 
-  /// Whether a walk over the keys finds the same counts; for tests.
-  public boolean agreesWith(Keyspace keys) {
-    byte[] boundary = Rows.NOTHING;
-    while (boundary != null) {
-      byte[] end = buckets.higherKey(boundary);
-      var bucket = new KeyRange(Bytes.wrap(boundary), end == null ? null : Bytes.wrap(end));
-      if (KeyWalk.count(keys, bucket) != countOf(boundary)) {
-        return false;
+  /// Whether a walk over the stored rows finds the same counts; for tests.
+  public boolean agreesWith(KvStore.Reader reader) {
+    var found = new TreeMap<Bytes, Long>(rows());
+    found.replaceAll((_, _) -> 0L);
+    try (KvStore.Cursor live = reader.passing(Space.LIVE)) {
+      while (live.next()) {
+        found.merge(found.floorKey(Bytes.wrap(live.key())), 1L, Long::sum);
       }
-      boundary = end;
     }
-    return true;
+    return found.equals(rows());
   }
 
   /// The size of the biggest bucket; for tests.

@@ -35,7 +35,14 @@ public final class KeyValueFormat {
     return new Tally(
         1,
         Rows.cost(key.length(), stored.valueLength()),
-        (long) REVISION_BYTES + size(stored.of(key)));
+        (long) REVISION_BYTES
+            + size(
+                key.length(),
+                stored.create(),
+                stored.mod(),
+                stored.version(),
+                stored.valueLength(),
+                stored.lease()));
   }
 
   public static Tally tombstone(int keyLength) {
@@ -60,12 +67,23 @@ public final class KeyValueFormat {
   }
 
   public static int size(KeyValue kv) {
-    return bytesSize(kv.key().length())
-        + fieldSize(kv.createRevision())
-        + fieldSize(kv.modRevision())
-        + fieldSize(kv.version())
-        + bytesSize(kv.value().length())
-        + fieldSize(kv.lease());
+    return size(
+        kv.key().length(),
+        kv.createRevision(),
+        kv.modRevision(),
+        kv.version(),
+        kv.value().length(),
+        kv.lease());
+  }
+
+  private static int size(
+      int keyLength, long create, long mod, long version, int valueLength, long lease) {
+    return bytesSize(keyLength)
+        + fieldSize(create)
+        + fieldSize(mod)
+        + fieldSize(version)
+        + bytesSize(valueLength)
+        + fieldSize(lease);
   }
 
   /// The length of a change's message. That of a deletion has only the key.
@@ -73,12 +91,13 @@ public final class KeyValueFormat {
     if (change.isDeletion()) {
       return bytesSize(change.keyLength());
     }
-    return bytesSize(change.keyLength())
-        + fieldSize(change.createRevision())
-        + fieldSize(change.main())
-        + fieldSize(change.version())
-        + bytesSize(change.valueLength())
-        + fieldSize(change.lease());
+    return size(
+        change.keyLength(),
+        change.createRevision(),
+        change.main(),
+        change.version(),
+        change.valueLength(),
+        change.lease());
   }
 
   /// The size of a one-byte tag, a length and that many bytes, or nothing for none.

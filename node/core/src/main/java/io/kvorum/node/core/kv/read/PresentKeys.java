@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The keys that exist at the current revision.
@@ -26,9 +27,7 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
 
   @Override
   public KeyWalk walk(KeyRange range) {
-    Bytes end = range.end();
-    return new LiveWalk(
-        reader, reader.cursor(Space.LIVE, range.start().array(), end == null ? null : end.array()));
+    return new LiveWalk(range);
   }
 
   @Override
@@ -37,25 +36,38 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
   }
 
   /// Reads rows through one buffer: an array costs several times as much if native code makes it.
-  private static final class LiveWalk implements KeyWalk {
+  private final class LiveWalk implements KeyWalk {
     private static final int BUFFER_BYTES = 768;
 
-    private final KvStore.Reader reader;
-    private final KvStore.Cursor cursor;
     private final byte[] buffer = new byte[BUFFER_BYTES];
 
-    LiveWalk(KvStore.Reader reader, KvStore.Cursor cursor) {
-      this.reader = reader;
-      this.cursor = cursor;
+    /// What follows the stretch that the cursor reads; null if nothing does.
+    private @Nullable KeyRange rest;
+
+    private KvStore.@Nullable Cursor open;
+
+    LiveWalk(KeyRange range) {
+      rest = range;
     }
 
     @Override
     public boolean next() {
-      return cursor.next();
+      while (open == null || !open.next()) {
+        close();
+        KeyRange stretch = rest == null ? null : counts.firstStretch(rest);
+        if (rest == null || stretch == null || stretch.isEmpty()) {
+          return false;
+        }
+        Bytes end = stretch.end();
+        rest = end == null ? null : new KeyRange(end, rest.end());
+        open = reader.cursor(Space.LIVE, stretch.start().array(), end == null ? null : end.array());
+      }
+      return true;
     }
 
     @Override
     public Bytes key() {
+      KvStore.Cursor cursor = Objects.requireNonNull(open);
       int length = cursor.key(buffer, 0);
       return Bytes.wrap(length > buffer.length ? cursor.key() : Arrays.copyOf(buffer, length));
     }
@@ -67,13 +79,17 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
 
     @Override
     public StoredVersion head() {
+      KvStore.Cursor cursor = Objects.requireNonNull(open);
       int length = cursor.value(buffer, 0);
       return length > buffer.length ? Rows.live(cursor.value()) : Rows.live(buffer, length);
     }
 
     @Override
     public void close() {
-      cursor.close();
+      if (open != null) {
+        open.close();
+        open = null;
+      }
     }
   }
 }

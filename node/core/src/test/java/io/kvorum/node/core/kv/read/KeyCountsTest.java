@@ -15,8 +15,10 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /// Counts by buckets against counts by walking, over enough keys that buckets split and merge.
@@ -74,7 +76,7 @@ final class KeyCountsTest {
           for (int i = 0; i < BATCHES; i++) {
             try (ReadView view = pair.apply(pair.randomCommands(random))) {
               KeyCounts counts = view.present().counts();
-              assertThat(i % 5 != 0 || counts.agreesWith(view.present())).isTrue();
+              assertThat(i % 5 != 0 || counts.agreesWith(view.present().reader())).isTrue();
               assertThat(counts.biggest()).isLessThanOrEqualTo(KeyCounts.MAX_BUCKET);
               assertThat(counts.total()).isEqualTo(pair.keys.size());
               assertThat(KeyCounts.read(view.reader())).isEqualTo(counts);
@@ -84,6 +86,7 @@ final class KeyCountsTest {
                 KeyRange range = KeyRange.of(from, to);
                 long walked = pair.keys.stream().filter(range::wants).count();
                 assertThat(view.present().count(range)).isEqualTo(walked);
+                assertThat(KeyWalk.count(view.present(), range)).isEqualTo(walked);
                 assertThat(counts.estimate(range)).isGreaterThanOrEqualTo(walked);
               }
             }
@@ -94,17 +97,59 @@ final class KeyCountsTest {
   @Test
   void bigBatch_splitsABucketIntoMany_andDeletingAllMergesThem() {
     var pair = new Pair();
-    List<Command> puts = new ArrayList<>();
-    for (int i = 0; i < 10 * KeyCounts.MAX_BUCKET; i++) {
-      puts.add(Command.Put.of(key(i), Bytes.EMPTY));
-    }
+    List<Command> puts = puts(0, 10 * KeyCounts.MAX_BUCKET);
     ReadView full = pair.apply(puts);
     assertThat(full.present().counts().biggest()).isLessThanOrEqualTo(KeyCounts.MAX_BUCKET);
-    assertThat(full.present().counts().agreesWith(full.present())).isTrue();
+    assertThat(full.present().counts().agreesWith(full.present().reader())).isTrue();
     ReadView empty = pair.apply(List.of(new Command.DeleteRange(OPEN, OPEN, false)));
     assertThat(empty.keys()).isZero();
-    assertThat(empty.present().counts().agreesWith(empty.present())).isTrue();
+    assertThat(empty.present().counts().agreesWith(empty.present().reader())).isTrue();
     assertThat(full.keys()).as("an older view keeps its counts").isEqualTo(puts.size());
+  }
+
+  @Test
+  void walk_opensNoCursorOverKeysThatWereDeletedTogether() {
+    var pair = new Pair();
+    pair.apply(puts(0, KEYS)).close();
+    try (ReadView view =
+        pair.apply(List.of(new Command.DeleteRange(key(10), key(KEYS - 10), false)))) {
+      KeyCounts counts = view.present().counts();
+      KeyRange first = counts.firstStretch(KeyRange.ALL);
+      KeyRange second =
+          counts.firstStretch(new KeyRange(Objects.requireNonNull(first.end()), null));
+
+      assertThat(first.end()).isLessThan(key(KeyCounts.MAX_BUCKET));
+      assertThat(second.start()).isGreaterThan(key(KEYS - KeyCounts.MAX_BUCKET));
+      assertThat(KeyWalk.count(view.present(), KeyRange.ALL)).isEqualTo(20);
+    }
+  }
+
+  @Test
+  void survivorsOfManyDeletions_doNotKeepABucketEach() {
+    var pair = new Pair();
+    int rounds = KeyCounts.MAX_GAPS + 20;
+    int each = KeyCounts.MAX_BUCKET + 1;
+    for (int first = 0; first < rounds * each; first += each) {
+      pair.apply(puts(first, first + each)).close();
+      pair.apply(List.of(new Command.DeleteRange(key(first), key(first + each - 1), false)))
+          .close();
+    }
+    try (ReadView view = pair.kv.view()) {
+      int stretches = 0;
+      for (Bytes from = Bytes.EMPTY; from != null; stretches++) {
+        KeyRange stretch = view.present().counts().firstStretch(new KeyRange(from, null));
+        from = stretch.isEmpty() ? null : stretch.end();
+      }
+      assertThat(stretches).isBetween(2, KeyCounts.MAX_GAPS);
+      assertThat(view.present().counts().agreesWith(view.reader())).isTrue();
+      assertThat(KeyWalk.count(view.present(), KeyRange.ALL)).isEqualTo(rounds);
+    }
+  }
+
+  private static List<Command> puts(int from, int to) {
+    return IntStream.range(from, to)
+        .<Command>mapToObj(i -> Command.Put.of(key(i), Bytes.EMPTY))
+        .toList();
   }
 
   @Test
