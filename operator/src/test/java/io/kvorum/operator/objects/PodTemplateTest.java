@@ -43,6 +43,25 @@ final class PodTemplateTest {
         .containsExactly("requests.memory");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "'' | 30s",
+        "podTemplate: {spec: {containers: [{name: store, env: [{name: ETCD_WARM_UP, value: 0s}]}]}} | 0s"
+      })
+  void warmUp_isOn_unlessTheTemplateSaysOtherwise(String spec, String limit) {
+    assertThat(
+            podOfAnEarlierOperator(Demo.settings(spec))
+                .getSpec()
+                .getContainers()
+                .getFirst()
+                .getEnv())
+        .filteredOn(variable -> variable.getName().equals("ETCD_WARM_UP"))
+        .extracting(variable -> variable.getValue())
+        .containsExactly(limit);
+  }
+
   @Test
   void adoptedPod_isNotRestarted() {
     ClusterSettings now = Demo.settingsWithUid("u2");

@@ -14,6 +14,7 @@ import io.kvorum.bench.load.RawCalls;
 import io.kvorum.bench.load.RequestTemplate;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
@@ -61,6 +62,9 @@ final class PastReads {
                 .setRangeEnd(all.getRangeEnd());
         var _ = KVGrpc.newBlockingStub(channel).deleteRange(deletion.build());
       }
+      var _ =
+          KVGrpc.newBlockingStub(channel)
+              .put(PutRequest.newBuilder().setKey(key(keys, count / 2)).build());
       read(turn, channel, "a range over all, just deleted", all);
       turn.add(
           RestartCases.named(turn, "a watcher behind all changes"),

@@ -3,6 +3,7 @@ package io.kvorum.node.server.auth;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.AuthCommand;
@@ -52,10 +53,15 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
+import java.util.List;
 import java.util.function.Function;
 
 /// The Auth service: users, roles and permissions.
 final class AuthService extends AuthGrpc.AuthImplBase {
+  /// What etcd 3.6 lists for the role root, whatever was granted to it.
+  private static final Permission EVERYTHING =
+      new Permission(Permission.Type.READ_WRITE, Bytes.EMPTY, Bytes.wrap(new byte[1]));
+
   private final Backend backend;
   private final Admission admission;
   private final Passwords passwords;
@@ -297,11 +303,10 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             accounts -> accounts.role(request.getRole()).isEmpty() ? ApiError.ROLE_NOT_FOUND : null,
             (accounts, header) -> {
               var response = AuthRoleGetResponse.newBuilder().setHeader(header);
-              accounts
-                  .role(request.getRole())
-                  .ifPresent(role ->
-                      role.permissions()
-                          .forEach(permission -> response.addPerm(written(permission))));
+              (request.getRole().equals(Accounts.ROOT)
+                      ? List.of(EVERYTHING)
+                      : accounts.role(request.getRole()).orElseThrow().permissions())
+                  .forEach(permission -> response.addPerm(written(permission)));
               return response.build();
             })
         .start();

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.auth;
 
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Accounts;
@@ -39,6 +40,10 @@ final class Logins {
   }
 
   void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
+    if (client instanceof ServerCallStreamObserver<AuthenticateResponse> call) {
+      // Other threads respond. Without a handler, a cancellation that they miss would throw there.
+      call.setOnCancelHandler(() -> {});
+    }
     new Attempt(request, client, CallOrigin.current(), 1).start();
   }
 
@@ -131,11 +136,17 @@ final class Logins {
             @Override
             protected void succeeded(Answer answer) {
               if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
-                respond(
-                    AuthenticateResponse.newBuilder()
-                        .setHeader(header(done.revision()))
-                        .setToken(draft.finish(done))
-                        .build());
+                // This runs on a stage of the member, which must not wait for a signature.
+                Runnable sign =
+                    () ->
+                        respond(
+                            AuthenticateResponse.newBuilder()
+                                .setHeader(header(done.revision()))
+                                .setToken(draft.finish(done))
+                                .build());
+                if (!passwords.offerHashing(this::isOpen, sign)) {
+                  fail(ApiError.TOO_MANY_REQUESTS);
+                }
               } else {
                 throw Invariant.unreachable("signing in is answered by a token");
               }

@@ -25,7 +25,7 @@ final class Passwords implements AutoCloseable {
   /// Half the cores, so that logins cannot saturate the machine.
   private static final int COMPARING = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
-  /// Password changes are rare, so one thread is enough.
+  /// Password changes are rare, and a signature takes far less time than a comparison.
   private static final int HASHING = 1;
 
   /// About a minute's work.
@@ -104,7 +104,7 @@ final class Passwords implements AutoCloseable {
     return offer(comparing, origin, wanted, task);
   }
 
-  /// Like `offerComparison`, for a task that calls `hash`.
+  /// Like `offerComparison`, for a task that calls `hash` or signs a token.
   boolean offerHashing(BooleanSupplier wanted, Runnable task) {
     return offer(hashing, null, wanted, task);
   }

@@ -217,7 +217,7 @@ public final class DataDirectory implements AutoCloseable {
         ExitCode.DAMAGED_STATE,
         "the data directory "
             + member
-            + " holds an unfinished restore: repeat the restore with --if-missing");
+            + " holds an unfinished restore: remove it and restore again, or use `ctl restore --if-missing`");
   }
 
   static StartFailure unknownOwner(Path member) {

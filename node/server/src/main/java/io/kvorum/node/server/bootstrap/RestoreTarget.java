@@ -65,7 +65,7 @@ public final class RestoreTarget implements AutoCloseable {
         throw new OccupiedException(
             dataDirectory,
             Files.exists(member.resolve(DataDirectory.RESTORING))
-                ? "it holds an unfinished restore; add --if-missing to begin it again"
+                ? "it holds an unfinished restore; remove it, or use `ctl restore --if-missing`"
                 : "it holds %s; choose an empty directory".formatted(entry.getFileName()));
       }
     }

@@ -102,7 +102,7 @@ final class RestoreCommandTest {
             .hasMessageContaining("unfinished restore");
         OfflineRun.of("inspect", "--data-dir", data).assertFailed("Damaged", "unfinished restore");
         OfflineRun.of("restore-snapshot", "any.db", "--data-dir", data)
-            .assertFailed("DataDirNotEmpty", "add --if-missing");
+            .assertFailed("DataDirNotEmpty", "unfinished restore; remove it");
       }
       assertThat(restore(data).success()).isEqualTo(result);
       assertThat(OfflineRun.of("inspect", "--data-dir", data, "--hash").number("hash"))

@@ -195,7 +195,7 @@ public final class RocksStore implements KvStore {
   @Override
   public Loader newLoader() {
     // It holds two runs.
-    return new SortedLoader(this, options.db.dbWriteBufferSize() / 2);
+    return new SortedLoader(this, Math.toIntExact(options.db.dbWriteBufferSize() / 2));
   }
 
   @Override

@@ -22,14 +22,15 @@ import org.rocksdb.SstFileWriter;
 /// Changes are collected in a run. While one run fills, a second thread writes the one before it.
 final class SortedLoader implements KvStore.Loader {
   private final RocksStore store;
-  private final long runBytes;
-  private Run filling = new Run();
-  private Run leaving = new Run();
+
+  private Run filling;
+  private Run leaving;
   private CompletableFuture<?> ingestion = CompletableFuture.completedFuture(null);
 
-  SortedLoader(RocksStore store, long runBytes) {
+  SortedLoader(RocksStore store, int runBytes) {
     this.store = store;
-    this.runBytes = runBytes;
+    filling = new Run(runBytes);
+    leaving = new Run(runBytes);
   }
 
   @Override
@@ -43,10 +44,10 @@ final class SortedLoader implements KvStore.Loader {
   }
 
   private void add(Space space, byte[] key, byte @Nullable [] value) {
-    filling.add(space, key, value);
-    if (filling.count == Run.MAX_CHANGES || sizeBytes() > runBytes) {
+    if (!filling.hasRoom(key.length + (value == null ? 0 : value.length))) {
       handOver();
     }
+    filling.add(space, key, value);
   }
 
   @Override
@@ -137,22 +138,29 @@ final class SortedLoader implements KvStore.Loader {
   /// ```
 
   private static final class Run {
-    static final int MAX_CHANGES = 1 << 17;
+    /// The tables are sized for changes of at least this size.
+    private static final int BYTES_PER_CHANGE = 128;
+
     static final int NONE = -1;
     private static final int VALUE_END_AT = 4;
     private static final int KEY_AT = 8;
 
     ByteBuffer bytes = ByteBuffer.allocate(1 << 16);
-    int count;
+    private int count;
+    private final int maxBytes;
 
     /// A hash table of the last change of each key in LIVE, with linear probing.
-    final int[] index = new int[2 * MAX_CHANGES];
+    final int[] index;
 
-    private final int[] changes = new int[MAX_CHANGES];
-    private final Space[] spaces = new Space[MAX_CHANGES];
+    private final int[] changes;
+    private final Space[] spaces;
     private final CRC32C hash = new CRC32C();
 
-    Run() {
+    Run(int maxBytes) {
+      this.maxBytes = maxBytes;
+      changes = new int[Integer.highestOneBit(maxBytes / BYTES_PER_CHANGE)];
+      spaces = new Space[changes.length];
+      index = new int[2 * changes.length];
       Arrays.fill(index, NONE);
     }
 
@@ -163,12 +171,19 @@ final class SortedLoader implements KvStore.Loader {
       return this;
     }
 
+    boolean hasRoom(int contentBytes) {
+      return count < changes.length && bytes.position() + KEY_AT + contentBytes <= maxBytes;
+    }
+
+    /// An empty run takes a change of any size.
     void add(Space space, byte[] key, byte @Nullable [] value) {
       int change = bytes.position();
       int keyEnd = change + KEY_AT + key.length;
       int end = keyEnd + (value == null ? 0 : value.length);
       if (end > bytes.capacity()) {
-        bytes = ByteBuffer.allocate(Math.max(end, 2 * bytes.capacity())).put(bytes.flip());
+        bytes =
+            ByteBuffer.allocate(Math.max(end, Math.min(maxBytes, 2 * bytes.capacity())))
+                .put(bytes.flip());
       }
       bytes.putInt(keyEnd).putInt(value == null ? NONE : end).put(key);
       if (value != null) {

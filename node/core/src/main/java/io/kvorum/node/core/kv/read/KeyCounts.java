@@ -42,6 +42,10 @@ public final class KeyCounts {
   /// Each gap may keep two small buckets apart, so more than this many are forgotten.
   static final int MAX_GAPS = 256;
 
+  /// A new key divides the width of its gap by this. So a gap outlasts a few new keys, but many do
+  /// not get a bucket each.
+  private static final int NARROWING = 4;
+
   /// Counts the keys in part of a bucket by walking them.
   @FunctionalInterface
   public interface Counter {
@@ -50,7 +54,8 @@ public final class KeyCounts {
 
   private final SortedTree<Long> buckets;
 
-  /// The boundaries of the empty buckets.
+  /// The boundaries of the empty buckets, each with its width: how many buckets have merged into
+  /// it. The widths are not stored.
   private final SortedTree<Long> gaps;
 
   private KeyCounts(SortedTree<Long> buckets, SortedTree<Long> gaps) {
@@ -140,7 +145,12 @@ public final class KeyCounts {
   private KeyCounts with(byte[] boundary, long count) {
     return new KeyCounts(
         buckets.put(boundary, count, count),
-        count == 0 ? gaps.put(boundary, 0L, 1) : gaps.remove(boundary));
+        count == 0 ? gaps.put(boundary, 1L, 1) : gaps.remove(boundary));
+  }
+
+  private long widthOf(byte[] boundary) {
+    Long width = gaps.get(boundary);
+    return width == null ? 0 : width;
   }
 
   private KeyCounts without(byte[] boundary) {
@@ -163,7 +173,23 @@ public final class KeyCounts {
     }
 
     public void add(Bytes key, long delta) {
-      deltas.merge(counts.floor(key), delta, Long::sum);
+      byte[] boundary = counts.floor(key);
+      long width = counts.widthOf(boundary) / NARROWING;
+      if (width > 0) {
+        // The new key gets a bucket of its own, so that both sides stay gaps.
+        setGap(boundary, width);
+        if (counts.buckets.get(key.next().array()) == null) {
+          setGap(key.next().array(), width);
+        }
+        boundary = key.array();
+        set(boundary, 0);
+      }
+      deltas.merge(boundary, delta, Long::sum);
+    }
+
+    private void setGap(byte[] boundary, long width) {
+      set(boundary, 0);
+      counts = new KeyCounts(counts.buckets, counts.gaps.put(boundary, width, 1));
     }
 
     public KeyCounts counts() {
@@ -251,7 +277,12 @@ public final class KeyCounts {
     }
 
     private void merge(byte[] left, byte[] right) {
-      set(left, counts.countOf(left) + counts.countOf(right));
+      long count = counts.countOf(left) + counts.countOf(right);
+      if (count == 0) {
+        setGap(left, counts.widthOf(left) + counts.widthOf(right));
+      } else {
+        set(left, count);
+      }
       counts = counts.without(right);
       changed.add(right);
     }

@@ -16,6 +16,9 @@ final class MeteredSnapshot implements KvStore.Snapshot {
   /// Moving to a row takes about as long as reading this many bytes.
   private static final long ROW_BYTES = 256;
 
+  /// Opening a cursor takes about as long as moving over this many rows.
+  private static final long ROWS_PER_CURSOR = 10;
+
   private final KvStore.Snapshot snapshot;
   private long leftBytes;
 
@@ -56,6 +59,7 @@ final class MeteredSnapshot implements KvStore.Snapshot {
 
   @Override
   public KvStore.Cursor cursor(Space space, byte[] from, byte @Nullable [] to) {
+    charge(ROWS_PER_CURSOR, 0);
     return new MeteredCursor(snapshot.cursor(space, from, to));
   }
 

@@ -111,17 +111,56 @@ final class KeyCountsTest {
   void walk_opensNoCursorOverKeysThatWereDeletedTogether() {
     var pair = new Pair();
     pair.apply(puts(0, KEYS)).close();
-    try (ReadView view =
-        pair.apply(List.of(new Command.DeleteRange(key(10), key(KEYS - 10), false)))) {
+    pair.apply(List.of(new Command.DeleteRange(key(10), key(KEYS - 10), false))).close();
+    try (ReadView view = pair.apply(puts(KEYS / 2, KEYS / 2 + 1))) {
       KeyCounts counts = view.present().counts();
       KeyRange first = counts.firstStretch(KeyRange.ALL);
       KeyRange second =
           counts.firstStretch(new KeyRange(Objects.requireNonNull(first.end()), null));
 
+      KeyRange third =
+          counts.firstStretch(new KeyRange(Objects.requireNonNull(second.end()), null));
+
       assertThat(first.end()).isLessThan(key(KeyCounts.MAX_BUCKET));
-      assertThat(second.start()).isGreaterThan(key(KEYS - KeyCounts.MAX_BUCKET));
-      assertThat(KeyWalk.count(view.present(), KeyRange.ALL)).isEqualTo(20);
+      assertThat(second).isEqualTo(KeyRange.single(key(KEYS / 2)));
+      assertThat(third.start()).isGreaterThan(key(KEYS - KeyCounts.MAX_BUCKET));
+      assertThat(KeyWalk.count(view.present(), KeyRange.ALL)).isEqualTo(21);
     }
+  }
+
+  @Test
+  void keysThatReturnToGaps_areFoundAndCounted() {
+    Seeds.forEach(
+        3,
+        random -> {
+          var pair = new Pair();
+          for (int round = 0; round < 3; round++) {
+            pair.apply(puts(0, KEYS)).close();
+            IntStream.range(0, KEYS).mapToObj(KeyCountsTest::key).forEach(pair.keys::add);
+            for (int batch = 0; batch < 30; batch++) {
+              var commands = new ArrayList<Command>();
+              for (int i = random.nextInt(1, 5); i > 0; i--) {
+                // Bucket boundaries and their neighbours are the hard cases.
+                Bytes key = key(random.nextInt(KEYS / 512) * 512);
+                key = random.nextBoolean() ? key : key.next();
+                if (random.nextInt(4) == 0) {
+                  var range = new KeyRange(key, key(random.nextInt(KEYS)));
+                  commands.add(
+                      new Command.DeleteRange(key, Objects.requireNonNull(range.end()), false));
+                  pair.keys.removeIf(range::wants);
+                } else {
+                  commands.add(Command.Put.of(key, Bytes.EMPTY));
+                  pair.keys.add(key);
+                }
+              }
+              try (ReadView view = pair.apply(commands)) {
+                assertThat(KeyWalk.count(view.present(), KeyRange.ALL)).isEqualTo(pair.keys.size());
+                assertThat(view.present().counts().agreesWith(view.reader())).isTrue();
+                assertThat(KeyCounts.read(view.reader())).isEqualTo(view.present().counts());
+              }
+            }
+          }
+        });
   }
 
   @Test
