@@ -2,6 +2,7 @@ package io.kvorum.suite.conformance;
 
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.CompactionRequest;
+import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.suite.docs.KnownDifferences;
@@ -171,6 +172,9 @@ final class SequenceJudge {
             step instanceof SequenceStep.Watch watch
                 && state.deniesAtSomePoint(watch, later)
                 && difference.eventsAgreeUntilCancelled();
+        case AT_COMPACT_REVISION ->
+            step.request() instanceof HashKVRequest hash
+                && difference.kvorum().endsWith("compact_revision: " + hash.getRevision());
         case COMPACTED_LATER ->
             later.stream().anyMatch(each -> each.request() instanceof CompactionRequest);
       };

@@ -36,6 +36,7 @@ public record KnownDifferences(List<Row> rows) {
     NOT_PERMITTED("the caller lacks a permission for the keys"),
     PERMISSION_LOST("the watch lost its permission, and its events agree until then"),
     COMPACTED_LATER("a compaction follows"),
+    AT_COMPACT_REVISION("the revision is the compact revision"),
     NOSPACE("NOSPACE is raised"),
     NOSPACE_OF_TWO("NOSPACE is raised, and CORRUPT is or was"),
     CORRUPT_OF_TWO("CORRUPT is raised, and NOSPACE is or was");
