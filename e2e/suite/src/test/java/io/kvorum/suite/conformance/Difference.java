@@ -99,8 +99,14 @@ record Difference(SequenceStep step, String etcd, String kvorum) {
                   .build();
           case LeaseKeepAliveResponse alive -> alive.toBuilder().clearHeader().build();
           case HashKVResponse hash -> comparable(hash);
-          // 3.4 sends no header with alarms.
-          case AlarmResponse alarms -> alarms.toBuilder().clearHeader().build();
+          // 3.4 sends no header with alarms, and every release lists them in the order of a map.
+          case AlarmResponse alarms ->
+              AlarmResponse.newBuilder()
+                  .addAllAlarms(
+                      alarms.getAlarmsList().stream()
+                          .sorted(Comparator.comparing(alarm -> alarm.toString()))
+                          .toList())
+                  .build();
           case Message other -> other;
         });
   }
