@@ -24,6 +24,9 @@ final class FolderListing {
   private static final int USAGE_BUDGET_KEYS = 40_000;
   private static final int USAGE_BUDGET_BYTES = 32 << 20;
 
+  /// A folder within its share of this many keys is read whole, however busy the member is.
+  private static final int EXACT_KEYS = 2_000;
+
   /// A folder with its number of keys, or a key with the revision of its last change.
   record Child(ByteString key, boolean folder, long count, long modified, boolean leased) {}
 
@@ -146,7 +149,7 @@ final class FolderListing {
         && (read == 0
             || (read < Math.min(child.count(), USAGE_BUDGET_KEYS / shares)
                 && bytes < USAGE_BUDGET_BYTES / shares
-                && System.nanoTime() < end))) {
+                && (child.count() <= EXACT_KEYS / shares || System.nanoTime() < end)))) {
       long began = System.nanoTime();
       // The page grows slowly, because the values may be large.
       long limit = Math.clamp(Math.min(4 * read + 1, (1 << 20) * read / (bytes + 1)), 1, 100);
