@@ -20,6 +20,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
+import org.bouncycastle.asn1.x509.NameConstraints;
 import org.jspecify.annotations.Nullable;
 
 /// Validates a path by the JDK's PKIX validator, and adds the checks that Go makes and PKIX leaves
@@ -134,9 +138,10 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
     if (index > 0 && keyUsage != null && !keyUsage[SIGNS_CERTIFICATES]) {
       return "has a key usage without keyCertSign, but has signed another certificate";
     }
-    if (index > 0 && hasNameConstraints(anchor) && !allowsNames(anchor, path.getFirst())) {
-      return "has name constraints that exclude the names of "
-          + path.getFirst().getSubjectX500Principal();
+    for (X509Certificate below : path.subList(0, index)) {
+      if (hasNameConstraints(anchor) && !allowsNames(anchor, below)) {
+        return "has name constraints that exclude the names of " + below.getSubjectX500Principal();
+      }
     }
     return problemWithDates(anchor);
   }
@@ -164,21 +169,33 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
     return authority.getExtensionValue(NAME_CONSTRAINTS) != null;
   }
 
-  /// Whether a certificate's names satisfy a CA's name constraints. As in etcd, the CA's own
-  /// alternative names must satisfy them too.
-  private static boolean allowsNames(X509Certificate authority, X509Certificate certificate) {
+  /// Whether the leaf's subject and a certificate's alternative names satisfy a CA's constraints.
+  private boolean allowsNames(X509Certificate authority, X509Certificate certificate) {
     try {
       var names = new ArrayList<List<?>>();
-      names.add(List.of(DIRECTORY_NAME, certificate.getSubjectX500Principal().getEncoded()));
+      names.add(List.of(DIRECTORY_NAME, path.getFirst().getSubjectX500Principal().getEncoded()));
       names.addAll(alternativeNames(certificate));
-      names.addAll(alternativeNames(authority));
       var selector = new X509CertSelector();
       selector.setPathToNames(names);
-      return selector.match(authority);
-    } catch (CertificateParsingException | IOException | IndexOutOfBoundsException unreadable) {
+      return selector.match(authority) && !isForExcludedHost(authority, certificate);
+    } catch (CertificateParsingException
+        | IOException
+        | IndexOutOfBoundsException
+        | IllegalArgumentException unreadable) {
       // The JDK throws on an empty constraint.
       return false;
     }
+  }
+
+  /// The JDK overlooks a wildcard that covers an excluded host.
+  private static boolean isForExcludedHost(X509Certificate authority, X509Certificate certificate) {
+    var extension = ASN1OctetString.getInstance(authority.getExtensionValue(NAME_CONSTRAINTS));
+    var excluded = NameConstraints.getInstance(extension.getOctets()).getExcludedSubtrees();
+    return excluded != null
+        && Stream.of(excluded)
+            .map(GeneralSubtree::getBase)
+            .filter(name -> name.getTagNo() == HOST_NAME)
+            .anyMatch(name -> Trust.isFor(name.getName().toString(), certificate));
   }
 
   private static List<List<?>> alternativeNames(X509Certificate certificate)

@@ -96,11 +96,10 @@ public final class Trust extends X509ExtendedTrustManager {
     }
     String relative = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
     int dot = relative.indexOf('.');
-    String wildcard = dot < 0 ? "*" : "*" + relative.substring(dot);
     return name.getFirst().equals(HOST_NAME)
         && (value.equalsIgnoreCase(host)
             || value.equalsIgnoreCase(relative)
-            || value.equalsIgnoreCase(wildcard));
+            || (dot >= 0 && value.equalsIgnoreCase("*" + relative.substring(dot))));
   }
 
   /// Parses an IP address. Returns null if the host is a name.

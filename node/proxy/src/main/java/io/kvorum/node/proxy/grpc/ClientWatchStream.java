@@ -86,7 +86,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     } catch (InvalidProtocolBufferException e) {
       end(
           Status.INTERNAL.withDescription(
-              "grpc: failed to unmarshal the received message " + e.getMessage()),
+              "grpc: failed to unmarshal the received message: " + e.getMessage()),
           new Metadata());
       return;
     }

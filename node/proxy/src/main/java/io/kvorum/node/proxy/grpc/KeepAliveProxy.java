@@ -86,7 +86,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
       } catch (InvalidProtocolBufferException e) {
         end(
             Status.INTERNAL.withDescription(
-                "grpc: failed to unmarshal the received message " + e.getMessage()),
+                "grpc: failed to unmarshal the received message: " + e.getMessage()),
             new Metadata());
         return;
       }

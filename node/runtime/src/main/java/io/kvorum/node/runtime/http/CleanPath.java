@@ -39,10 +39,10 @@ public final class CleanPath {
     HttpAnswer answer =
         reads
             ? HttpAnswer.of(
-                301,
+                307,
                 "text/html; charset=utf-8",
-                "<a href=\"" + escaped(target) + "\">Moved Permanently</a>.\n\n")
-            : HttpAnswer.empty(301);
+                "<a href=\"" + escaped(target) + "\">Temporary Redirect</a>.\n\n")
+            : HttpAnswer.empty(307);
     return answer.with(List.of(Map.entry("location", target)));
   }
 

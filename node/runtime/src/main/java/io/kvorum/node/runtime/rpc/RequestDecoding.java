@@ -162,7 +162,7 @@ public final class RequestDecoding {
       String what =
           one
               ? "grpc: error unmarshalling request: "
-              : "grpc: failed to unmarshal the received message ";
+              : "grpc: failed to unmarshal the received message: ";
       GrpcMetrics.answered(context, Status.CANCELLED);
       outer.close(Status.INTERNAL.withDescription(what + reason), new Metadata());
     }
