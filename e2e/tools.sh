@@ -40,12 +40,42 @@ unpack_debian() {
   rm -r "$work"
 }
 
-# Debian's Go is too old for etcd's client, and its Node for the console's build.
+# Debian's Go is too old for etcd's libraries, and its Node for the console's build.
 get_languages() {
-  command -v go >/dev/null || get_conda go 'go-nocgo>=1.26' "the tests with etcd's Go client need Go 1.26 or later"
+  command -v go >/dev/null || get_conda go 'go-nocgo>=1.26' "the tests with etcd need Go 1.26 or later"
   node -e 'process.exit(+!process.features.require_module)' 2>/dev/null && return
   get_conda node 'nodejs>=22' "the console's tests need Node 20.19 or later"
   PATH=$tool_cache/node/bin:$PATH
+}
+
+# Builds the programs of e2e/go into target/tools/bin, where the tests look first. Go skips what is up to date.
+# Both modules have the same flags, so that they share Go's build cache. Without Go, the tests are skipped later.
+build_go_programs() {
+  local bin=$root/target/tools/bin name flags=(-trimpath -buildvcs=false '-ldflags=-s -w' -gcflags=all=-dwarf=false)
+  mkdir -p "$bin"
+  link_old_etcd "$bin"
+  command -v go >/dev/null || return 0
+  [ -x "$bin/etcd" ] || printf 'kvorum: building the Go test programs; the first build takes minutes\n' >&2
+  CGO_ENABLED=0 go build -C "$root/e2e/go/etcd" "${flags[@]}" -o "$bin/etcd" . || return
+  for name in etcdctl etcdutl goclient; do
+    ln -sf etcd "$bin/$name"
+  done
+  CGO_ENABLED=0 go test -C "$root/e2e/go/kubernetes" -c -vet=off "${flags[@]}" -o "$bin/kubernetes-storage-tests" . || return
+  # The benchmarks run inside their tests' JVM, and search its PATH.
+  PATH=$bin:$PATH
+}
+
+# link_old_etcd DIRECTORY: links old-etcd and old-etcdctl to a release on the PATH that still has API v2.
+link_old_etcd() {
+  local etcd
+  while read -r etcd; do
+    if [[ $("$etcd" --version) == 'etcd Version: 3.'[45].* ]]; then
+      ln -sf "$etcd" "$1/old-etcd"
+      ln -sf "${etcd}ctl" "$1/old-etcdctl"
+      return
+    fi
+  done < <(type -ap etcd)
+  printf 'kvorum: the tests of API v2 need etcd 3.4 on the PATH\n' >&2
 }
 
 # get_conda FOLDER PACKAGE ADVICE

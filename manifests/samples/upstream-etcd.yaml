@@ -7,7 +7,7 @@ metadata:
   namespace: default
 spec:
   engine: Etcd
-  version: v3.4.23
+  version: v3.6.18
   image:
     repository: quay.io/coreos/etcd
     command: ["etcd"]

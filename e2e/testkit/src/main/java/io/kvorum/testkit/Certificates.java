@@ -98,6 +98,8 @@ public final class Certificates {
   /// Writes the CA's revocation list `revoked.crl`, with one certificate on it.
   public void revoke(String name) throws Exception {
     Files.writeString(folder.resolve("index.txt"), "");
+    // A numbered list has version 2, which etcd requires.
+    Files.writeString(folder.resolve("crlnumber"), "01\n");
     Files.writeString(
         folder.resolve("ca.cnf"),
         """
@@ -105,6 +107,7 @@ public final class Certificates {
         default_ca = own
         [own]
         database = index.txt
+        crlnumber = crlnumber
         default_md = sha256
         default_crl_days = 30
         """);

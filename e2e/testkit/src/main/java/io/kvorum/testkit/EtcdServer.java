@@ -3,7 +3,7 @@ package io.kvorum.testkit;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// A single-member cluster of the installed `etcd`, which tests use as the reference.
+/// A single-member cluster of etcd, which tests use as the reference.
 public final class EtcdServer implements AutoCloseable {
 
   private static final int CLIENT_PORT = 2379;
@@ -15,12 +15,21 @@ public final class EtcdServer implements AutoCloseable {
 
   /// Starts etcd with its data in `folder`, and waits until it is ready.
   public EtcdServer(Path folder, String... flags) {
+    this("etcd", folder, flags);
+  }
+
+  /// Starts etcd 3.4 with API v2.
+  public static EtcdServer withApiV2(Path folder) {
+    return new EtcdServer("old-etcd", folder, "--enable-v2");
+  }
+
+  private EtcdServer(String command, Path folder, String... flags) {
     String address = Loopback.next(CLIENT_PORT, PEER_PORT);
     String client = "http://" + address + ":" + CLIENT_PORT;
     String peer = "http://" + address + ":" + PEER_PORT;
     this.endpoint = address + ":" + CLIENT_PORT;
     this.program =
-        Program.command("etcd", "--name=reference", "--data-dir=" + folder.resolve("data"))
+        Program.command(command, "--name=reference", "--data-dir=" + folder.resolve("data"))
             .with("--listen-client-urls=" + client, "--advertise-client-urls=" + client)
             .with("--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer)
             .with("--initial-cluster=reference=" + peer)

@@ -40,6 +40,9 @@ public final class Program implements AutoCloseable {
   /// How long to wait for output after the program exits. A child process may keep the pipe open.
   private static final Duration LAST_OUTPUT = Duration.ofSeconds(10);
 
+  /// These count only in [#tools], because the machine's own may be of another release.
+  private static final Set<String> REFERENCE = Set.of("etcd", "etcdctl", "etcdutl");
+
   private static final Set<Process> running = ConcurrentHashMap.newKeySet();
 
   static {
@@ -117,7 +120,6 @@ public final class Program implements AutoCloseable {
         throw new AssertionError("only a class named *IT may start a program: " + command);
       }
       needs(command.getFirst());
-      StockEtcd.requireApi(command, environment);
       var words = new ArrayList<>(List.of("env", "--default-signal=HUP,INT,QUIT", "--"));
       words.addAll(command);
       var builder = new ProcessBuilder(words).directory(folder.toFile());
@@ -180,7 +182,7 @@ public final class Program implements AutoCloseable {
   public static void needs(String... programs) {
     for (String program : programs) {
       if (isMissing(program)) {
-        skipTest(program + " is not on the PATH");
+        skipTest(program + " is missing; ./kvorum test --integration gets the tests' programs");
       }
     }
   }
@@ -193,15 +195,21 @@ public final class Program implements AutoCloseable {
     throw new TestAbortedException(reason);
   }
 
-  private static String path() {
-    String etcd = System.getenv().getOrDefault(StockEtcd.FOLDER_VARIABLE, "");
-    if (!etcd.isEmpty() && !Files.isExecutable(Path.of(etcd, "etcd"))) {
-      throw new AssertionError(StockEtcd.FOLDER_VARIABLE + " names a folder without etcd: " + etcd);
-    }
-    return (etcd.isEmpty() ? "" : etcd + ":") + System.getenv("PATH");
+  /// The directory that `e2e/tools.sh` fills. It has the programs of `e2e/go`, with etcd 3.6 as the
+  /// reference. `old-etcd` and `old-etcdctl` are 3.4, for API v2 and as a source of imports.
+  public static Path tools() {
+    return ProjectRoot.find().resolve("target/tools/bin");
+  }
+
+  /// The PATH of every child.
+  public static String path() {
+    return tools() + ":" + System.getenv("PATH");
   }
 
   private static boolean isMissing(String program) {
+    if (REFERENCE.contains(program)) {
+      return !Files.isExecutable(tools().resolve(program));
+    }
     return !program.contains("/")
         && Stream.of(path().split(":"))
             .noneMatch(folder -> Files.isExecutable(Path.of(folder, program)));

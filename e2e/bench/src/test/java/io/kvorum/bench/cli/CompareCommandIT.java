@@ -37,9 +37,10 @@ class CompareCommandIT {
           "--returning-clients=5",
           "--write-out=json");
 
+  private static final String ETCD = "--systems=etcd=" + Program.tools().resolve("etcd");
+
   /// Kvorum takes part in every kind in a soak. The gate runs this before Kvorum is assembled.
-  private static final String SYSTEMS =
-      Effort.wanted() == Effort.GATE ? "--systems=etcd" : "--systems=etcd,kvorum";
+  private static final String SYSTEMS = Effort.wanted() == Effort.GATE ? ETCD : ETCD + ",kvorum";
 
   @TempDir Path folder;
 

@@ -33,7 +33,9 @@ class KubernetesTrialIT {
   static void start() {
     Program.needs("etcd");
     LibraryLogging.quiet();
-    cluster = new BenchCluster(SystemUnderTest.parse("etcd"), 1, sharedFolder);
+    cluster =
+        new BenchCluster(
+            SystemUnderTest.parse("etcd=" + Program.tools().resolve("etcd")), 1, sharedFolder);
     try (Connections connections = cluster.connectToLeader(1)) {
       population.add(NODES, connections);
     }
@@ -85,7 +87,9 @@ class KubernetesTrialIT {
     var run =
         new KubernetesRun(10, false, Duration.ZERO, Duration.ofMillis(200), Duration.ofSeconds(1));
 
-    KubernetesTable table = run.onSystems(List.of(SystemUnderTest.parse("etcd")), 3, folder);
+    KubernetesTable table =
+        run.onSystems(
+            List.of(SystemUnderTest.parse("etcd=" + Program.tools().resolve("etcd"))), 3, folder);
 
     assertThat(table.json().at("/systems/0/trials/0/residentMegabytes").asDouble())
         .as(table.text())

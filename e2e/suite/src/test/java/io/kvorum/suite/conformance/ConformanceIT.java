@@ -45,13 +45,12 @@ final class ConformanceIT {
   private static final Path COVERAGE =
       ProjectRoot.find().resolve("e2e/suite/target/conformance-coverage.txt");
 
-  /// What 3.4 does not have; what depends on the time; and users without a password, who are
+  /// Fields that etcd fills itself; what depends on the time; and users without a password, who are
   /// compared by `EtcdctlAuthIT`.
   private static final Set<String> NEVER_TRIED =
       Set.of(
           "AuthUserAddRequest.hashedPassword",
           "AuthUserChangePasswordRequest.hashedPassword",
-          "MemberListRequest.linearizable",
           "UserAddOptions.no_password",
           "WatchCreateRequest.progress_notify");
 

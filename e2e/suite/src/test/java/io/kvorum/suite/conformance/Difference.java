@@ -99,9 +99,10 @@ record Difference(SequenceStep step, String etcd, String kvorum) {
                   .build();
           case LeaseKeepAliveResponse alive -> alive.toBuilder().clearHeader().build();
           case HashKVResponse hash -> comparable(hash);
-          // 3.4 sends no header with alarms, and every release lists them in the order of a map.
+          // etcd lists alarms in the order of a map.
           case AlarmResponse alarms ->
-              AlarmResponse.newBuilder()
+              alarms.toBuilder()
+                  .clearAlarms()
                   .addAllAlarms(
                       alarms.getAlarmsList().stream()
                           .sorted(Comparator.comparing(alarm -> alarm.toString()))
@@ -111,10 +112,9 @@ record Difference(SequenceStep step, String etcd, String kvorum) {
         });
   }
 
-  /// The hash covers absolute revisions, and 3.4 does not say what it hashed. What was compacted
-  /// before the sequence began is nobody's business.
+  /// The hash covers absolute revisions. What was compacted before the sequence began is ignored.
   private static HashKVResponse comparable(HashKVResponse hash) {
-    HashKVResponse.Builder comparable = hash.toBuilder().clearHash().clearHashRevision();
+    HashKVResponse.Builder comparable = hash.toBuilder().clearHash();
     return hash.getCompactRevision() <= 0
         ? comparable.clearCompactRevision().build()
         : comparable.build();

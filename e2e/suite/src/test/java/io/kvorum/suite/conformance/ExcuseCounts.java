@@ -8,8 +8,8 @@ import java.util.TreeMap;
 /// Counts the steps that did not have to agree. A comparison that excuses many proves little.
 final class ExcuseCounts {
 
-  /// About twice what is seen. Most are calls for which only 3.4 asks for no user.
-  private static final double MAX_EXCUSED_SHARE = 0.08;
+  /// About three times what is seen.
+  private static final double MAX_EXCUSED_SHARE = 0.03;
 
   private static final double MAX_UNANSWERED_SHARE = 0.005;
 

@@ -45,7 +45,6 @@ final class Generator {
   private static final int MAX_WATCHES = 4;
   private static final int LEASES = 3;
   private static final long LONG_TTL = 600;
-  private static final long UNKNOWN = 9;
 
   /// Neighbours, prefixes of each other, the smallest key and the largest byte.
   private static final List<ByteString> KEYS =
@@ -125,14 +124,15 @@ final class Generator {
       case 22, 23 -> membership();
       case 24 -> signedIn ? new SequenceStep.Call("KV/Range", range()) : maintenance();
       default ->
-          new SequenceStep.Call("Cluster/MemberList", MemberListRequest.getDefaultInstance());
+          new SequenceStep.Call(
+              "Cluster/MemberList",
+              MemberListRequest.newBuilder().setLinearizable(oneIn(2)).build());
     };
   }
 
-  /// Seldom raised, so that sequences are not all about refusals; and never with users, because 3.4
-  /// then forgets to ask who calls.
+  /// Seldom raised, so that sequences are not all about refusals.
   private AlarmRequest alarm() {
-    boolean raises = !signedIn && oneIn(4);
+    boolean raises = oneIn(4);
     AlarmAction action = oneIn(2) ? AlarmAction.DEACTIVATE : AlarmAction.GET;
     return AlarmRequest.newBuilder()
         .setAction(raises ? AlarmAction.ACTIVATE : action)
@@ -149,11 +149,10 @@ final class Generator {
           new SequenceStep.Call(
               "Cluster/MemberAdd",
               MemberAddRequest.newBuilder().setIsLearner(true).addPeerURLs(peerUrl()).build());
-      // Of nobody: 3.4 forgets that a learner is one when it is given other URLs.
       case 2 ->
           new SequenceStep.Call(
               "Cluster/MemberUpdate",
-              MemberUpdateRequest.newBuilder().setID(UNKNOWN).addPeerURLs(peerUrl()).build());
+              MemberUpdateRequest.newBuilder().setID(member).addPeerURLs(peerUrl()).build());
       case 3 ->
           new SequenceStep.Call(
               "Cluster/MemberPromote", MemberPromoteRequest.newBuilder().setID(member).build());
@@ -190,16 +189,6 @@ final class Generator {
 
   private boolean oneIn(int n) {
     return random.nextInt(n) == 0;
-  }
-
-  /// The end of a range that begins with the key. Users' ranges do not end before they begin: what
-  /// 3.4 says of their rights there follows from how its tree of permissions happens to look.
-  private ByteString rangeEnd(ByteString key) {
-    ByteString end = rangeEnd();
-    boolean backward =
-        !end.equals(EVERYTHING_BEHIND)
-            && ByteString.unsignedLexicographicalComparator().compare(end, key) <= 0;
-    return signedIn && backward ? ByteString.EMPTY : end;
   }
 
   private static ByteString text(String text) {
@@ -253,7 +242,7 @@ final class Generator {
   private RangeRequest range() {
     ByteString key = key();
     RangeRequest.Builder range =
-        RangeRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd(key)).setSerializable(oneIn(3));
+        RangeRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd()).setSerializable(oneIn(3));
     if (oneIn(3)) {
       range.setRevision(revision());
     }
@@ -284,7 +273,7 @@ final class Generator {
     ByteString key = key();
     return DeleteRangeRequest.newBuilder()
         .setKey(key)
-        .setRangeEnd(rangeEnd(key))
+        .setRangeEnd(rangeEnd())
         .setPrevKv(oneIn(3))
         .build();
   }
@@ -318,7 +307,7 @@ final class Generator {
     Compare.Builder compare =
         Compare.newBuilder()
             .setKey(key)
-            .setRangeEnd(oneIn(5) ? rangeEnd(key) : ByteString.EMPTY)
+            .setRangeEnd(oneIn(5) ? rangeEnd() : ByteString.EMPTY)
             .setResult(CompareResult.forNumber(random.nextInt(4)));
     return switch (random.nextInt(5)) {
       case 0 -> compare.setTarget(CompareTarget.VERSION).setVersion(random.nextInt(3)).build();
@@ -357,7 +346,7 @@ final class Generator {
   private WatchCreateRequest watch() {
     ByteString key = key();
     WatchCreateRequest.Builder watch =
-        WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd(key)).setPrevKv(oneIn(3));
+        WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd()).setPrevKv(oneIn(3));
     if (oneIn(2)) {
       watch.setStartRevision(1 + random.nextInt(revisions + 1));
     }

@@ -1,10 +1,8 @@
 package io.kvorum.suite.conformance;
 
-import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
-import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.suite.docs.KnownDifferences;
 import java.net.URI;
 import java.util.ArrayList;
@@ -161,13 +159,6 @@ final class SequenceJudge {
       List<SequenceStep> later = carriedOut(index + 1, theirs.answers().size());
       return switch (condition) {
         case NOT_ROOT -> !state.mayDoAll(step.user());
-        case NOSPACE -> state.isRaised(AlarmType.NOSPACE);
-        case NOSPACE_OF_TWO -> state.isRaised(AlarmType.NOSPACE) && state.wereBothAlarmsRaised();
-        case CORRUPT_OF_TWO -> state.isRaised(AlarmType.CORRUPT) && state.wereBothAlarmsRaised();
-        case NOT_PERMITTED ->
-            step instanceof SequenceStep.Watch watch
-                ? state.deniesAtSomePoint(watch, List.of())
-                : step.request() instanceof TxnRequest txn && !state.allows(step.user(), txn);
         case PERMISSION_LOST ->
             step instanceof SequenceStep.Watch watch
                 && state.deniesAtSomePoint(watch, later)

@@ -16,8 +16,8 @@ final class SequenceJudgeTest {
 
   private static final String PUT = "KV/Put key: \"a\"";
   private static final String OTHER_PUT = "KV/Put key: \"b\"";
-  private static final String NOSPACE = "Maintenance/Alarm action: ACTIVATE alarm: NOSPACE";
-  private static final String CORRUPT = "Maintenance/Alarm action: ACTIVATE alarm: CORRUPT";
+  private static final String OPEN_ENDED =
+      "KV/Txn success { request_delete_range { key: \"a\" range_end: \"\\000\" } }";
   private static final String WATCH = "as:u watch key: \"a\"";
   private static final String REVOKE = "as:root Auth/UserRevokeRole name: \"u\" role: \"r\"";
 
@@ -31,9 +31,8 @@ final class SequenceJudgeTest {
       Auth/AuthEnable\
       """;
 
-  private static final String FULL =
-      "RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded";
-  private static final String CORRUPTED = "DATA_LOSS: etcdserver: corrupt cluster";
+  private static final String DUPLICATE =
+      "INVALID_ARGUMENT: etcdserver: duplicate key given in txn request";
   private static final String DENIED = "PERMISSION_DENIED: etcdserver: permission denied";
   private static final String NO_USER = "INVALID_ARGUMENT: etcdserver: user name is empty";
   private static final String DIED = "UNAVAILABLE: io exception";
@@ -72,7 +71,7 @@ final class SequenceJudgeTest {
 
   private static SequenceJudge.Verdict judge(Fake etcd, Fake kvorum, String... steps)
       throws IOException {
-    return new SequenceJudge(KnownDifferences.read(true), etcd::run, kvorum::run)
+    return new SequenceJudge(KnownDifferences.read(), etcd::run, kvorum::run)
         .judge(SequenceStep.parseAll(String.join("\n", steps)));
   }
 
@@ -86,50 +85,11 @@ final class SequenceJudgeTest {
     assertThat(verdict.excused()).hasSize(1);
   }
 
-  private static String nested(String operation) {
-    return "KV/Txn success { request_txn { success { " + operation + " } } }";
-  }
-
-  private static String disarmed(String alarm) {
-    return alarm.replace("ACTIVATE", "DEACTIVATE");
-  }
-
-  @Test
-  void corrupt_needsItsAlarm() throws IOException {
-    Fake kvorum = Fake.refusing(PUT, CORRUPTED);
-    assertCaught(kvorum, PUT);
-    assertCaught(kvorum, CORRUPT, NOSPACE, disarmed(CORRUPT), PUT);
-    assertExcused(kvorum, CORRUPT, NOSPACE, disarmed(NOSPACE), PUT);
-    String read = "KV/Range key: \"a\"";
-    assertCaught(Fake.refusing(read, CORRUPTED), CORRUPT, NOSPACE, read);
-  }
-
-  @Test
-  void noSpace_needsItsAlarm() throws IOException {
-    Fake kvorum = Fake.refusing(PUT, FULL);
-    assertCaught(kvorum, PUT);
-    assertCaught(kvorum, NOSPACE, CORRUPT, disarmed(NOSPACE), PUT);
-    assertExcused(kvorum, NOSPACE, CORRUPT, disarmed(CORRUPT), PUT);
-    String txn = nested("request_put { key: \"a\" }");
-    assertCaught(Fake.refusing(txn, FULL), txn);
-    assertExcused(Fake.refusing(txn, FULL), NOSPACE, txn);
-  }
-
-  @Test
-  void deniedNestedTransaction_needsAMissingPermission() throws IOException {
-    String inside = "as:u " + nested("request_range { key: \"a\" range_end: \"c\" }");
-    String outside = "as:u " + nested("request_range { key: \"a\" range_end: \"d\" }");
-    assertCaught(Fake.refusing(inside, DENIED), USERS, inside);
-    assertExcused(Fake.refusing(inside, DENIED), USERS, REVOKE, inside);
-    assertCaught(Fake.refusing(outside, DENIED), outside);
-    assertExcused(Fake.refusing(outside, DENIED), USERS, outside);
-  }
-
   @Test
   void demandForAUser_needsAuthentication() throws IOException {
-    String list = "Lease/LeaseLeases ";
-    assertCaught(Fake.refusing(list, NO_USER), list);
-    assertExcused(Fake.refusing(list, NO_USER), USERS, list);
+    String empty = "KV/Txn ";
+    assertCaught(Fake.refusing(empty, NO_USER), empty);
+    assertExcused(Fake.refusing(empty, NO_USER), USERS, empty);
   }
 
   @Test
@@ -151,20 +111,19 @@ final class SequenceJudgeTest {
 
   @Test
   void excusedRefusal_hidesNeitherLaterStepsNorEarlierWatches() throws IOException {
-    var refusesMore = new Fake(Map.of(PUT, CORRUPTED, OTHER_PUT, DENIED), List.of());
-    assertCaught(refusesMore, CORRUPT, NOSPACE, PUT, OTHER_PUT);
-    var losesEvents = new Fake(Map.of(PUT, CORRUPTED), List.of());
-    assertCaught(losesEvents, WATCH, CORRUPT, NOSPACE, PUT);
+    var refusesMore = new Fake(Map.of(OPEN_ENDED, DUPLICATE, OTHER_PUT, DENIED), List.of());
+    assertCaught(refusesMore, OPEN_ENDED, OTHER_PUT);
+    var losesEvents = new Fake(Map.of(OPEN_ENDED, DUPLICATE), List.of());
+    assertCaught(losesEvents, WATCH, OPEN_ENDED);
   }
 
   @Test
   void excusedStep_coversNothing() throws IOException {
-    String put = PUT + " prev_kv: true";
     var coverage = new Coverage();
-    judge(HONEST, Fake.refusing(put, CORRUPTED), OTHER_PUT, CORRUPT, NOSPACE, put)
+    judge(HONEST, Fake.refusing(OPEN_ENDED, DUPLICATE), OTHER_PUT, "KV/Txn ", OPEN_ENDED)
         .agreed()
         .forEach(coverage::add);
-    assertThat(coverage.missing()).contains("PutRequest.prev_kv").doesNotContain("PutRequest.key");
+    assertThat(coverage.missing()).contains("TxnRequest.success").doesNotContain("PutRequest.key");
   }
 
   @Test
@@ -183,10 +142,10 @@ final class SequenceJudgeTest {
     var counts = new ExcuseCounts();
     counts.add(judge(HONEST, HONEST, PUT));
     assertThat(counts.excess()).isEmpty();
-    counts.add(judge(HONEST, Fake.refusing(PUT, CORRUPTED), CORRUPT, NOSPACE, PUT));
+    counts.add(judge(HONEST, Fake.refusing(OPEN_ENDED, DUPLICATE), OPEN_ENDED));
     counts.add(judge(Fake.refusing(PUT, DIED), HONEST, PUT));
     assertThat(counts.excess())
         .containsExactly(
-            "known differences excuse 1 of 5 steps", "etcd did not answer 1 of 5 steps");
+            "known differences excuse 1 of 3 steps", "etcd did not answer 1 of 3 steps");
   }
 }

@@ -2,8 +2,6 @@ package io.kvorum.suite.conformance;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.auth.Permission;
-import io.kvorum.node.proto.etcd.AlarmRequest;
-import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.AuthDisableRequest;
 import io.kvorum.node.proto.etcd.AuthEnableRequest;
 import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
@@ -14,13 +12,7 @@ import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
 import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
-import io.kvorum.node.proto.etcd.DeleteRangeRequest;
-import io.kvorum.node.proto.etcd.PutRequest;
-import io.kvorum.node.proto.etcd.RequestOp;
-import io.kvorum.node.proto.etcd.TxnRequest;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,11 +20,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// The alarms, users and permissions that follow from the steps that both servers carried out. It
-/// shares no code with Kvorum, so it can tell whether a refusal has a reason.
+/// The users and permissions that follow from the steps that both servers carried out. It shares no
+/// code with Kvorum, so it can tell whether a refusal has a reason.
 final class SequenceState {
-
-  private record Raised(long member, AlarmType type) {}
 
   /// The keys from `start` up to `end`, with one character for each byte.
   private record KeySpan(String start, String end) {
@@ -54,16 +44,11 @@ final class SequenceState {
 
   private record RoleOfUser(String user, String role) {}
 
-  private final Set<Raised> alarms = new HashSet<>();
-  private final Set<AlarmType> everRaised = EnumSet.noneOf(AlarmType.class);
   private final Map<Granted, Permission.Type> permissions = new HashMap<>();
   private final Set<RoleOfUser> roles = new HashSet<>();
 
   /// For each user who could sign in now, an object that is replaced whenever its tokens end.
   private final Map<String, Object> tokens = new HashMap<>();
-
-  /// Puts with a lease, in any branch. Their keys may still be attached to it.
-  private final List<PutRequest> leased = new ArrayList<>();
 
   private boolean authEnabled;
 
@@ -75,9 +60,6 @@ final class SequenceState {
 
   void add(SequenceStep done) {
     switch (done.request()) {
-      case AlarmRequest alarm -> add(alarm);
-      case PutRequest put -> leased.add(put);
-      case TxnRequest txn -> operations(txn).forEach(each -> leased.add(each.getRequestPut()));
       case AuthEnableRequest _ -> authEnabled = true;
       case AuthDisableRequest _ -> {
         authEnabled = false;
@@ -112,26 +94,6 @@ final class SequenceState {
     }
   }
 
-  private void add(AlarmRequest request) {
-    var alarm = new Raised(request.getMemberID(), request.getAlarm());
-    switch (request.getAction()) {
-      case ACTIVATE -> {
-        alarms.add(alarm);
-        everRaised.add(alarm.type());
-      }
-      case DEACTIVATE -> alarms.remove(alarm);
-      case GET, UNRECOGNIZED -> {}
-    }
-  }
-
-  boolean isRaised(AlarmType type) {
-    return alarms.stream().anyMatch(alarm -> alarm.type() == type);
-  }
-
-  boolean wereBothAlarmsRaised() {
-    return everRaised.containsAll(Set.of(AlarmType.CORRUPT, AlarmType.NOSPACE));
-  }
-
   /// Everybody may while authentication is disabled.
   boolean mayDoAll(String user) {
     return !authEnabled || roles.contains(new RoleOfUser(user, Server.ROOT));
@@ -145,75 +107,24 @@ final class SequenceState {
     for (SequenceStep step : Stream.concat(Stream.of(watch), later.stream()).toList()) {
       add(step);
       boolean signedIn = token != null && token.equals(tokens.get(watch.user()));
-      if (authEnabled && !(signedIn && may(watch.user(), Permission.Type.READ, keys))) {
+      if (authEnabled && !(signedIn && mayRead(watch.user(), keys))) {
         return true;
       }
     }
     return false;
   }
 
-  /// Whether the user has every permission that any branch of the transaction needs.
-  boolean allows(String user, TxnRequest txn) {
-    return txn.getCompareList().stream()
-            .allMatch(compare -> mayRead(user, compare.getKey(), compare.getRangeEnd()))
-        && branches(txn).allMatch(operation -> allows(user, operation));
-  }
-
-  private boolean allows(String user, RequestOp operation) {
-    PutRequest put = operation.getRequestPut();
-    DeleteRangeRequest delete = operation.getRequestDeleteRange();
-    return switch (operation.getRequestCase()) {
-      case REQUEST_RANGE ->
-          mayRead(
-              user,
-              operation.getRequestRange().getKey(),
-              operation.getRequestRange().getRangeEnd());
-      case REQUEST_PUT ->
-          mayChange(user, put.getKey(), ByteString.EMPTY, put.getPrevKv())
-              && mayUseLease(user, put.getLease());
-      case REQUEST_DELETE_RANGE ->
-          mayChange(user, delete.getKey(), delete.getRangeEnd(), delete.getPrevKv());
-      case REQUEST_TXN -> allows(user, operation.getRequestTxn());
-      case REQUEST_NOT_SET -> true;
-    };
-  }
-
-  private boolean mayUseLease(String user, long lease) {
-    return lease == 0
-        || leased.stream()
-            .filter(put -> put.getLease() == lease)
-            .allMatch(put -> mayChange(user, put.getKey(), ByteString.EMPTY, false));
-  }
-
-  private boolean mayChange(String user, ByteString key, ByteString rangeEnd, boolean reads) {
-    return may(user, Permission.Type.WRITE, KeySpan.of(key, rangeEnd))
-        && (!reads || mayRead(user, key, rangeEnd));
-  }
-
-  private boolean mayRead(String user, ByteString key, ByteString rangeEnd) {
-    return may(user, Permission.Type.READ, KeySpan.of(key, rangeEnd));
-  }
-
   /// A gap in the user's permissions begins at the first key, or where a permission ends.
-  private boolean may(String user, Permission.Type type, KeySpan keys) {
+  private boolean mayRead(String user, KeySpan keys) {
     List<KeySpan> granted =
         permissions.entrySet().stream()
             .filter(each -> roles.contains(new RoleOfUser(user, each.getKey().role())))
-            .filter(each -> each.getValue() == type || each.getValue() == Permission.Type.READWRITE)
+            .filter(each -> each.getValue() != Permission.Type.WRITE)
             .map(each -> KeySpan.of(each.getKey().key(), each.getKey().rangeEnd()))
             .toList();
     Stream<String> ends = granted.stream().map(KeySpan::end).filter(keys::contains);
     return mayDoAll(user)
         || Stream.concat(Stream.of(keys.start()), ends)
             .allMatch(key -> granted.stream().anyMatch(span -> span.contains(key)));
-  }
-
-  private static Stream<RequestOp> branches(TxnRequest txn) {
-    return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream());
-  }
-
-  private static Stream<RequestOp> operations(TxnRequest txn) {
-    return branches(txn)
-        .flatMap(each -> each.hasRequestTxn() ? operations(each.getRequestTxn()) : Stream.of(each));
   }
 }

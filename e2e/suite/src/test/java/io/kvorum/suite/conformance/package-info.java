@@ -1,5 +1,4 @@
-/// Runs generated operation sequences on the installed etcd and on Kvorum, and compares the
-/// responses.
+/// Runs generated operation sequences on etcd and on Kvorum, and compares the responses.
 @NullMarked
 package io.kvorum.suite.conformance;
 

@@ -4,9 +4,7 @@ import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Golden;
-import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
-import io.kvorum.testkit.StockEtcd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Sends the same requests to the installed etcd and to Kvorum. A script has Kvorum's responses.
-/// Where etcd responds otherwise, a comment says why, and `gateway-of-etcd` has its response.
+/// Sends the same requests to etcd and to Kvorum. A script has Kvorum's responses. Where etcd
+/// responds otherwise, a comment says why, and `gateway-of-etcd` has its response.
 ///
 /// - `post <path>` and `request <method> <path>` send the input as the body, with curl
 /// - `sign-in <user> <password>` gets a token for later requests, `as <user>` selects a user's last
@@ -35,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// - `open <name> <path>` opens a stream, `lines <name> <n>` waits for n lines, and `close <name>`
 ///   closes it
 /// - `socket <name> <path>` opens a WebSocket, `say <name>` sends the input on it and waits for a
-///   message, `hear <name>` waits for one more
+///   message, `hear <name>` waits for one more. Only Kvorum gets a socket named `kvorum-*`
 ///
 /// IDs and terms are masked.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -94,12 +92,15 @@ final class GatewayIT {
         ours = Side.start(Product.KVORUM, tls);
         kvorum = ours;
       }
+      if (command.args().stream().anyMatch(name -> name.startsWith("kvorum-"))) {
+        return ours.client().run(command);
+      }
       JsonClient reference = theirs.client();
       Future<String> awaited = threads.submit(() -> reference.run(command));
       String actual = ours.client().run(command);
       // Go's protobuf varies its spaces from build to build.
       String expected = anyPatch(awaited.get()).replace('\u00a0', ' ');
-      if (!anyPatch(asThisReleaseWrites(actual)).equals(expected)) {
+      if (!anyPatch(asEtcdWrites(actual)).equals(expected)) {
         String request = String.join(" ", command.args()) + "\n" + command.input();
         differences.append(
             "%s %s\n----\n%s\n\n".formatted(command.name(), request.strip(), expected.strip()));
@@ -112,11 +113,9 @@ final class GatewayIT {
     }
 
     /// Kvorum's errors have the field `error`, which 3.6 has dropped.
-    private static String asThisReleaseWrites(String response) {
-      return StockEtcd.isOld()
-          ? response
-          : response.replaceAll(
-              "\\{\"error\":\"[^\"]*\",(\"message\":\"[^\"]*\"),(\"code\":\\d+)}", "{$2,$1}");
+    private static String asEtcdWrites(String response) {
+      return response.replaceAll(
+          "\\{\"error\":\"[^\"]*\",(\"message\":\"[^\"]*\"),(\"code\":\\d+)}", "{$2,$1}");
     }
 
     @Override
@@ -139,13 +138,9 @@ final class GatewayIT {
   @ParameterizedTest
   @MethodSource("scripts")
   void responses_areEtcds(String script) throws Exception {
-    if (script.endsWith("websocket.txt") && !StockEtcd.isOld()) {
-      Program.skipTest("on a WebSocket, etcd 3.6 answers neither garbage nor unary calls");
-    }
     try (var pair = new Pair(script.startsWith("certificates/"))) {
       Golden.script(SCRIPTS.resolve(script), pair::run);
-      Path recorded =
-          SCRIPTS.resolveSibling("gateway-of-etcd/" + (StockEtcd.isOld() ? "3.4" : "3.6"));
+      Path recorded = SCRIPTS.resolveSibling("gateway-of-etcd");
       Golden.file(recorded.resolve(script), pair.differences.toString());
     }
   }

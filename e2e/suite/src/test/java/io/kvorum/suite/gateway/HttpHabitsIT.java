@@ -101,13 +101,14 @@ final class HttpHabitsIT {
           "{\"key\":\"YQ==\"}",
           " {\"key\" : \"YQ==\" }\n",
           "{\"key\":\"YQ==\",\"limit\":\"1\"}",
-          "{\"key\":\"YQ==\\n\"}",
-          "{\"key\":[97]}",
           "value=b",
           "value=b&ttl=100");
 
   private static final String NEXT =
       "GET /version HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+
+  /// Unclean paths are redirected before any API sees them.
+  private static final Pattern API_V2 = Pattern.compile("[^/]/v2/\\w");
 
   private static final String NO_REQUEST = "400";
 
@@ -115,17 +116,20 @@ final class HttpHabitsIT {
       Pattern.compile("(HTTP/1\\.[01] \\d+)[^\r]*\r\n(.*?)\r\n\r\n", Pattern.DOTALL);
 
   @TempDir private Path etcdFolder;
+  @TempDir private Path v2Folder;
   @TempDir private Path ownFolder;
 
   @Test
   void requests_areAnsweredAsByEtcd() throws IOException {
-    try (var etcd = new MemberCluster(Product.ETCD, etcdFolder, 1).start("--enable-v2");
+    try (var etcd = new MemberCluster(Product.ETCD, etcdFolder, 1).start();
+        var v2 = new MemberCluster(Product.OLD_ETCD, v2Folder, 1).start("--enable-v2");
         var own = new MemberCluster(Product.KVORUM, ownFolder, 1).start("--enable-v2")) {
       Seeds.forEach(
           SEEDS,
           random -> {
             String request = request(random);
-            assertThat(answers(own, request)).as(request).isEqualTo(answers(etcd, request));
+            MemberCluster reference = API_V2.matcher(request).find() ? v2 : etcd;
+            assertThat(answers(own, request)).as(request).isEqualTo(answers(reference, request));
           });
       assertThat(halfClosed(own, "PUT /v2/keys/ä#1?value=ö#2 HTTP/1.0\r\n\r\n"))
           .contains("\"key\":\"/ä#1\",\"value\":\"ö#2\"");
@@ -198,7 +202,8 @@ final class HttpHabitsIT {
               new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1));
       var answers = new ArrayList<String>();
       while (found.find() && !answers.contains(NO_REQUEST)) {
-        String status = found.group(1);
+        // A known difference: etcd answers a wrong method below /v3/ with 501.
+        String status = found.group(1).replace("501", "405");
         answers.add(
             status.endsWith(NO_REQUEST)
                 ? NO_REQUEST

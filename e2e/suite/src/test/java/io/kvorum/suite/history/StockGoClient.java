@@ -1,26 +1,20 @@
 package io.kvorum.suite.history;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// etcd's official Go client, inside the program in `src/test/go`. That program takes each call
+/// etcd's official Go client, inside the program in `e2e/go/etcd`. That program takes each call
 /// over gRPC and makes it once on the client.
 public final class StockGoClient extends StockClient {
 
   private static final int PORT = 2379;
-
-  /// The first build downloads and compiles gRPC.
-  private static final Duration BUILD_BOUND = Duration.ofMinutes(15);
 
   private static final Duration BOUND = Duration.ofMinutes(1);
 
@@ -30,21 +24,9 @@ public final class StockGoClient extends StockClient {
 
   public StockGoClient(List<String> endpoints) {
     String address = Loopback.next(PORT) + ":" + PORT;
-    program = Program.command(build().toString(), address, String.join(",", endpoints)).start();
+    program = Program.command("goclient", address, String.join(",", endpoints)).start();
     program.awaitLine("ready", BOUND);
     relay = new StoreClient(address, PATIENCE);
-  }
-
-  /// Go does nothing if the program is up to date.
-  private static synchronized Path build() {
-    Path suite = ProjectRoot.find().resolve("e2e/suite");
-    Path binary = suite.resolve("target/goclient");
-    Program.Result built =
-        Program.command("go", "build", "-buildvcs=false", "-o", binary.toString(), ".")
-            .in(suite.resolve("src/test/go"))
-            .run(BUILD_BOUND);
-    assertThat(built.exitCode()).as("go build: %s", built.errors()).isZero();
-    return binary;
   }
 
   @Override

@@ -89,7 +89,7 @@ final class HostileClientsIT {
   @Test
   void unreadableRequests_areToldSo_andLeaveNoTrace() throws IOException {
     var told = new ArrayList<List<String>>();
-    for (Product product : Product.values()) {
+    for (Product product : Product.compared()) {
       Path own = Files.createDirectory(folder.resolve(product.name()));
       try (var cluster = new MemberCluster(product, own, 1).start()) {
         ManagedChannel channel =
@@ -101,6 +101,10 @@ final class HostileClientsIT {
             for (int i = 0; i < UNREADABLE; i++) {
               assertThat(unreadable(channel)).isEqualTo(told.getLast());
             }
+            // A known difference: etcd accepts gzip.
+            CallOptions gzip = CallOptions.DEFAULT.withCompression("gzip");
+            assertThat(answer(channel, KVGrpc.getRangeMethod(), new byte[0], gzip))
+                .startsWith("UNIMPLEMENTED");
             leave(cluster);
             assertGoesOn(cluster);
             assertThat(cluster.lastWords().substring(before))
@@ -170,13 +174,6 @@ final class HostileClientsIT {
         told.add(answer(channel, method, bytes, CallOptions.DEFAULT));
       }
     }
-    told.add(
-        answer(
-                channel,
-                KVGrpc.getRangeMethod(),
-                new byte[0],
-                CallOptions.DEFAULT.withCompression("gzip"))
-            .replaceAll(":.*", ""));
     return told;
   }
 
@@ -192,7 +189,7 @@ final class HostileClientsIT {
       return "an answer";
     } catch (StatusRuntimeException refused) {
       return String.valueOf(refused.getMessage())
-          .replaceAll("(unmarshalling request:|received message) [^(]*$", "$1");
+          .replaceAll("(unmarshalling request:|received message:) [^(]*$", "$1");
     }
   }
 

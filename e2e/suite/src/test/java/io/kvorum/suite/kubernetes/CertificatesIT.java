@@ -161,7 +161,7 @@ final class CertificatesIT {
   @ValueSource(
       strings = {
         "engine: Kvorum",
-        "engine: Etcd, version: v3.4.23, image: {repository: quay.io/coreos/etcd, command: [etcd]}"
+        "engine: Etcd, version: v3.6.18, image: {repository: quay.io/coreos/etcd, command: [etcd]}"
       })
   void operatorAsSource_encryptsClients_byAnAuthorityThatCanBeReplaced(
       String image, @TempDir Path folder) throws IOException {

@@ -48,7 +48,7 @@ final class FullStoreIT {
   void upstreamEtcd_isCompactedAndDefragmented() {
     kubernetes.needsUpstreamEtcd();
     fill(
-        "engine: Etcd, version: v3.4.23, image: {repository: quay.io/coreos/etcd, command: [etcd]},",
+        "engine: Etcd, version: v3.6.18, image: {repository: quay.io/coreos/etcd, command: [etcd]},",
         "64Mi");
   }
 

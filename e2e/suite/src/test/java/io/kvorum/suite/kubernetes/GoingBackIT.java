@@ -231,7 +231,7 @@ final class GoingBackIT {
     String destination = BackupTrial.claim(kubernetes, "of-etcd");
     kubernetes.applyCluster(
         "stock",
-        "replicas: 2, engine: Etcd, version: v3.4.23, image: {repository: quay.io/coreos/etcd, command: [etcd]}, storage: {size: 1Gi, retention: {whenDeleted: Delete}}, bootstrap: {restore: {ifEmpty: StartEmpty, %s}}"
+        "replicas: 2, engine: Etcd, version: v3.6.18, image: {repository: quay.io/coreos/etcd, command: [etcd]}, storage: {size: 1Gi, retention: {whenDeleted: Delete}}, bootstrap: {restore: {ifEmpty: StartEmpty, %s}}"
             .formatted(destination));
     kubernetes.awaitSettled("stock", 2, BOUND);
     String service = kubernetes.service("stock");

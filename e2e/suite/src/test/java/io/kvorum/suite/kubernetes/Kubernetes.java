@@ -154,8 +154,7 @@ abstract class Kubernetes implements AutoCloseable {
     return KubernetesTools.kubectl("kvorum")
         .with(arguments)
         .with(launch().words().stream().skip(1).toArray(String[]::new))
-        .environment(
-            "PATH", ProjectRoot.find().resolve("packaging/kubectl") + ":" + System.getenv("PATH"))
+        .environment("PATH", ProjectRoot.find().resolve("packaging/kubectl") + ":" + Program.path())
         .environment("KVORUM_BUILD", "skip");
   }
 

@@ -184,7 +184,7 @@ final class MoveInIT {
               volumes: [{name: tls, secret: {secretName: new-client-bundle}}]
               containers:
                 - name: etcd
-                  image: quay.io/coreos/etcd:v3.4.23
+                  image: quay.io/coreos/etcd:v3.6.18
                   env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
                   volumeMounts: [{name: data, mountPath: /data}, {name: tls, mountPath: /tls}]
                   ports: [{containerPort: 2379}]

@@ -147,7 +147,7 @@ final class OrdinaryDaysIT {
   void upstreamMemberThatDiffers_isReplaced_althoughTheAlarmNamesAnother() throws Exception {
     kubernetes.needsUpstreamEtcd();
     apply(
-        "engine: Etcd, version: v3.4.23, image: {repository: quay.io/coreos/etcd, command: [etcd]},",
+        "engine: Etcd, version: v3.6.18, image: {repository: quay.io/coreos/etcd, command: [etcd]},",
         "");
     kubernetes.awaitEndpoints(NAME, 3);
     try (StoreClient wrong = client("days-2");

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/// Runs the operator with upstream etcd 3.4 members, to show that it needs no Kvorum-only feature.
+/// Runs the operator with upstream etcd members, to show that it needs no Kvorum-only feature.
 @ExtendWith(SharedKubernetes.class)
 @AnyKubernetes
 @Tag("kubernetes")
@@ -22,7 +22,7 @@ final class UpstreamEtcdIT {
       spec:
         replicas: 1
         engine: Etcd
-        version: v3.4.23
+        version: v3.6.18
         image:
           repository: quay.io/coreos/etcd
           command: ["etcd"]

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class UsersIT {
   private static final Duration BOUND = TrialCluster.SETTLES;
   private static final String ETCD =
-      "engine: Etcd, version: v3.4.23, image: {repository: quay.io/coreos/etcd, command: [etcd]}";
+      "engine: Etcd, version: v3.6.18, image: {repository: quay.io/coreos/etcd, command: [etcd]}";
   private static final String DENIED = "etcdserver: permission denied";
 
   private final LocalKubernetes kubernetes;
@@ -136,7 +136,7 @@ final class UsersIT {
       Kubernetes.await(
           "safe-2 is replaced", BOUND, () -> kubernetes.members("safe").contains("safe-4"));
       kubernetes.awaitSettled("safe", 3, BOUND);
-      kubernetes.patch("safe", "{\"version\": \"%s\"}".formatted(isEtcd ? "v3.4.24" : "0.1.1"));
+      kubernetes.patch("safe", "{\"version\": \"%s\"}".formatted(isEtcd ? "v3.6.19" : "0.1.1"));
       kubernetes.awaitCondition("safe", "Ready", "");
       String destination = BackupTrial.claim(kubernetes, "archive");
       for (String backup : List.of("Full", "Verified")) {

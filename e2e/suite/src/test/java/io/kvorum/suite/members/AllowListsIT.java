@@ -54,6 +54,8 @@ final class AllowListsIT {
       certificates.issueAs(shown.get(0), shown.get(1), shown.get(2));
     }
     certificates.revoke("revoked");
+    // etcd reads only DER.
+    certificates.openssl("crl", "-in", "revoked.crl", "-outform", "DER", "-out", "revoked.der");
   }
 
   @Test
@@ -82,7 +84,7 @@ final class AllowListsIT {
     String request = onlyHttp2 ? HTTP2 : HTTP1;
     String crl = "--" + (plane.isEmpty() ? "client-" : plane) + "crl-file=";
     try (var cluster = MemberCluster.withTls(product, own, 1, certificates)) {
-      cluster.start(rule, crl + certificates.file("revoked.crl"));
+      cluster.start(rule, crl + certificates.file("revoked.der"));
       String address = cluster.member(0).address() + ":" + port;
       return SHOWN.parallelStream()
           .map(List::getFirst)

@@ -3,7 +3,6 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.StockEtcd;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -36,7 +35,8 @@ public final class Backup {
       MemberProcess member, Product product, String cluster, Path backup, String... more) {
     Program.Launch launch =
         switch (product) {
-          case ETCD -> StockEtcd.fileTool("snapshot", "restore");
+          case ETCD -> Program.command("etcdutl", "snapshot", "restore");
+          case OLD_ETCD -> Program.command("old-etcdctl", "snapshot", "restore");
           case KVORUM -> product.member().with("restore-snapshot");
         };
     return launch

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.StockEtcd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A backup of Kvorum or etcd, taken with the installed etcdctl, restores into the other product.
-/// Keys, history, revisions, hashes and leases are preserved.
+/// A backup of Kvorum or etcd, taken with etcdctl, restores into the other product. Keys, history,
+/// revisions, hashes and leases are preserved.
 @Timeout(900)
 @Tag("store")
 final class BackupIT {
@@ -184,10 +183,7 @@ final class BackupIT {
     var words = new ArrayList<>(List.of("snapshot", "save", backup.toString()));
     words.addAll(List.of(more));
     assertThat(from.succeed(words.toArray(String[]::new)))
-        .isEqualTo(
-            "Snapshot saved at "
-                + backup
-                + (StockEtcd.isOld() ? "\n" : "\nServer version 3.6.0\n"));
+        .isEqualTo("Snapshot saved at " + backup + "\nServer version 3.6.0\n");
   }
 
   /// `hashkv` says of the file what the member said that it comes from.
@@ -205,10 +201,11 @@ final class BackupIT {
         });
   }
 
-  /// What etcdctl says of the file, having checked all its pages.
+  /// What etcdutl says of the file, having checked all its pages.
   private static String status(Path backup) {
     Program.Result result =
-        StockEtcd.fileTool("snapshot", "status", backup.toString(), "-w", "json").run(BOUND);
+        Program.command("etcdutl", "snapshot", "status", backup.toString(), "-w", "json")
+            .run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();
     return result.output();
   }

@@ -32,9 +32,9 @@ final class DiscoveryIT {
   @TempDir private Path folder;
 
   @ParameterizedTest
-  @EnumSource(Product.class)
+  @EnumSource(names = {"ETCD", "KVORUM"})
   void strangersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
-    Product host = product == Product.KVORUM ? Product.ETCD : Product.KVORUM;
+    Product host = product == Product.KVORUM ? Product.OLD_ETCD : Product.KVORUM;
     Path service = Files.createDirectory(folder.resolve("service"));
     var members = new ArrayList<MemberProcess>();
     try (var discovery = new MemberCluster(host, service, 1).start("--enable-v2")) {

@@ -31,7 +31,7 @@ final class DiscoveryServiceIT {
   private final String url = "http://" + Loopback.next(PORT) + ":" + PORT;
 
   @ParameterizedTest
-  @EnumSource(Product.class)
+  @EnumSource(names = {"ETCD", "KVORUM"})
   void strangersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
     var members = new ArrayList<MemberProcess>();
     try (MemberCluster store = store(other(product));

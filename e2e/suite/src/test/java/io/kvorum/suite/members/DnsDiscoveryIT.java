@@ -100,7 +100,6 @@ final class DnsDiscoveryIT {
         assertThat(
                 Program.command("etcdctl", "--endpoints=" + endpoint, "get", "foo")
                     .patient()
-                    .environment("ETCDCTL_API", "3")
                     .run(BOUND)
                     .output())
             .isEqualTo("foo\nruby\n");

@@ -1,6 +1,5 @@
 package io.kvorum.suite.members;
 
-import io.kvorum.testkit.StockEtcd;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -8,6 +7,7 @@ import java.util.List;
 final class EndpointStatusRows {
 
   private static final int ID = 1;
+  private static final int IS_LEADER = 8;
 
   private EndpointStatusRows() {}
 
@@ -22,11 +22,10 @@ final class EndpointStatusRows {
   }
 
   private static List<String> column(MemberCluster cluster, String leads) {
-    int isLeader = StockEtcd.isOld() ? 4 : 8;
     var ids = new ArrayList<String>();
     for (String line : cluster.succeed("endpoint", "status").lines().toList()) {
       String[] cells = line.split(", ", -1);
-      if (leads.isEmpty() || cells[isLeader].equals(leads)) {
+      if (leads.isEmpty() || cells[IS_LEADER].equals(leads)) {
         ids.add(cells[ID]);
       }
     }

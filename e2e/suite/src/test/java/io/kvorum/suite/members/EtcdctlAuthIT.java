@@ -10,7 +10,6 @@ import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
-import io.kvorum.suite.docs.KnownDifferences;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
@@ -30,8 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// For users, roles and permissions, the installed etcdctl sees no difference between Kvorum and
-/// etcd, except the [KnownDifferences].
+/// For users, roles and permissions, etcdctl sees no difference between Kvorum and etcd.
 @Timeout(600)
 @Tag("store")
 final class EtcdctlAuthIT {
@@ -39,9 +37,6 @@ final class EtcdctlAuthIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Path SCRIPT =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/etcdctl/users.txt");
-
-  /// What makes a known difference one of this script.
-  private static final String ETCDCTL = "etcdctl ";
 
   /// The cheapest hashes.
   private static final String CHEAP = "--bcrypt-cost=4";
@@ -53,12 +48,7 @@ final class EtcdctlAuthIT {
 
   @Test
   void usersRolesAndRights_areThoseOfEtcd() throws IOException {
-    List<KnownDifferences.Row> rows =
-        KnownDifferences.read().rows().stream()
-            .filter(row -> row.operation().pattern().startsWith(ETCDCTL))
-            .toList();
-    var unused = new ArrayList<>(rows);
-    var unexplained = new ArrayList<String>();
+    var differences = new ArrayList<String>();
     try (var etcd = new MemberCluster(Product.ETCD, Files.createDirectory(folder("e")), 1);
         var kvorum = new MemberCluster(Product.KVORUM, Files.createDirectory(folder("k")), 1)) {
       var theirs = new EtcdctlScript(etcd.start(CHEAP).member(0).endpoint());
@@ -67,18 +57,12 @@ final class EtcdctlAuthIT {
         CompletableFuture<String> awaited = CompletableFuture.supplyAsync(() -> theirs.run(line));
         String actual = ours.run(line);
         String expected = awaited.join();
-        List<KnownDifferences.Row> explaining =
-            rows.stream().filter(row -> row.explains(ETCDCTL + line, expected, actual)).toList();
         if (!actual.equals(expected)) {
-          unused.removeAll(explaining);
-          if (explaining.isEmpty()) {
-            unexplained.add("$ " + line + "\n-- etcd\n" + expected + "-- kvorum\n" + actual);
-          }
+          differences.add("$ " + line + "\n-- etcd\n" + expected + "-- kvorum\n" + actual);
         }
       }
     }
-    assertThat(unexplained).isEmpty();
-    assertThat(unused).as("known differences that nothing shows any more").isEmpty();
+    assertThat(differences).isEmpty();
   }
 
   private Path folder(String name) {
@@ -239,7 +223,7 @@ final class EtcdctlAuthIT {
   void certificate_isWhoItNames() throws Exception {
     var certificates = new Certificates(Files.createDirectory(folder("tls")));
     var expected = new ArrayList<String>();
-    for (Product product : Product.values()) {
+    for (Product product : Product.compared()) {
       try (var member =
           new MemberProcess(product, "tls", Files.createDirectory(folder(product.name())))) {
         certificates.issue("server", "IP:" + member.address());

@@ -2,7 +2,6 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.suite.docs.KnownDifferences;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
@@ -22,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Every command of the installed etcdctl prints the same output for Kvorum and etcd: with one or
-/// three members, with and without TLS, and with and without authentication.
+/// Every command of etcdctl prints the same output for Kvorum and etcd: with one or three members,
+/// with and without TLS, and with and without authentication.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("store")
 final class EtcdctlIT {
@@ -31,9 +30,6 @@ final class EtcdctlIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Path SCRIPTS =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/etcdctl");
-
-  /// What makes a known difference one of this test.
-  private static final String OWN = "^etcdctl ";
 
   @TempDir private Path folder;
 
@@ -45,9 +41,6 @@ final class EtcdctlIT {
   @MethodSource("settings")
   void everyCommand_printsWhatItPrintsOfEtcd(ClusterSetup setting) throws Exception {
     var differences = new ArrayList<String>();
-    List<KnownDifferences.Row> rows = KnownDifferences.read().rows();
-    var unused = new ArrayList<>(rows);
-    unused.removeIf(row -> !row.operation().pattern().startsWith(OWN));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         var etcd =
             setting.direct().start(Product.ETCD, Files.createDirectory(folder.resolve("etcd")));
@@ -59,13 +52,8 @@ final class EtcdctlIT {
         var awaited = CompletableFuture.supplyAsync(() -> theirs.run(line), threads);
         String actual = ours.run(line);
         String expected = awaited.join();
-        List<KnownDifferences.Row> explaining =
-            rows.stream().filter(row -> row.explains("etcdctl " + line, expected, actual)).toList();
         if (!actual.equals(expected)) {
-          unused.removeAll(explaining);
-          if (explaining.isEmpty()) {
-            differences.add("$ " + line + "\n-- etcd\n" + expected + "-- kvorum\n" + actual);
-          }
+          differences.add("$ " + line + "\n-- etcd\n" + expected + "-- kvorum\n" + actual);
         }
       }
       for (MemberProcess member : kvorum.members()) {
@@ -73,7 +61,6 @@ final class EtcdctlIT {
       }
     }
     assertThat(differences).isEmpty();
-    assertThat(unused).as("known differences that nothing shows any more").isEmpty();
   }
 
   /// The plainest setting does all that etcdctl can.

@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.StockEtcd;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -177,7 +176,7 @@ final class EtcdctlScript implements AutoCloseable {
     boolean toAll = line.startsWith(ALL);
     String command = line.substring(toAll ? ALL.length() : 0).split(" << ", 2)[0];
     if (command.matches("snapshot (status|restore) .*")) {
-      return StockEtcd.fileTool(words(command).toArray(String[]::new));
+      return Program.command("etcdutl").with(words(command).toArray(String[]::new));
     }
     return Program.command(
             "etcdctl",
@@ -185,8 +184,7 @@ final class EtcdctlScript implements AutoCloseable {
             "--command-timeout=60s",
             "--dial-timeout=60s")
         .with(global.toArray(String[]::new))
-        .with(words(command).toArray(String[]::new))
-        .environment("ETCDCTL_API", "3");
+        .with(words(command).toArray(String[]::new));
   }
 
   private List<String> words(String command) {

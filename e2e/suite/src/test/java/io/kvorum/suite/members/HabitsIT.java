@@ -28,7 +28,7 @@ final class HabitsIT {
   @TempDir private Path folder;
 
   static Stream<Product> products() {
-    return Product.chosen();
+    return Product.chosen().map(each -> each == Product.ETCD ? Product.OLD_ETCD : each);
   }
 
   /// A whole answer would be taken for a change without content; Patroni fails then.

@@ -2,7 +2,6 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.suite.docs.KnownDifferences;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
 import java.nio.file.Files;
@@ -42,16 +41,7 @@ final class LockIT {
   void services_answerAsThoseOfEtcd() throws Exception {
     List<String> theirs = told(Product.ETCD, 1);
     List<String> ours = told(Product.KVORUM, 3);
-    assertThat(ours).hasSameSizeAs(theirs);
-    List<KnownDifferences.Row> rows = KnownDifferences.read().rows();
-    for (int i = 0; i < ours.size(); i++) {
-      String expected = theirs.get(i);
-      String actual = ours.get(i);
-      String what = actual.substring(0, actual.indexOf(" -> "));
-      if (rows.stream().noneMatch(row -> row.explains(what, expected, actual))) {
-        assertThat(actual).isEqualTo(expected);
-      }
-    }
+    assertThat(ours).containsExactlyElementsOf(theirs);
   }
 
   private static List<String> told(Product product, int members) throws Exception {

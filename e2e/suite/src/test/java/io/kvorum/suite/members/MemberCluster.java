@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster of member processes, with the installed etcdctl as its client.
+/// A cluster of member processes, with etcdctl as its client.
 public final class MemberCluster implements AutoCloseable {
 
   private static final Duration COMMAND_BOUND = Duration.ofMinutes(2);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Migrates a running etcd with thousands of keys to Kvorum: under write load, with and without
+/// Migrates a running etcd 3.4 with thousands of keys to Kvorum: under write load, with and without
 /// preserving revisions, and from a file. Also checks that a migration back is possible.
 @Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -38,7 +38,7 @@ final class MigrateIT {
   @BeforeAll
   void fill(@TempDir Path folder) throws Exception {
     this.folder = folder;
-    source = new MemberCluster(Product.ETCD, dir("etcd"), 1).start();
+    source = new MemberCluster(Product.OLD_ETCD, dir("etcd"), 1).start();
     try (var busy = new BusyStore(etcd().member(0).endpoint(), 0)) {
       busy.fill();
     }

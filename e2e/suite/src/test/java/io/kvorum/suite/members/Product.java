@@ -5,11 +5,18 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/// The server that a test runs: Kvorum, or the installed etcd to validate the test itself.
+/// The server that a test runs: Kvorum, or etcd to validate the test itself.
 /// `-Dsuite.products=etcd,kvorum` runs both.
 public enum Product {
   ETCD,
-  KVORUM;
+  KVORUM,
+  /// etcd 3.4, only for API v2 and as a source of imports.
+  OLD_ETCD;
+
+  /// The reference, then Kvorum.
+  public static List<Product> compared() {
+    return List.of(ETCD, KVORUM);
+  }
 
   /// The products to test with.
   static Stream<Product> chosen() {
@@ -28,6 +35,7 @@ public enum Product {
   public Program.Launch member() {
     return switch (this) {
       case ETCD -> Program.command("etcd");
+      case OLD_ETCD -> Program.command("old-etcd");
       case KVORUM -> Program.kvorum("node");
     };
   }
@@ -40,7 +48,7 @@ public enum Product {
   /// Exit codes by which a removed member may stop.
   List<Integer> removedExitCodes() {
     return switch (this) {
-      case ETCD -> List.of(0, 1);
+      case ETCD, OLD_ETCD -> List.of(0, 1);
       case KVORUM -> List.of(0);
     };
   }

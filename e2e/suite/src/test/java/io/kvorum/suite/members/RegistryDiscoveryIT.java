@@ -36,7 +36,7 @@ final class RegistryDiscoveryIT {
 
   @BeforeAll
   static void start(@TempDir Path folder) throws IOException {
-    for (Product product : Product.values()) {
+    for (Product product : Product.compared()) {
       Path own = Files.createDirectory(folder.resolve(product.name()));
       registries.put(product, new MemberCluster(product, own, 1).start());
     }
@@ -53,7 +53,7 @@ final class RegistryDiscoveryIT {
   }
 
   @ParameterizedTest
-  @EnumSource(Product.class)
+  @EnumSource(names = {"ETCD", "KVORUM"})
   void strangersFormACluster_oneMoreIsTooMany(Product host) throws Exception {
     var members = new ArrayList<MemberProcess>();
     MemberCluster registry = registry(host);

@@ -29,7 +29,8 @@ final class TakeoverIT {
       MemberProcess first = cluster.member(0);
       MemberProcess second = cluster.member(1);
       restoreWithEtcd(backup, cluster, first);
-      restoreWithEtcd(backup, cluster, second, "--wal-dir=" + log);
+      Backup.restore(
+          second, Product.OLD_ETCD, cluster.initialCluster(), backup, "--wal-dir=" + log);
       byte[] database = Files.readAllBytes(first.dataFolder().resolve("member/snap/db"));
 
       for (int start = 0; start < 2; start++) {
@@ -121,27 +122,20 @@ final class TakeoverIT {
         .run(BOUND);
   }
 
+  /// A backup of 3.4, which the tools of both releases restore.
   private Path backupOfEtcd() {
-    Program.needs("etcd", "etcdctl");
     Path backup = folder.resolve("backup.db");
     Path home = folder.resolve("etcd");
     assertThat(home.toFile().mkdir()).isTrue();
-    try (var etcd = new MemberCluster(Product.ETCD, home, 1).start()) {
+    try (var etcd = new MemberCluster(Product.OLD_ETCD, home, 1).start()) {
       etcd.succeed("put", "key", "0");
       etcd.succeed("snapshot", "save", backup.toString());
     }
     return backup;
   }
 
-  private static void restoreWithEtcd(
-      Path backup, MemberCluster cluster, MemberProcess member, String... more) {
-    printed(
-        Program.command("etcdctl", "snapshot", "restore", backup.toString())
-            .with("--name=" + member.name(), "--data-dir=" + member.dataFolder())
-            .with("--initial-cluster=" + cluster.initialCluster())
-            .with("--initial-advertise-peer-urls=" + member.peerUrl())
-            .with(more)
-            .run(BOUND));
+  private static void restoreWithEtcd(Path backup, MemberCluster cluster, MemberProcess member) {
+    Backup.restore(member, Product.ETCD, cluster.initialCluster(), backup);
   }
 
   private static String printed(Program.Result result) {

@@ -76,8 +76,7 @@ final class TcpGatewayIT {
 
   private Program.Launch etcdctl(String command) {
     return Program.command("etcdctl", "--endpoints=" + address + ":" + PORT)
-        .with(command.split(" ", -1))
-        .environment("ETCDCTL_API", "3");
+        .with(command.split(" ", -1));
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.StockEtcd;
 import io.netty.handler.ssl.SslContext;
 import java.io.File;
 import java.nio.file.Path;
@@ -75,7 +74,9 @@ final class UpkeepIT {
       assertThat(load.failures()).as(load.summary()).isEmpty();
       assertThat(cluster.succeed("endpoint", "health")).doesNotContain("unhealthy");
       assertThat(
-              StockEtcd.fileTool("snapshot", "status", backup).run(Duration.ofMinutes(2)).output())
+              Program.command("etcdutl", "snapshot", "status", backup)
+                  .run(Duration.ofMinutes(2))
+                  .output())
           .isNotBlank();
     }
   }

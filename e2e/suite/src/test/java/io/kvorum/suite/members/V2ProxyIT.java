@@ -27,7 +27,7 @@ final class V2ProxyIT {
   @TempDir private Path folder;
 
   @ParameterizedTest
-  @EnumSource(Product.class)
+  @EnumSource(names = {"OLD_ETCD", "KVORUM"})
   void aMemberTooMany_forwards_alsoAfterARestart(Product product) throws Exception {
     try (MemberCluster registry = registry(product);
         var only = new MemberProcess(product, "only", folder);
@@ -88,7 +88,7 @@ final class V2ProxyIT {
   }
 
   private MemberCluster registry(Product product) throws Exception {
-    Product host = product == Product.KVORUM ? Product.ETCD : Product.KVORUM;
+    Product host = product == Product.KVORUM ? Product.OLD_ETCD : Product.KVORUM;
     return new MemberCluster(host, Files.createDirectory(folder.resolve("registry")), 1)
         .start("--enable-v2");
   }

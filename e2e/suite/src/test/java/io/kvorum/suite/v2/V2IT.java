@@ -47,7 +47,7 @@ final class V2IT {
 
   @BeforeAll
   static void start() throws Exception {
-    etcd = start(Product.ETCD);
+    etcd = start(Product.OLD_ETCD);
     kvorum = start(Product.KVORUM);
     theirs = new RecordingV2Client("http://" + etcd.endpoints());
     ours = new RecordingV2Client("http://" + kvorum.endpoints());

@@ -60,7 +60,7 @@ final class DocumentIdsIT {
     var members = new HashMap<Program, List<String>>();
     try {
       ids.forEach((name, wanted) -> {
-        for (Product product : Product.values()) {
+        for (Product product : Product.compared()) {
           members.put(start(product, cluster, token, name), wanted);
         }
       });

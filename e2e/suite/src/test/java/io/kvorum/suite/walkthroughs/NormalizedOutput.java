@@ -15,17 +15,17 @@ final class NormalizedOutput {
   /// Columns of tables that say other things each time, or for each cluster.
   private static final Set<String> VARYING =
       Set.of(
-          "ID", "VERSION", "DB SIZE", "IS LEADER", "RAFT TERM", "RAFT INDEX", "RAFT APPLIED INDEX");
-
-  /// Columns of `endpoint status` that etcdctl 3.4 lacks.
-  private static final Set<String> NEWER =
-      Set.of(
-          "STORAGE VERSION",
+          "ID",
+          "VERSION",
+          "DB SIZE",
           "IN USE",
           "PERCENTAGE NOT IN USE",
+          "STORAGE VERSION",
           "QUOTA",
-          "DOWNGRADE TARGET VERSION",
-          "DOWNGRADE ENABLED");
+          "IS LEADER",
+          "RAFT TERM",
+          "RAFT INDEX",
+          "RAFT APPLIED INDEX");
 
   private NormalizedOutput() {}
 
@@ -47,7 +47,7 @@ final class NormalizedOutput {
   private static void flush(List<String> table, List<String> lines) {
     if (!table.isEmpty()) {
       List<String> columns = cells(table.getFirst());
-      lines.add(row(columns.stream().filter(column -> !NEWER.contains(column)).toList()));
+      lines.add(row(columns));
       table.stream()
           .skip(1)
           .map(line -> row(masked(columns, cells(line))))
@@ -71,9 +71,7 @@ final class NormalizedOutput {
     var masked = new ArrayList<String>();
     for (int i = 0; i < cells.size(); i++) {
       boolean varies = VARYING.contains(columns.get(i)) && !cells.get(i).isEmpty();
-      if (!NEWER.contains(columns.get(i))) {
-        masked.add(varies ? columns.get(i).toLowerCase(Locale.ROOT) : cells.get(i));
-      }
+      masked.add(varies ? columns.get(i).toLowerCase(Locale.ROOT) : cells.get(i));
     }
     return masked;
   }

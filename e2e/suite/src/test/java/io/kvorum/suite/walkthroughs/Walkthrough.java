@@ -72,7 +72,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
 
   /// Runs a script of the resources and compares what it shows.
   static void run(String script, Path folder) throws Exception {
-    Program.needs("etcdctl", "curl");
+    Program.needs("etcdctl", "old-etcdctl", "curl");
     Path file =
         ProjectRoot.find().resolve("e2e/suite/src/test/resources/walkthroughs").resolve(script);
     try (var walkthrough = new Walkthrough(folder)) {

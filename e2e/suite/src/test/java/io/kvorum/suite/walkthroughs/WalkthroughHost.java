@@ -52,7 +52,7 @@ final class WalkthroughHost implements AutoCloseable {
     environment.put("KVORUM_BUILD", "skip");
     // How long its clients wait. A step that shows one giving up sets less.
     environment.put("PATIENCE", "100s");
-    environment.put("PATH", folder + ":" + System.getenv("PATH"));
+    environment.put("PATH", folder + ":" + Program.path());
     program("etcd", "exec \"$KVORUM\" node \"$@\"");
     program("kvorum", "exec \"$KVORUM\" \"$@\"");
     program(
@@ -60,6 +60,7 @@ final class WalkthroughHost implements AutoCloseable {
         """
         PATH=${PATH#*:}
         client=etcdctl scheme=
+        [ "$ETCDCTL_API" != 2 ] || client=old-etcdctl
         [ "$CLIENT" = ETCDCTL ] || client="$KVORUM ctl"
         if [ "$ETCDCTL_API" = 2 ]; then
           client+=" --timeout=$PATIENCE --total-timeout=$PATIENCE" scheme=http://

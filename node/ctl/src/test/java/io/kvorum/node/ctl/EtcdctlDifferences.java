@@ -1,14 +1,13 @@
 package io.kvorum.node.ctl;
 
 import io.kvorum.testkit.ProjectRoot;
-import io.kvorum.testkit.StockEtcd;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// The command lines for which the installed etcdctl is known to print something else.
+/// The command lines for which etcdctl is known to print something else.
 final class EtcdctlDifferences {
   private static final Path FILE =
       ProjectRoot.find().resolve("node/ctl/src/test/resources/differences.txt");
@@ -18,8 +17,8 @@ final class EtcdctlDifferences {
   static boolean include(String commandLine) {
     try {
       return Files.readAllLines(FILE).stream()
-          .filter(row -> row.startsWith("all ") || (row.startsWith("old ") && StockEtcd.isOld()))
-          .anyMatch(row -> Pattern.compile(row.split(" ", 2)[1]).matcher(commandLine).find());
+          .filter(row -> !row.isEmpty() && !row.startsWith("#"))
+          .anyMatch(row -> Pattern.compile(row).matcher(commandLine).find());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + FILE, e);
     }

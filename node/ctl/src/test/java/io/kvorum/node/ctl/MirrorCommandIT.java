@@ -21,8 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Mirrors made by this client and by the machine's own etcdctl, of one store into two, are the
-/// same.
+/// Mirrors made by this client and by etcdctl, of one store into two, are the same.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("tools")
 final class MirrorCommandIT {

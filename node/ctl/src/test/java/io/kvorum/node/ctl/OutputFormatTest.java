@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// The layouts that etcdctl 3.4 cannot confirm, because they have changed in 3.6.
+/// Layouts of etcdctl 3.6, with fixed values.
 final class OutputFormatTest {
 
   @Test

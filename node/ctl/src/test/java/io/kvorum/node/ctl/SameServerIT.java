@@ -32,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What only reads, and what goes on until it is stopped, compared with the machine's own etcdctl
-/// on one and the same server: not a byte may differ.
+/// What only reads, and what goes on until it is stopped, compared with etcdctl on one and the same
+/// server: not a byte may differ.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("tools")
 final class SameServerIT {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.StockEtcd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Saved files, and what is said of them, compared with the machine's own etcdctl.
+/// Saved files, and what is said of them, compared with etcdctl.
 @Timeout(600)
 @Tag("tools")
 final class SnapshotCommandsIT {
@@ -30,7 +29,6 @@ final class SnapshotCommandsIT {
   @Test
   void savedFiles_areSoundForBoth() throws IOException {
     Path ours = folder.resolve("ours.db");
-    String version = StockEtcd.isOld() ? "" : "Server version 3.6.0\n";
     try (var server = new EtcdServer(Files.createDirectory(folder.resolve("etcd")))) {
       var environment = Map.of("ETCDCTL_ENDPOINTS", server.endpoint());
       for (String line :
@@ -40,7 +38,8 @@ final class SnapshotCommandsIT {
             .isZero();
       }
       assertThat(CommandRun.of(List.of("snapshot", "save", ours.toString()), "", environment))
-          .isEqualTo(new CommandRun(0, "Snapshot saved at " + ours + "\n" + version, ""));
+          .isEqualTo(
+              new CommandRun(0, "Snapshot saved at " + ours + "\nServer version 3.6.0\n", ""));
     }
     assertThat(folder.resolve("ours.db.part")).doesNotExist();
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(ours)))
@@ -56,11 +55,9 @@ final class SnapshotCommandsIT {
         CommandRun run = CommandRun.of(words);
         // etcdutl writes to the file that it hashes.
         words[words.length - 1] = Files.copy(ours, folder.resolve(line)).toString();
-        Program.Result stock = StockEtcd.fileTool(words).run(BOUND);
-        if (!EtcdctlDifferences.include(line)) {
-          assertThat(run.output()).as(line).isEqualTo(stock.rawOutput());
-          assertThat(run.exitCode()).as(line).isEqualTo(stock.exitCode());
-        }
+        Program.Result stock = Program.command("etcdutl").with(words).run(BOUND);
+        assertThat(run.output()).as(line).isEqualTo(stock.rawOutput());
+        assertThat(run.exitCode()).as(line).isEqualTo(stock.exitCode());
       }
     }
     damage_isTold(ours);

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Runs the same command lines with this client and with the machine's own etcdctl, each against an
-/// etcd of its own, and compares output, errors and exit code byte for byte.
+/// Runs the same command lines with this client and with etcdctl, each against an etcd of its own,
+/// and compares output, errors and exit code byte for byte.
 ///
 /// A script (`src/test/stock/*.txt`) holds one command line per line, quoted as in a shell. `<`
 /// before a word in quotes feeds the command's standard input, `NAME=value` words before the

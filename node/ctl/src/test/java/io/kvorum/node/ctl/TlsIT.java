@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// TLS against the machine's etcd, which asks for client certificates; keys in every form that
-/// openssl and the tools around etcd write.
+/// TLS against etcd, which asks for client certificates; keys in every form that openssl and the
+/// tools around etcd write.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("tools")
 final class TlsIT {

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/// With `ETCDCTL_API=2` this client prints what the machine's own etcdctl prints: each command goes
-/// to two servers, one by each client, and output, errors and exit code are compared.
+/// With `ETCDCTL_API=2` this client prints what etcdctl 3.4 prints: each command goes to two
+/// servers, one by each client, and output, errors and exit code are compared.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("tools")
 final class V2EtcdctlIT {
@@ -124,8 +124,8 @@ final class V2EtcdctlIT {
 
   @BeforeAll
   void start(@TempDir Path folder) throws Exception {
-    theirs = new EtcdServer(Files.createDirectory(folder.resolve("theirs")), "--enable-v2");
-    ours = new EtcdServer(Files.createDirectory(folder.resolve("ours")), "--enable-v2");
+    theirs = EtcdServer.withApiV2(Files.createDirectory(folder.resolve("theirs")));
+    ours = EtcdServer.withApiV2(Files.createDirectory(folder.resolve("ours")));
   }
 
   private record Printed(int exitCode, String output, String errors) {}
@@ -139,7 +139,7 @@ final class V2EtcdctlIT {
   }
 
   private static Program.Launch stock(String endpoint) {
-    return Program.command("etcdctl", "--endpoints", "http://" + endpoint)
+    return Program.command("old-etcdctl", "--endpoints", "http://" + endpoint)
         .environment("ETCDCTL_API", "2");
   }
 
@@ -198,7 +198,7 @@ final class V2EtcdctlIT {
 
   @Test
   void watchesGoOn_andRunCommands(@TempDir Path folder) {
-    try (var server = new EtcdServer(folder, "--enable-v2")) {
+    try (var server = EtcdServer.withApiV2(folder)) {
       watch(server.endpoint());
     }
   }
@@ -286,8 +286,7 @@ final class V2EtcdctlIT {
   void membersComeAndGo(@TempDir Path folder) throws Exception {
     var printed = new ArrayList<List<String>>();
     for (String name : List.of("stock", "own")) {
-      try (var server =
-          new EtcdServer(Files.createDirectory(folder.resolve(name)), "--enable-v2")) {
+      try (var server = EtcdServer.withApiV2(Files.createDirectory(folder.resolve(name)))) {
         printed.add(lines(change(name, server, "member add m2 http://127.0.0.1:1")));
         printed.add(lines(change(name, server, "member list")));
       }

@@ -450,8 +450,6 @@ final class ProcessIT {
   }
 
   private static void ask(String address, String key) {
-    Program.command("etcdctl", "--endpoints=http://" + address + ":2379", "get", key)
-        .environment("ETCDCTL_API", "3")
-        .run(BOUND);
+    Program.command("etcdctl", "--endpoints=http://" + address + ":2379", "get", key).run(BOUND);
   }
 }

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Shows certificates to the machine's etcd: it must think of them what is thought here. Clients'
-/// go to a server that trusts the authorities of all of them, servers' to `etcdctl`.
+/// Shows certificates to etcd: it must think of them what is thought here. Clients' go to a server
+/// that trusts the authorities of all of them, servers' to `etcdctl`.
 @Tag("store")
 final class EtcdTrustIT {
 
@@ -169,8 +169,7 @@ final class EtcdTrustIT {
       Program.Launch get =
           Program.command("etcdctl", "get", "k", "--cacert=" + folder.resolve("ca.crt"))
               .with("--endpoints=https://" + host + ":" + listener.getLocalPort())
-              .patient()
-              .environment("ETCDCTL_API", "3");
+              .patient();
       try (Program _ = get.start();
           var socket = (SSLSocket) listener.accept()) {
         return shakesHands(socket);

@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.kvorum.testkit.Program;
@@ -79,8 +80,8 @@ final class ConfigHabitsIT {
   @TempDir Path folder;
 
   @Test
-  void filesThatEtcdTakes_areTaken() {
-    Program.needs("etcd");
+  void filesThatEtcdTakes_areTaken() throws IOException {
+    assertThat(isTakenByEtcd(Files.writeString(folder.resolve("plain.yaml"), URLS))).isTrue();
     Seeds.forEach(
         SEEDS,
         random -> {

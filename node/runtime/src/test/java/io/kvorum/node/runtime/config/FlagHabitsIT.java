@@ -56,8 +56,7 @@ final class FlagHabitsIT {
               "mixes http and https",
               "URL must have only a scheme, a host and a port",
               "URL port must be a number",
-              "invalid value \"\" for --initial-advertise-peer-urls",
-              "v2 and v3 keys are separate"));
+              "invalid value \"\" for --initial-advertise-peer-urls"));
 
   private static final Map<String, String> WORKING =
       Map.of(
@@ -166,7 +165,7 @@ final class FlagHabitsIT {
     return text.append(clients).append(peers).toString();
   }
 
-  /// Returns etcd's log if it reports readiness, and nothing if it exits.
+  /// Returns etcd's log if it reports readiness, and nothing if it fails.
   private static Optional<String> startEtcd(Input input, Path home) throws IOException {
     String place = home.resolve("notify").toString();
     Program.Launch launch =
@@ -189,7 +188,8 @@ final class FlagHabitsIT {
             if (systemd.recvFromDomainSocket(message, 0, message.capacity()) != null) {
               ready.set(true);
             }
-            return ready.get() || !etcd.isAlive();
+            // With a tiny request limit, etcd tries to publish itself forever.
+            return ready.get() || !etcd.isAlive() || etcd.errors().contains("request is too large");
           });
       etcd.kill();
       return ready.get() ? Optional.of(etcd.errors() + etcd.output()) : Optional.empty();
@@ -237,7 +237,7 @@ final class FlagHabitsIT {
     effects.put("listen-metrics-urls", config.listen().metricsUrls());
     effects.put("initial-corrupt-check", config.comparisons().beforeServing());
     if (config.limits().quotaBytes() != 0) {
-      effects.put("quota-size-bytes", config.limits().quotaBytes());
+      effects.put("quota-backend-bytes", config.limits().quotaBytes());
     }
     if (config.limits().retention() instanceof Retention.Period(Duration period)) {
       effects.put("auto-compaction-retention", period);

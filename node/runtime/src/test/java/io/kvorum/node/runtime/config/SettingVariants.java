@@ -79,23 +79,18 @@ final class SettingVariants {
           Map.entry("logger", List.of("", "capnslog")),
           Map.entry("log-level", List.of("", "INFO", "warn", "warning")),
           Map.entry("log-outputs", List.of("", "stdout", "stderr,stderr", "stderr,", "a.log")),
-          Map.entry("log-package-levels", List.of("", "etcdserver=WARNING,security=DEBUG")),
-          Map.entry("proxy", List.of("", "off", "on", "readonly")),
-          Map.entry("experimental-enable-v2v3", List.of("", "/v2")),
-          Map.entry("experimental-backend-bbolt-freelist-type", List.of("", "array", "hashmap")));
+          Map.entry("backend-bbolt-freelist-type", List.of("", "array", "map")));
 
   /// Settings that only matter together. A name without a value removes that setting.
   private static final List<String> COMBINATIONS =
       List.of(
           "advertise-client-urls",
-          "advertise-client-urls proxy=on",
           "auto-compaction-mode=revision auto-compaction-retention=5m",
           "auto-compaction-mode=revision auto-compaction-retention=1000",
           "cert-file=missing.pem key-file=missing.pem",
           "peer-cert-file=missing.pem peer-key-file=missing.pem",
           "auto-tls=true listen-client-urls=https://127.0.0.1:0",
-          "peer-auto-tls=true listen-peer-urls=http://127.0.0.1:0,https://127.0.0.2:0",
-          "log-output=stderr log-outputs=stderr");
+          "peer-auto-tls=true listen-peer-urls=http://127.0.0.1:0,https://127.0.0.2:0");
 
   /// Kubernetes sets the first ones for a Service named `etcd` or `etcd-peer`. Images and
   /// deployment scripts set the others.

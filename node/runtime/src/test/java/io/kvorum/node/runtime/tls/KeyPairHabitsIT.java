@@ -169,7 +169,6 @@ final class KeyPairHabitsIT {
     return Program.command("etcdctl", "put", "a", "b", "--endpoints=https://" + address + ":2379")
         .patient()
         .with("--cert=pair.crt", "--key=pair.key", "--cacert=ca.crt")
-        .environment("ETCDCTL_API", "3")
         .in(folder);
   }
 

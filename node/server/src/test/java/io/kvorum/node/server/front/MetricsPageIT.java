@@ -110,7 +110,6 @@ final class MetricsPageIT {
       Http.get(front.url("http") + "/livez");
       Program.command("etcdctl", "--endpoints=" + front.url("http"), "get", "a")
           .patient()
-          .environment("ETCDCTL_API", "3")
           .run(Duration.ofMinutes(2));
       Map<String, Metric> ours = metrics(Http.get(url).body());
       rows.forEach((name, row) -> {
@@ -129,7 +128,7 @@ final class MetricsPageIT {
   }
 
   @Test
-  void theTable_knowsEveryMetricOfTheMachinesEtcd() throws IOException {
+  void theTable_knowsEveryMetricOfEtcd() throws IOException {
     Map<String, Row> rows = rows();
     try (var etcd = new EtcdServer(folder, "--metrics=extensive")) {
       String page = Http.get("http://" + etcd.endpoint() + "/metrics").body();
@@ -155,7 +154,7 @@ final class MetricsPageIT {
         var words =
             new java.util.ArrayList<>(List.of("etcdctl", "--endpoints=" + front.url("http")));
         words.addAll(List.of(command.split(" ", -1)));
-        Program.command(words).patient().environment("ETCDCTL_API", "3").run(Duration.ofMinutes(2));
+        Program.command(words).patient().run(Duration.ofMinutes(2));
       }
       Http.get(front.url("http") + "/health");
       Http.get(front.url("http") + "/livez");
@@ -184,7 +183,7 @@ final class MetricsPageIT {
               "etcd_network_peer_round_trip_time_seconds_bucket{To=\"b2\",le=\"0.0002\"} 1\n",
               "etcd_network_peer_round_trip_time_seconds_bucket{To=\"b2\",le=\"+Inf\"} 2\n",
               "etcd_network_peer_round_trip_time_seconds_sum{To=\"b2\"} 9.00015\n",
-              "etcd_server_client_requests_total{client_api_version=\"3.4\",type=\"unary\"} 2\n",
+              "etcd_server_client_requests_total{client_api_version=\"3.6\",type=\"unary\"} 2\n",
               "etcd_debugging_mvcc_keys_total 5\n",
               "etcd_server_version{server_version=\"3.6.")
           .doesNotContain("process_open_fds 0\n", "process_resident_memory_bytes 0\n");

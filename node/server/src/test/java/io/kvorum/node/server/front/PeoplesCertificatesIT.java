@@ -80,7 +80,6 @@ final class PeoplesCertificatesIT {
           Program.command("etcdctl", "put", "a", "b")
               .patient()
               .with("--endpoints=" + front.url("https"), "--cacert=" + certificates.file("ca.crt"))
-              .environment("ETCDCTL_API", "3")
               .run(BOUND);
       assertThat(result.output())
           .as("%s with the usage '%s' and %s behind it: %s", key, usage, behind, result.errors())

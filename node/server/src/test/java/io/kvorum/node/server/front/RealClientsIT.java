@@ -446,8 +446,7 @@ final class RealClientsIT {
   private static String etcdctl(FrontFixture front, String scheme, String... arguments) {
     var command = new ArrayList<>(List.of("etcdctl", "--endpoints=" + front.url(scheme)));
     command.addAll(List.of(arguments));
-    Program.Result result =
-        Program.command(command).patient().environment("ETCDCTL_API", "3").run(BOUND);
+    Program.Result result = Program.command(command).patient().run(BOUND);
     return result.output() + result.errors();
   }
 

@@ -1,10 +1,3 @@
-// Command goclient lets the Java suite call a cluster through etcd's official Go client.
-//
-// It serves a few of etcd's calls at the address in its first argument, and makes each call once
-// on one client with default settings. Whatever is sent twice, that client has repeated.
-//
-// The second argument holds the endpoints, separated by commas. Each line on standard input
-// replaces them. The program ends with its input.
 package main
 
 import (
@@ -24,7 +17,14 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-func main() {
+// runClient lets the Java suite call a cluster through etcd's official Go client.
+//
+// It serves a few of etcd's calls at the address in its first argument, and makes each call once
+// on one client with default settings. Whatever is sent twice, that client has repeated.
+//
+// The second argument holds the endpoints, separated by commas. Each line on standard input
+// replaces them. The program ends with its input.
+func runClient() {
 	if len(os.Args) != 3 {
 		log.Fatal("usage: goclient ADDRESS ENDPOINTS")
 	}

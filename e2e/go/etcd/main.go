@@ -1,0 +1,41 @@
+// Command etcd is the reference of Kvorum's tests: etcd's server, tools and client, from etcd's libraries.
+//
+// The name under which it is called selects the program. One binary is linked once, which saves build time.
+package main
+
+import (
+	"log"
+	"os"
+	"path/filepath"
+
+	"go.etcd.io/etcd/etcdctl/v3/ctlv3"
+	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
+	"go.etcd.io/etcd/server/v3/etcdmain"
+
+	"github.com/spf13/cobra"
+)
+
+func main() {
+	switch name := filepath.Base(os.Args[0]); name {
+	case "etcd":
+		etcdmain.Main(os.Args)
+	case "etcdctl":
+		ctlv3.MustStart()
+	case "etcdutl":
+		runEtcdutl()
+	case "goclient":
+		runClient()
+	default:
+		log.Fatalf("call this program as etcd, etcdctl, etcdutl or goclient, not as %s", name)
+	}
+}
+
+// runEtcdutl offers the commands that the tests use. The library has no root command.
+func runEtcdutl() {
+	tool := cobra.Command{Use: "etcdutl"}
+	tool.PersistentFlags().StringVarP(&etcdutl.OutputFormat, "write-out", "w", "simple", "output format")
+	tool.AddCommand(etcdutl.NewSnapshotCommand(), etcdutl.NewHashKVCommand())
+	if tool.Execute() != nil {
+		os.Exit(1)
+	}
+}
