@@ -1,4 +1,5 @@
-/// Runs generated operation sequences on etcd and on Kvorum, and compares the responses.
+/// Runs generated operation sequences on etcd and on Kvorum, and compares the responses. Also runs
+/// the storage tests of Kubernetes.
 @NullMarked
 package io.kvorum.suite.conformance;
 
