@@ -193,9 +193,11 @@ public final class RunningMember implements Member {
       if (!leadership.leader().equals(leader)) {
         logLeaderChange(leadership.leader(), leadership.term());
         leader = leadership.leader();
+        if (!leader.isNone()) {
+          parts.backend.counters().leaderChanges.increment();
+        }
       }
       if (leads && leading != leadership.term()) {
-        parts.backend.counters().leaderChanges.increment();
         leading = leadership.term();
         LOG.info("{} became leader at term {}", self, leading);
         parts.lessor.lead(leadership.term(), System.nanoTime());
