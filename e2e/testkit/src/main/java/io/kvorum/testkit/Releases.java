@@ -9,6 +9,12 @@ import java.util.stream.Stream;
 /// The test input that each release leaves for later versions, in `e2e/releases`.
 public final class Releases {
 
+  /// The JVM option that makes a member act as a later release, which supports [#NEXT_LEVEL].
+  public static final String NEXT_LEVEL_OPTION = "-Dkvorum.unsafe-test-feature-level=true";
+
+  /// One more than the highest feature level of this version.
+  public static final int NEXT_LEVEL = 2;
+
   private Releases() {}
 
   /// The folder of each release.

@@ -1,5 +1,9 @@
 package io.kvorum.suite.kubernetes;
 
+import static io.kvorum.testkit.Releases.NEXT_LEVEL;
+import static io.kvorum.testkit.Releases.NEXT_LEVEL_OPTION;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -11,13 +15,25 @@ import org.junit.jupiter.api.extension.ExtendWith;
 final class FeatureLevelIT {
 
   private static final String NAME = "held";
-  private static final int HELD = 1;
+  private static final int CAP = NEXT_LEVEL - 1;
+  private static final String SPEC =
+      """
+      replicas: 1, config: {maxFeatureLevel: %d}, podTemplate: {spec: {containers: \
+      [{name: store, env: [{name: JAVA_TOOL_OPTIONS, value: '%s'}]}]}}\
+      """
+          .formatted(CAP, NEXT_LEVEL_OPTION);
 
   @Test
-  void heldLevel_isInTheStatus(Kubernetes kubernetes) {
+  void level_risesOnlyWhenTheCapIsRemoved(Kubernetes kubernetes) {
     try {
-      kubernetes.applyCluster(NAME, "replicas: 1, config: {maxFeatureLevel: %d}".formatted(HELD));
-      Kubernetes.await("the level is held", TrialCluster.SETTLES, () -> level(kubernetes) == HELD);
+      kubernetes.applyCluster(NAME, SPEC);
+      kubernetes.awaitSettled(NAME, 1, TrialCluster.SETTLES);
+      Kubernetes.await("the status has a level", TrialCluster.SETTLES, () -> level(kubernetes) > 0);
+      assertThat(level(kubernetes)).as("the capped level").isEqualTo(CAP);
+
+      kubernetes.patch(NAME, "{\"config\":{\"maxFeatureLevel\":null}}");
+      Kubernetes.await(
+          "the level rises", TrialCluster.SETTLES, () -> level(kubernetes) == NEXT_LEVEL);
     } finally {
       kubernetes.kubectl("delete", "kvc", NAME, "--ignore-not-found");
     }

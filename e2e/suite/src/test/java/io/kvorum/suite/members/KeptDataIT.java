@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,11 +35,19 @@ final class KeptDataIT {
   private static final Pattern REVISION = Pattern.compile("(?m)^revision (\\d+):");
   private static final Duration BOUND = Duration.ofMinutes(2);
 
+  /// The SHA-256 of each release's data. Data that the current member wrote would always open.
+  private static final Map<String, String> CHECKSUMS =
+      Map.of("0.1.0", "0b9e4a847cf1da34a7ffe119ab3c1e05959bfb8e9ba610d664d38a45be46d084");
+
   @TempDir private Path folder;
 
   @ParameterizedTest
   @MethodSource("io.kvorum.testkit.Releases#kept")
   void dataOfARelease_opensWithItsContents(Path release) throws Exception {
+    byte[] data = Files.readAllBytes(release.resolve(DATA));
+    assertThat(HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(data)))
+        .as("checksum of %s: do not regenerate it, make the member read it", release.resolve(DATA))
+        .isEqualTo(CHECKSUMS.get(release.getFileName().toString()));
     assertOpens(release);
   }
 

@@ -1,5 +1,7 @@
 package io.kvorum.suite.members;
 
+import static io.kvorum.testkit.Releases.NEXT_LEVEL;
+import static io.kvorum.testkit.Releases.NEXT_LEVEL_OPTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.history.StoreClient;
@@ -19,15 +21,12 @@ import org.junit.jupiter.api.io.TempDir;
 /// An upgrade and a rollback under load. Old and new members serve together, the feature level
 /// rises last, and clients lose nothing that was acknowledged.
 ///
-/// `-Dsuite.old=FILE` names the `kvorum` program of an older release. Without it the old members
-/// are the current program: that tests the steps, but no old code.
+/// The new members are the current program with one more feature level. `-Dsuite.old=FILE` names
+/// the `kvorum` program of an older release. Without it the old members are the current program.
 @Tag("store")
 final class UpgradeIT {
 
   private static final @Nullable String OLD_PROGRAM = System.getProperty("suite.old");
-
-  /// The highest feature level of the current program.
-  private static final int NEWEST_LEVEL = 1;
 
   private static final int EXIT_TOO_OLD = 68;
   private static final int CLIENTS = 4;
@@ -56,11 +55,9 @@ final class UpgradeIT {
       } finally {
         load.stop();
       }
-      if (oldLevel < NEWEST_LEVEL) {
-        assertOldProgramStops(cluster);
-      }
+      assertOldProgramStops(cluster);
       assertThat(load.violations(endpoints)).as(load.summary()).isEmpty();
-      System.out.printf("feature level %d to %d: %s%n", oldLevel, NEWEST_LEVEL, load.summary());
+      System.out.printf("feature level %d to %d: %s%n", oldLevel, NEXT_LEVEL, load.summary());
     }
   }
 
@@ -72,6 +69,7 @@ final class UpgradeIT {
       List<MemberProcess> two = cluster.members().subList(0, 2);
       upgrade(two.getFirst());
       int oldLevel = level(two.getFirst());
+      assertThat(oldLevel).as("feature level with one new member").isLessThan(NEXT_LEVEL);
       upgrade(two.getLast());
       assertLevel(two, oldLevel);
       two.forEach(this::takeBack);
@@ -91,9 +89,7 @@ final class UpgradeIT {
       upgrade(cluster.member(2));
       for (MemberProcess member : cluster.members()) {
         Await.until(
-            member.name() + " has level " + NEWEST_LEVEL,
-            BOUND,
-            () -> level(member) == NEWEST_LEVEL);
+            member.name() + " has level " + NEXT_LEVEL, BOUND, () -> level(member) == NEXT_LEVEL);
       }
       awaitWrites();
     }
@@ -101,7 +97,7 @@ final class UpgradeIT {
     private void upgrade(MemberProcess member, String... flags) {
       member.program().terminate();
       assertThat(member.program().awaitExit(BOUND)).isZero();
-      member.start(cluster.initialCluster(), "new", flags);
+      member.start(withFlags(next(), cluster, member).with(flags));
       member.awaitHealthy();
       awaitWrites();
     }
@@ -129,13 +125,17 @@ final class UpgradeIT {
     member.start(withFlags(old(), cluster, member));
 
     assertThat(member.program().awaitExit(BOUND)).isEqualTo(EXIT_TOO_OLD);
-    assertThat(member.program().errors()).contains("the cluster has feature level " + NEWEST_LEVEL);
-    member.start(cluster.initialCluster(), "new");
+    assertThat(member.program().errors()).contains("the cluster has feature level " + NEXT_LEVEL);
+    member.start(withFlags(next(), cluster, member));
     member.awaitHealthy();
   }
 
   private static Program.Launch old() {
     return OLD_PROGRAM == null ? Program.kvorum("node") : Program.command(OLD_PROGRAM, "node");
+  }
+
+  private static Program.Launch next() {
+    return Program.kvorum("node").environment("JAVA_TOOL_OPTIONS", NEXT_LEVEL_OPTION);
   }
 
   private static Program.Launch withFlags(

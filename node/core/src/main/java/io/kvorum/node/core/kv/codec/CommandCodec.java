@@ -32,7 +32,11 @@ import org.jspecify.annotations.Nullable;
 public final class CommandCodec {
 
   /// The newest format that can be read.
-  public static final int FORMAT_VERSION = 1;
+  ///
+  /// Tests of upgrades need a later version. The system property makes this program one: it adds a
+  /// level that has no commands. No flag sets it, and this version cannot open the data without it.
+  public static final int FORMAT_VERSION =
+      1 + (Boolean.getBoolean("kvorum.unsafe-test-feature-level") ? 1 : 0);
 
   /// The format of records and of the commands of the first release. A command that is added later
   /// is written in the format of its feature level, and the others stay in this one.
