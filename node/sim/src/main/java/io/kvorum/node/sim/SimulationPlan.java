@@ -32,16 +32,15 @@ record SimulationPlan(
   }
 
   /// The seed's plan for members that take no shortcuts.
-  static SimulationPlan withoutShortcuts(long seed) {
+  private static SimulationPlan withoutShortcuts(long seed) {
     SimulationPlan plan = withoutLeases(seed);
     RandomGenerator random = new Randomness(seed).stream(Randomness.Purpose.LEASES, 0);
     SimulationPlan leased = random.nextBoolean() ? plan.withLeases(random) : plan;
-    // The seeds that tests keep for what they once found are not among these.
     return Math.floorMod(seed, 4) == 2 ? ArchiveSteps.addTo(leased, random) : leased;
   }
 
   /// The seed's plan without the checked leases.
-  static SimulationPlan withoutLeases(long seed) {
+  private static SimulationPlan withoutLeases(long seed) {
     RandomGenerator random = new Randomness(seed).stream(Randomness.Purpose.PLAN, 0);
     FaultProfile faultProfile = FaultProfile.draw(random);
     List<PlanStep> steps = new Drawing(random, faultProfile).steps();

@@ -1,45 +1,57 @@
 package io.kvorum.node.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
-import java.util.Map;
-import java.util.OptionalInt;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
-/// The checks bite: each mistake planted in the driver is found within a bounded number of seeds.
+/// The checks find each bug that is planted in the simulated drivers.
 class PlantedBugTest {
-  /// Twice what most take that hide well. A lost quorum is rarer: about one seed in a thousand.
-  private static final int SEEDS = 400;
-
-  /// Where the search begins for those that hide well.
-  private static final Map<PlantedBug, Integer> LAST_FOUND_BY =
-      Map.of(
-          PlantedBug.FORGETS_VOTE,
-          189,
-          PlantedBug.RENEWS_LEASES_WITHOUT_LEADING,
-          39,
-          PlantedBug.LEAVES_SNAPSHOT_VOLATILE,
-          14,
-          PlantedBug.LOSES_KEYS_WITH_DAMAGED_LOG,
-          2730);
 
   @ParameterizedTest
   @EnumSource(mode = Mode.EXCLUDE, names = "NONE")
   void bug_isFound(PlantedBug bug) {
-    assertThat(failingSeed(bug)).as("seed that finds %s", bug).isPresent();
+    SimulationPlan plan = SimulationPlan.of(seedThatFinds(bug));
+
+    Simulation.run(plan, PlantedBug.NONE);
+
+    assertThat(catchThrowable(() -> Simulation.run(plan, bug)))
+        .as(drifted(bug))
+        .isInstanceOf(PropertyViolation.class);
   }
 
-  private static OptionalInt failingSeed(PlantedBug bug) {
-    for (int i = 0; i < SEEDS; i++) {
-      int seed = LAST_FOUND_BY.getOrDefault(bug, 1) + i;
-      try {
-        Simulation.run(SimulationPlan.of(seed), bug);
-      } catch (PropertyViolation found) {
-        return OptionalInt.of(seed);
-      }
-    }
-    return OptionalInt.empty();
+  /// A change of the member or the simulator can give a seed another run.
+  static String drifted(PlantedBug bug) {
+    return """
+    seed %d must find %s. Get a new one for PlantedBugTest with \
+    `./kvorum sim --bug %s --from 1`. If there is none, a check is broken\
+    """
+        .formatted(seedThatFinds(bug), bug, bug);
+  }
+
+  static long seedThatFinds(PlantedBug bug) {
+    return switch (bug) {
+      case NONE -> throw new IllegalArgumentException("no seed may fail without a bug");
+      case ACKNOWLEDGES_BEFORE_SYNC -> 4;
+      case FORGETS_VOTE -> 423;
+      case ACKNOWLEDGES_UNCOMMITTED -> 2;
+      case APPLIED_INDEX_AHEAD_OF_DATA -> 1;
+      case READS_WITHOUT_ROUND -> 16;
+      case READS_BEFORE_APPLIED -> 1;
+      case CUTS_LOG_AHEAD_OF_STATE -> 4;
+      case LEAVES_SNAPSHOT_VOLATILE -> 14;
+      case INSTALLS_WITHOUT_MARK -> 1;
+      case FOLLOWERS_SKIP_MEMBERSHIP -> 1;
+      case REPEATS_COMMANDS_OF_UNKNOWN_FATE -> 10;
+      case LOSES_LEASE_CHECKPOINT -> 13;
+      case RENEWS_LEASES_WITHOUT_LEADING -> 39;
+      case WATCH_GAP_AT_RESTORE -> 1;
+      case OVERTAKES_APPLY_THREAD -> 1;
+      case ANSWERS_BEFORE_PUBLISHING -> 1;
+      case TELLS_ALL_OF_HELD_COMMIT -> 1;
+      case LOSES_KEYS_WITH_DAMAGED_LOG -> 2876;
+    };
   }
 }

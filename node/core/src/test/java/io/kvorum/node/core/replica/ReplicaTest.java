@@ -13,6 +13,7 @@ import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.LogView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
+import io.kvorum.node.core.raft.MembershipChange;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.raft.Raft;
 import io.kvorum.node.core.raft.RaftConfig;
@@ -34,6 +35,8 @@ final class ReplicaTest {
   private static final long MAX_PENDING_BYTES = 10_000;
   private static final MemberId OTHER = new MemberId(2);
   private static final MemberId THIRD = new MemberId(3);
+  private static final MembershipRequest ADD_LEARNER =
+      new MembershipRequest.Add(OTHER, List.of("http://m2"), true);
 
   private final Map<String, Answer> answers = new LinkedHashMap<>();
   private final RequestIds ids = new RequestIds(100);
@@ -336,6 +339,49 @@ final class ReplicaTest {
     assertThat(kept.log.subList(before, kept.log.size()))
         .extracting(entry -> CommandCodec.decode(entry.data()))
         .containsExactly(new Command.ClusterVersion("9." + term));
+  }
+
+  /// A learner may apply and acknowledge a write before its leader does.
+  @Test
+  void leaderWithALearner_doesNotReadAlone() {
+    var kept = new Kept();
+    Replica replica = replica(kept, 1);
+    run(replica, kept);
+    replica.applied(kept.lastIndex());
+    assertThat(replica.readsAlone()).isTrue();
+
+    replica.applied(commit(replica, kept, ADD_LEARNER));
+
+    assertThat(replica.readsAlone()).as("reads alone beside a learner").isFalse();
+  }
+
+  /// The removed member may have applied and acknowledged a write that follows its removal.
+  @Test
+  void lastMember_readsAlone_onceItHasAppliedWhatTheRemovedOneKnew() {
+    var kept = new Kept();
+    Replica replica = replica(kept, 1);
+    run(replica, kept);
+    replica.applied(kept.lastIndex());
+    replica.applied(commit(replica, kept, ADD_LEARNER));
+    AppliedReport removal = commit(replica, kept, new MembershipRequest.Remove(OTHER));
+    propose(replica, "put", 1, 0);
+    run(replica, kept);
+
+    replica.applied(removal);
+    assertThat(replica.readsAlone()).as("reads alone before the put is applied").isFalse();
+
+    replica.applied(kept.lastIndex());
+    assertThat(replica.readsAlone()).isTrue();
+  }
+
+  /// Commits a change on the only voter. Returns what the apply stage will report.
+  private AppliedReport commit(Replica replica, Kept kept, MembershipRequest request) {
+    replica.accept(new Request.ChangeMembership(ids.next(), request, new Named("change")));
+    run(replica, kept);
+    Entry entry = kept.log.getLast();
+    var accepted = (Cluster.Change.Accepted) replica.cluster().apply(request, 1);
+    return new AppliedReport(
+        entry.index(), List.of(MembershipChange.decode(entry.data())), accepted.after(), 1);
   }
 
   /// A client may ask for the cluster's version as soon as it is let in.
