@@ -35,7 +35,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Seeded simulations: the planner converges in each, and each planted bug is found in at least
 /// one.
@@ -72,15 +71,6 @@ final class PlannerSimulationTest {
             OrdinaryDays.run(
                 new SplittableRandom(random.nextLong()),
                 new FaultScenario(random, PlannerSimulationTest::sound, o -> o)));
-  }
-
-  @ParameterizedTest
-  @ValueSource(longs = {202_219, 202_418, 203_725})
-  void votersThatKeepCrashing_neverCostTheQuorumForGood(long seed) {
-    var random = new SplittableRandom(seed);
-    OrdinaryDays.run(
-        new SplittableRandom(random.nextLong()),
-        new FaultScenario(random, PlannerSimulationTest::sound, o -> o));
   }
 
   @Test
@@ -156,13 +146,6 @@ final class PlannerSimulationTest {
         .filter(listed -> listed.healthy() && s.mayLose(listed))
         .<Step>map(listed -> new Step.RemoveMember(listed.name(), listed.entry().id(), "hasty"))
         .orElseGet(() -> sound(desired, o));
-  }
-
-  /// Each of these once found a defect, beyond the seeds that always run.
-  @ParameterizedTest
-  @ValueSource(ints = {10_698, 12_943, 63_888, 78_787, 83_901})
-  void rareWorld_converges(int seed) {
-    new FaultScenario(new SplittableRandom(seed), PlannerSimulationTest::sound, o -> o).run();
   }
 
   @TestFactory

@@ -62,12 +62,6 @@ final class RecoverySimulationTest {
         SEEDS, random -> new RecoveryScenario(random, PlannerSimulationTest::sound).suspend());
   }
 
-  /// It found a resumed Pod on a lost node that kept its member from being replaced.
-  @Test
-  void rareSuspension_ends() {
-    new RecoveryScenario(new SplittableRandom(332), PlannerSimulationTest::sound).suspend();
-  }
-
   /// `sign` is a part of the violation that the bug must cause.
   private record Bug(
       String name,

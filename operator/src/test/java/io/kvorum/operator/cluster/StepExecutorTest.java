@@ -150,6 +150,20 @@ public final class StepExecutorTest {
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 
+  /// The member may be gone by now, and its empty volume would later be offered for adoption.
+  @Test
+  void volumePlannedFromAnOldState_isNotCreated() {
+    server
+        .expect()
+        .get()
+        .withPath("/apis/kvorum.io/v1beta1/namespaces/default/storestates/demo")
+        .andReturn(200, Demo.state(ClusterRecord.NONE.formed("c1")))
+        .always();
+
+    assertThat(perform(new Step.CreateVolume("demo-2", 100, Scheme.HTTP, "it is new")))
+        .isEqualTo(new StepOutcome.NotMade("the StoreState changed in the meantime"));
+  }
+
   @Test
   void memberWhoseRecordIsGone_isNotAnnounced() {
     assertThat(perform(new Step.AddLearner("demo-2", "http://demo-2:2380", "2 are wanted")))
