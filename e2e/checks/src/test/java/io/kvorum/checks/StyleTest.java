@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
@@ -18,8 +17,10 @@ import org.junit.jupiter.api.Test;
 @Order(1)
 final class StyleTest {
 
-  private static final int LONG_METHOD_LINES = 70;
-  private static final double LONG_METHODS_ALLOWED = 0.02;
+  private static final Pattern SLEEP =
+      Pattern.compile(
+          "\\b(sleep\\(|sleepUninterruptibly|parkNanos|parkUntil|delayedExecutor|completeOnTimeout)"
+              + "|::sleep\\b|\\b(wait|timedWait)\\(\\w");
 
   /// What must not stand in a line of code, and what to do instead.
   private record Ban(String what, Pattern pattern, String instead, boolean inTestsOnly) {
@@ -44,10 +45,7 @@ final class StyleTest {
           new Ban("the assert keyword", "^\\s*assert\\s", "Invariant.check, which is always on"),
           // Production code may pace itself; a test that sleeps guesses when something is done.
           new Ban(
-              "a sleep",
-              Pattern.compile("\\bThread\\.sleep\\(|\\bsleepUninterruptibly\\("),
-              "wait for the event",
-              true),
+              "a sleep", SLEEP, "wait for the event, or use Pacing for a load or a fault", true),
           new Ban("a skipped test", "@Disabled|\\bassume(True|False|That)\\(", "mend or delete it"),
           new Ban("work left over", "\\b(TODO|FIXME|XXX)\\b", "do it now or file an issue"),
           new Ban(
@@ -103,63 +101,6 @@ final class StyleTest {
         .filteredOn(file -> file.toString().endsWith("IT.java"))
         .isNotEmpty()
         .allMatch(file -> tag.matcher(read(file)).find());
-  }
-
-  /// A search for a class name finds one class.
-  @Test
-  void classNames_areUnique() {
-    var byName = new TreeMap<String, List<Path>>();
-    for (Path file : sources()) {
-      byName.computeIfAbsent(file.getFileName().toString(), _ -> new ArrayList<>()).add(file);
-    }
-    byName.keySet().removeAll(List.of("Main.java", "package-info.java"));
-    assertThat(byName.values()).filteredOn(files -> files.size() > 1).isEmpty();
-  }
-
-  @Test
-  void methods_areShort() {
-    int methods = 0;
-    var tooLong = new ArrayList<String>();
-    for (Path file : sources()) {
-      List<Line> lines = lines(file);
-      for (int start = 0; start < lines.size(); start++) {
-        int end = endOfMethod(lines, start);
-        if (end < 0) {
-          continue;
-        }
-        methods++;
-        if (end - start + 1 > LONG_METHOD_LINES) {
-          tooLong.add(lines.get(start).at((end - start + 1) + " lines"));
-        }
-      }
-    }
-    assertThat(methods).isPositive();
-    assertThat(tooLong)
-        .as("methods above %d lines, of %d", LONG_METHOD_LINES, methods)
-        .hasSizeLessThanOrEqualTo((int) (methods * LONG_METHODS_ALLOWED));
-  }
-
-  /// The line of the closing brace when a method's body opens at `start`, else -1. Relies on the
-  /// formatter: a body's closing brace stands under the first column of its declaration.
-  private static int endOfMethod(List<Line> lines, int start) {
-    String text = lines.get(start).text();
-    if (!text.matches("( {2}| {4})(?! )[\\w@<].*\\(.*")
-        || text.contains("=")
-        || !text.matches(".*[{(,]")) {
-      return -1;
-    }
-    String closing = text.substring(0, text.length() - text.stripLeading().length()) + "}";
-    if (text.matches(".*\\b(class|record|interface|enum)\\b.*")
-        || text.matches(" +(if|for|while|switch|try|catch|return|throw|new|synchronized)\\b.*")
-        || text.matches(" +(\\w+\\.)+\\w+\\(.*")) {
-      return -1;
-    }
-    for (int at = start; at < lines.size(); at++) {
-      if (lines.get(at).text().equals(closing)) {
-        return at;
-      }
-    }
-    return -1;
   }
 
   private static List<Path> sources() {

@@ -1,7 +1,8 @@
 package io.kvorum.suite.faults;
 
+import io.kvorum.testkit.Pacing;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /// The state of the link from one member to another. Bytes pass normally, are delayed or throttled,
 /// or are held until the link recovers, as TCP does during packet loss.
@@ -48,7 +49,7 @@ final class LinkCondition {
       nanos += TimeUnit.SECONDS.toNanos(bytes) / rate;
     }
     if (nanos > 0) {
-      LockSupport.parkNanos(nanos);
+      Pacing.pause(Duration.ofNanos(nanos));
     }
     synchronized (this) {
       while (held) {

@@ -7,6 +7,7 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Pacing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,7 +17,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /// Writers that share one stock client and put fresh keys, each key once. So a key at version 2 was
 /// written twice by one call.
@@ -84,7 +84,7 @@ public final class FreshKeyWriters implements AutoCloseable {
       } catch (StatusRuntimeException e) {
         failed.put(key, e.getStatus());
       }
-      LockSupport.parkNanos(pause.toNanos());
+      Pacing.pause(pause);
     }
   }
 

@@ -1,10 +1,11 @@
 package io.kvorum.suite.history;
 
 import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.testkit.Pacing;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,7 @@ final class ResumingWatcher {
   private static final long SILENCE_MILLIS = 3_000;
   private static final long POLL_MILLIS = 100;
   private static final int RESPONSES_PER_PROGRESS_REQUEST = 8;
-  private static final long PAUSE_AFTER_FAILURE_NANOS = 50_000_000;
+  private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(50);
 
   private final String name;
   private final Span span;
@@ -72,7 +73,7 @@ final class ResumingWatcher {
         Thread.currentThread().interrupt();
         return;
       }
-      LockSupport.parkNanos(PAUSE_AFTER_FAILURE_NANOS);
+      Pacing.pause(PAUSE_AFTER_FAILURE);
     }
   }
 

@@ -2,12 +2,12 @@ package io.kvorum.suite.history;
 
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Pacing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class Workload {
 
   private static final int OPERATIONS_PER_VISIT = 50;
-  private static final long PAUSE_AFTER_FAILURE_NANOS = 150_000_000;
+  private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(150);
   private static final long POLL_MILLIS = 1_000;
   private static final Duration BOUND = Duration.ofMinutes(2);
 
@@ -201,7 +201,7 @@ public final class Workload {
                   }
                 }
                 if (!answered) {
-                  LockSupport.parkNanos(PAUSE_AFTER_FAILURE_NANOS);
+                  Pacing.pause(PAUSE_AFTER_FAILURE);
                 }
               }
             }));
@@ -222,7 +222,7 @@ public final class Workload {
         }
         case RecordedOperation.Seen _, RecordedOperation.Refused _ -> {}
       }
-      LockSupport.parkNanos(pause.toNanos());
+      Pacing.pause(pause);
     }
     visits.incrementAndGet();
     return true;

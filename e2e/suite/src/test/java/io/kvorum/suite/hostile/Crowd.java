@@ -9,6 +9,7 @@ import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.testkit.Pacing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -16,7 +17,6 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 
 /// Connections that all make the same [Demand], and take their responses at the same pace.
@@ -98,7 +98,7 @@ final class Crowd implements AutoCloseable {
     byte[] buffer = new byte[64 << 10];
     while (in.read(buffer) >= 0) {
       if (pace == Pace.SLOW) {
-        LockSupport.parkNanos(SLOW_PAUSE.toNanos());
+        Pacing.pause(SLOW_PAUSE);
       }
     }
   }

@@ -26,6 +26,7 @@ import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Http;
+import io.kvorum.testkit.Pacing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -343,7 +343,7 @@ final class OverloadIT {
         }
         pod.crowds.add(Crowd.any(pod.member.address(), random, polite.oldestRevision));
         crowds++;
-        LockSupport.parkNanos(CROWD_PAUSE.toNanos());
+        Pacing.pause(CROWD_PAUSE);
         mostMegabytes = Math.max(mostMegabytes, MemoryGroup.takenMegabytes(pod.member.program()));
       }
       String last = "seed %d, beside %s".formatted(seed, pod.crowds);
@@ -443,7 +443,7 @@ final class OverloadIT {
           var _ = pod.kv().compact(CompactionRequest.newBuilder().setRevision(before).build());
         }
         before = deleted;
-        LockSupport.parkNanos(CROWD_PAUSE.toNanos());
+        Pacing.pause(CROWD_PAUSE);
       }
       return null;
     }
@@ -454,7 +454,7 @@ final class OverloadIT {
       waits
           .computeIfAbsent(what, _ -> new LongSummaryStatistics())
           .accept(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
-      LockSupport.parkNanos(PAUSE.toNanos());
+      Pacing.pause(PAUSE);
     }
   }
 }

@@ -16,6 +16,7 @@ import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Loopback;
+import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.hostile.HostileClient;
 import io.kvorum.testkit.hostile.Recorder;
@@ -30,7 +31,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -55,7 +55,7 @@ final class SiegeIT {
   /// Calls of the polite client before anybody attacks, to compare its waits with.
   private static final int CALM_ROUNDS = 30;
 
-  private static final long PAUSE_NANOS = 100_000_000;
+  private static final Duration PAUSE = Duration.ofMillis(100);
   private static final Duration BOUND = Duration.ofMinutes(3);
 
   /// What the good clients of the recordings do.
@@ -221,7 +221,7 @@ final class SiegeIT {
           longestNanos =
               Math.max(longestNanos, putAndRead(members.get(next), clients.get(next), served));
           most = Math.max(most, residentMegabytes(members));
-          LockSupport.parkNanos(PAUSE_NANOS);
+          Pacing.pause(PAUSE);
         } while (attacker.isAlive());
         assertThat(attacker.awaitExit(BOUND)).as(attacker.errors()).isZero();
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began);

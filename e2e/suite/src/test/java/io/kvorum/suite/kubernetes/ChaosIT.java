@@ -3,6 +3,7 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,7 +11,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -101,7 +101,7 @@ final class ChaosIT {
             () -> {
               try (AutoCloseable _ = begin(fault, kubernetes, member)) {
                 kubernetes.patch("chaos", edit.spec);
-                LockSupport.parkNanos(lasts.toNanos());
+                Pacing.pause(lasts);
                 kubernetes.patch("chaos", Edit.UNDO.spec);
               }
               Kubernetes.await(

@@ -1,6 +1,7 @@
 package io.kvorum.suite.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.testkit.Pacing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
@@ -8,11 +9,10 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 
 /// Deletes the status of all objects of a random kind, at random moments until it is closed.
@@ -35,7 +35,7 @@ final class StatusWiper implements AutoCloseable {
 
   private void run(Kubernetes kubernetes, RandomGenerator random) {
     while (!closed) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(LONGEST_PAUSE_MILLIS)));
+      Pacing.pause(Duration.ofMillis(random.nextInt(LONGEST_PAUSE_MILLIS)));
       wipe(kubernetes, KINDS.get(random.nextInt(KINDS.size())));
       rounds.incrementAndGet();
     }

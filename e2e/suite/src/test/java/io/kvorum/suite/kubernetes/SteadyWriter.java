@@ -4,12 +4,12 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.testkit.Pacing;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /// Writes one new key after another, and remembers which were acknowledged and the longest pause.
@@ -41,8 +41,7 @@ final class SteadyWriter implements AutoCloseable {
         atFence = () -> {};
         once.run();
       }
-      // The pace of an application.
-      LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+      Pacing.pause(Duration.ofMillis(20));
     }
   }
 

@@ -16,13 +16,13 @@ import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Pacing;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 
 /// Fills a store with many keys, and then runs every kind of write until it is stopped.
 final class BusyStore implements AutoCloseable {
@@ -113,7 +113,7 @@ final class BusyStore implements AutoCloseable {
         default -> seldom(turn);
       }
       written.incrementAndGet();
-      LockSupport.parkNanos(PACE.toNanos());
+      Pacing.pause(PACE);
     }
   }
 

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,7 +26,7 @@ final class TlsReloaderIT {
   @TempDir Path folder;
 
   @Test
-  void renewedFiles_areUsed_brokenOnesAreNot() throws Exception {
+  void renewedFiles_areUsed() throws Exception {
     var certificates = new Certificates(folder);
     certificates.issue("server", "DNS:localhost");
     certificates.issue("next", "DNS:localhost");
@@ -34,13 +35,8 @@ final class TlsReloaderIT {
     var first = contexts.context();
     assertThat(contexts.context()).isSameAs(first);
 
-    // The key is the next one's and the certificate not yet: such a pair is passed over.
-    replace("next.key", "server.key");
     var bound = Duration.ofMinutes(2);
-    long looked = System.nanoTime();
-    Await.until("a look at the files", bound, () -> System.nanoTime() - looked > 1_100_000_000L);
-    assertThat(contexts.context()).isSameAs(first);
-
+    replace("next.key", "server.key");
     replace("next.crt", "server.crt");
     Await.until("the renewed context", bound, () -> !contexts.context().equals(first));
 
@@ -48,6 +44,27 @@ final class TlsReloaderIT {
     var second = contexts.context();
     certificates.revoke("lost");
     Await.until("a context behind it", bound, () -> !contexts.context().equals(second));
+  }
+
+  @Test
+  void keyWithoutItsCertificate_isNotUsed() throws Exception {
+    var certificates = new Certificates(folder);
+    certificates.issue("server", "DNS:localhost");
+    certificates.issue("next", "DNS:localhost");
+    var loads = new AtomicInteger();
+    var contexts =
+        TlsReloader.ofContext(
+            List.of(certificates.file("server.key")),
+            () -> {
+              loads.incrementAndGet();
+              return load(certificates).context();
+            });
+    var first = contexts.get();
+
+    replace("next.key", "server.key");
+
+    Await.until("the reload fails and is retried", Duration.ofMinutes(2), () -> loads.get() > 2);
+    assertThat(contexts.get()).isSameAs(first);
   }
 
   /// Opening a pipe without a writer hangs, as a file on a lost network mount does.
