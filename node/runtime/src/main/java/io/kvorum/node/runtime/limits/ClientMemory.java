@@ -33,6 +33,9 @@ public final class ClientMemory {
   /// Work is refused when it has waited this long. kube-apiserver gives its requests as long.
   public static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
+  /// When work has waited this long, stalled connections are closed sooner.
+  private static final Duration URGENT_WAIT = Duration.ofSeconds(15);
+
   /// The heap that a process needs for its own work.
   private static final long OWN_BYTES = 46 << 20;
 
@@ -250,17 +253,17 @@ public final class ClientMemory {
         }
       }
       if (!waiting.isEmpty()) {
-        closeStalled();
+        closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos());
       }
     });
     refused.forEach(Runnable::run);
   }
 
   /// Stalled connections may stay if the largest reservation fits beside them.
-  private void closeStalled() {
+  private void closeStalled(boolean isUrgent) {
     List<ConnectionMemory> stalled =
         connections.stream()
-            .filter(ConnectionMemory::isStalled)
+            .filter(each -> each.isStalled(isUrgent))
             .sorted(Comparator.comparingLong(ConnectionMemory::inTransit).reversed())
             .toList();
     long excess =

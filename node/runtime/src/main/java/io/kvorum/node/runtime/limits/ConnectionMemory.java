@@ -42,12 +42,15 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// for its own delay.
   static final long TICK_MILLIS = 100;
 
-  private static final int PATIENCE_TICKS = 20;
+  /// A client may pause this long, for example for its garbage collector or on a busy machine.
+  private static final int STALL_TICKS = 100;
 
-  /// A client that has moved this much is not deaf. It gets time for a pause of its own.
+  /// The limit once work has waited long. Many stalled clients in a row would otherwise keep it
+  /// waiting until it is rejected.
+  private static final int URGENT_STALL_TICKS = 20;
+
+  /// A client that has moved this much always gets the longer limit.
   private static final long PROVEN_BYTES = 8 << 20;
-
-  private static final int PROVEN_PATIENCE_TICKS = 100;
 
   private static final long RETRY_MILLIS = 10;
   private static final long KEPT_BYTES_PER_MILLI = 64 << 10;
@@ -81,7 +84,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// them.
   private volatile int stalledTicks;
 
-  private volatile int patienceTicks = PATIENCE_TICKS;
+  private volatile int urgentStallTicks = URGENT_STALL_TICKS;
 
   /// Guarded by the account's lock.
   long reserved;
@@ -143,7 +146,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     movedBytes += bytes;
     if (movedInAll < PROVEN_BYTES) {
       movedInAll += bytes;
-      patienceTicks = movedInAll < PROVEN_BYTES ? PATIENCE_TICKS : PROVEN_PATIENCE_TICKS;
+      urgentStallTicks = movedInAll < PROVEN_BYTES ? URGENT_STALL_TICKS : STALL_TICKS;
     }
     if (movedBytes >= (unsent + awaited) / 10) {
       restartStall();
@@ -173,7 +176,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private void followStall() {
     if (!isClientsTurn()) {
       restartStall();
-    } else if (!isTicking && stalledTicks < patienceTicks) {
+    } else if (!isTicking && stalledTicks < STALL_TICKS) {
       isTicking = true;
       var _ = schedule(this::tick, TICK_MILLIS);
     }
@@ -263,15 +266,15 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return reserved + reportedUnsent;
   }
 
-  boolean isStalled() {
-    return stalledTicks >= patienceTicks;
+  boolean isStalled(boolean isUrgent) {
+    return stalledTicks >= (isUrgent ? urgentStallTicks : STALL_TICKS);
   }
 
   /// How much closing this connection would help. What a client is taking leaves by itself.
   double weight() {
     return reportedKept
         - excused.get()
-        + reportedUnsent * Math.max(0.01, 4.0 * stalledTicks / patienceTicks);
+        + reportedUnsent * Math.clamp(4.0 * stalledTicks / urgentStallTicks, 0.01, 4.0);
   }
 
   /// Bypasses the handlers, which would wait for the streams to end.

@@ -173,6 +173,39 @@ final class ClientMemoryTest {
   }
 
   @Test
+  void upload_mayPause_whileOthersWaitBriefly() {
+    var writer = new Client();
+    assertThat(new Upload(writer.connection).mayRead(MEBIBYTE, () -> {}, () -> {})).isTrue();
+    new Client().ask("waiter", CAPACITY);
+
+    pass(Duration.ofSeconds(9));
+    assertThat(writer.channel.isOpen()).isTrue();
+    pass(Duration.ofSeconds(1));
+    assertThat(writer.channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void tricklingUploads_areClosed_beforeOtherWorkIsRejected() {
+    var reading = new ArrayList<Upload>();
+    for (int i = 0; i < 60; i++) {
+      var client = new Client();
+      var upload = new Upload(client.connection);
+      var _ = client.channel.closeFuture().addListener(_ -> upload.release());
+      if (upload.mayRead(MEBIBYTE, () -> reading.add(upload), () -> {})) {
+        reading.add(upload);
+      }
+    }
+    new Client().ask("waiter", CAPACITY);
+
+    while (events.isEmpty()) {
+      List.copyOf(reading).forEach(upload -> upload.arrived(100));
+      pass(Duration.ofMillis(500));
+    }
+
+    assertThat(events).containsExactly("waiter");
+  }
+
+  @Test
   void busyMember_blamesNoClient_andAProvenOneMayPause() {
     Client proven = new Client().send(8 * MEBIBYTE);
     proven.read(Integer.MAX_VALUE);
