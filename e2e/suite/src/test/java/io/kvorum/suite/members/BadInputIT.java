@@ -2,7 +2,6 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -145,15 +144,7 @@ final class BadInputIT {
                   member
                       .flags("--", true, cluster.initialCluster(), "existing")
                       .toArray(String[]::new));
-      // Its peers may be too busy to answer; whoever supervises a member starts it again then.
-      Await.until(
-          "a peer tells about the member",
-          BOUND.multipliedBy(5),
-          () -> {
-            member.start(launch);
-            member.program().awaitExit(BOUND);
-            return !member.program().errors().contains("cannot fetch cluster info");
-          });
+      member.start(launch);
       assertThat(member.program().awaitExit(BOUND)).as(member.program().errors()).isEqualTo(64);
       assertOneLine(member.program().errors(), "has already been bootstrapped in cluster");
     }

@@ -32,7 +32,7 @@ public final class FakeMemberMain {
   public static void main(String[] args) {
     LogProvider.use();
     ClusterProbe silent =
-        (_, _, _) -> new ClusterProbe.Answer.Silent(List.of("nobody asked"), true);
+        (_, _, _) -> new ClusterProbe.Answer.Silent(List.of("nobody asked"), true, false);
     ProcessExit.now(
         new NodeLauncher(FakeMemberMain::start, silent).run(List.of(args), System.getenv()).code());
   }

@@ -7,6 +7,7 @@ import io.kvorum.node.server.peer.ClusterProbe.Answer;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,14 +21,15 @@ import java.util.concurrent.locks.LockSupport;
 ///
 /// A missing answer proves nothing: a slow machine may still know this member. So the inquiry waits
 /// for silent members. The wait is cut short once a peer knows the cluster or a majority is about
-/// to bootstrap it.
+/// to bootstrap it. A joining member cannot start without an answer, so it also waits for as long
+/// as its calls time out and their timeout can still grow.
 final class ClusterInquiry {
   /// The timeouts of the first attempt and, at most, of later ones. They grow, so that a dead
   /// connection is dropped early but a slow machine still gets time. The first attempt also loads
-  /// gRPC and TLS, which takes up to a second.
+  /// gRPC and TLS, which takes about a second of CPU time.
   private static final long FIRST_ATTEMPT_MILLIS = 1_500;
 
-  private static final long LAST_ATTEMPT_MILLIS = 4_000;
+  private static final long LAST_ATTEMPT_MILLIS = 24_000;
 
   private static final Duration PAUSE = Duration.ofMillis(200);
 
@@ -57,7 +59,8 @@ final class ClusterInquiry {
     record Find() implements Purpose {}
   }
 
-  private record Reply(String name, Answer answer) {}
+  /// @param getsMoreTime whether the call timed out, and the next one has a longer timeout
+  private record Reply(String name, Answer answer, boolean getsMoreTime) {}
 
   /// The answers of the other members.
   ///
@@ -91,11 +94,15 @@ final class ClusterInquiry {
     long attemptMillis = FIRST_ATTEMPT_MILLIS;
     while (!over) {
       Answer answer = peers.ask(urls, attemptMillis);
-      replies.add(new Reply(name, answer));
+      boolean getsMoreTime =
+          answer instanceof Answer.Silent silent
+              && silent.timedOut()
+              && attemptMillis < LAST_ATTEMPT_MILLIS;
+      replies.add(new Reply(name, answer, getsMoreTime));
       if (answer instanceof Answer.Known) {
         return;
       }
-      attemptMillis = Math.min(2 * attemptMillis, LAST_ATTEMPT_MILLIS);
+      attemptMillis *= getsMoreTime ? 2 : 1;
       LockSupport.parkNanos(PAUSE.toNanos());
     }
   }
@@ -103,14 +110,18 @@ final class ClusterInquiry {
   private void listen(Timeouts timeouts) throws InterruptedException {
     long begun = System.nanoTime();
     long limit = Long.MAX_VALUE;
+    var slow = new HashMap<String, Boolean>();
     while (!allAnswersAreFinal()) {
       Reply reply = replies.poll(limit - (System.nanoTime() - begun), TimeUnit.NANOSECONDS);
       if (reply == null) {
         return;
       }
       latest.put(reply.name(), reply.answer());
+      slow.put(reply.name(), reply.getsMoreTime());
       if (doOthersAgree()) {
         limit = Math.min(limit, System.nanoTime() - begun + timeouts.objections().toNanos());
+      } else if (purpose instanceof Purpose.Find && slow.containsValue(true)) {
+        limit = Long.MAX_VALUE;
       } else if (latest.size() == others.size()) {
         // Ask every member at least once, however short the timeout is.
         limit = timeouts.silence().toNanos();
@@ -128,7 +139,7 @@ final class ClusterInquiry {
                 switch (answer) {
                   case Answer.Known _ -> true;
                   case Answer.Founding _ -> founds;
-                  case Answer.Silent(_, boolean nobodyListens) -> nobodyListens;
+                  case Answer.Silent(_, boolean nobodyListens, _) -> nobodyListens;
                 });
   }
 
@@ -153,7 +164,7 @@ final class ClusterInquiry {
       switch (answer) {
         case Answer.Known found -> known.add(found);
         case Answer.Founding _ -> attempts.add(name + " is still bootstrapping a cluster");
-        case Answer.Silent(List<String> tried, _) -> attempts.addAll(tried);
+        case Answer.Silent(List<String> tried, _, _) -> attempts.addAll(tried);
       }
     });
     return new Findings(known, attempts, majorityFounds());

@@ -23,7 +23,9 @@ public interface ClusterProbe {
     ///
     /// @param attempts the failed attempts, for the log
     /// @param nobodyListens whether every URL refused the connection
-    record Silent(List<String> attempts, boolean nobodyListens) implements Answer {
+    /// @param timedOut whether a call reached its deadline, so that more time may help
+    record Silent(List<String> attempts, boolean nobodyListens, boolean timedOut)
+        implements Answer {
       public Silent {
         attempts = List.copyOf(attempts);
       }

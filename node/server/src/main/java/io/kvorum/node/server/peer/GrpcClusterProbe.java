@@ -1,6 +1,7 @@
 package io.kvorum.node.server.peer;
 
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
@@ -31,6 +32,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
     try {
       var channels = new PeerChannels(loops, Runnable::run, tls);
       boolean nobodyListens = true;
+      boolean timedOut = false;
       int left = peerUrls.size();
       for (URI url : peerUrls) {
         long share = (deadline - System.nanoTime()) / left--;
@@ -38,13 +40,14 @@ public final class GrpcClusterProbe implements ClusterProbe {
           case Attempt.Answered(Answer answer) -> {
             return answer;
           }
-          case Attempt.Failed(String why, boolean refused) -> {
+          case Attempt.Failed(Status why, boolean refused) -> {
             attempts.add(url + ": " + why);
             nobodyListens &= refused;
+            timedOut |= why.getCode() == Status.Code.DEADLINE_EXCEEDED;
           }
         }
       }
-      return new Answer.Silent(attempts, nobodyListens);
+      return new Answer.Silent(attempts, nobodyListens, timedOut);
     } finally {
       var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
@@ -54,7 +57,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
   private sealed interface Attempt {
     record Answered(Answer answer) implements Attempt {}
 
-    record Failed(String why, boolean refused) implements Attempt {}
+    record Failed(Status why, boolean refused) implements Attempt {}
   }
 
   private static Attempt askOne(PeerChannels channels, URI url, long nanos) {
@@ -70,7 +73,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
       if (founding.isPresent()) {
         return new Attempt.Answered(new Answer.Founding(founding.getAsLong()));
       }
-      return new Attempt.Failed(failed.getStatus().toString(), refused(failed));
+      return new Attempt.Failed(failed.getStatus(), refused(failed));
     } finally {
       close(channel);
     }

@@ -57,7 +57,7 @@ final class BootstrapGoldenTest {
 
     private final Path data;
     private final Path member;
-    private volatile Answer answer = new Answer.Silent(List.of("connection refused"), true);
+    private volatile Answer answer = new Answer.Silent(List.of("connection refused"), true, false);
 
     private volatile Answer second = answer;
 
@@ -169,7 +169,7 @@ final class BootstrapGoldenTest {
 
     private static Answer answer(List<String> args, List<String> lines) {
       if (args.getFirst().equals("silent")) {
-        return new Answer.Silent(List.of("http://127.0.0.1:1 connection refused"), true);
+        return new Answer.Silent(List.of("http://127.0.0.1:1 connection refused"), true, false);
       }
       if (args.getFirst().equals("founding")) {
         return new Answer.Founding(Long.parseUnsignedLong(args.getLast(), 16));

@@ -27,11 +27,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Members that ask each other before they run. Timeouts is a day in all of these: who needed it
-/// would not come to an end.
+/// Members that ask each other before they run. With `ENDLESS`, a test that waits for the timeout
+/// does not end.
 @Timeout(600)
 final class ClusterInquiryTest {
   private static final int PORT = 2380;
@@ -42,13 +43,19 @@ final class ClusterInquiryTest {
       new Answer.Known(
           URI.create("http://b:2380"),
           new DescribedCluster(7, List.of(), List.of(), List.of(), "3.6"));
-  private static final Answer SILENT = new Answer.Silent(List.of("no answer"), false);
+  private static final Answer SILENT = new Answer.Silent(List.of("no answer"), false, true);
 
   private static InitialCluster cluster(String a, String b, String c) {
     return InitialCluster.parse("a=%s,b=%s,c=%s".formatted(a, b, c), "token");
   }
 
   private static Findings inquire(Purpose purpose, Map<String, Answer> answers) {
+    return inquire(purpose, ENDLESS, (host, _) -> answers.getOrDefault(host, SILENT));
+  }
+
+  /// @param answers by host and deadline
+  private static Findings inquire(
+      Purpose purpose, Timeouts timeouts, BiFunction<String, Long, Answer> answers) {
     var peers =
         new Bootstrap.Peers() {
           @Override
@@ -56,12 +63,23 @@ final class ClusterInquiryTest {
 
           @Override
           public Answer ask(List<URI> urls, long deadlineMillis) {
-            return answers.getOrDefault(urls.getFirst().getHost(), SILENT);
+            return answers.apply(urls.getFirst().getHost(), deadlineMillis);
           }
         };
     return new ClusterInquiry(
             peers, cluster("http://a:2380", "http://b:2380", "http://c:2380"), "a", purpose)
-        .make(ENDLESS);
+        .make(timeouts);
+  }
+
+  @Test
+  void joiningMember_givesSlowCallsMoreTime_upToALimit() {
+    var expired = new Timeouts(Duration.ZERO, Duration.ZERO);
+    Findings slow =
+        inquire(new Purpose.Find(), expired, (_, millis) -> millis < 20_000 ? SILENT : KNOWN);
+    Findings hanging = inquire(new Purpose.Find(), expired, (_, _) -> SILENT);
+
+    assertThat(slow.known()).isNotEmpty();
+    assertThat(hanging.known()).isEmpty();
   }
 
   @Test
