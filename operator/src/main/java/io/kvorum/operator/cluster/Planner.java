@@ -64,6 +64,7 @@ public final class Planner {
           CorruptionRules::next,
           SpaceRules::next,
           OperationRules::moveLeader,
+          MembershipRules::pauseMove,
           MembershipRules::removeSurplus,
           MembershipRules::replaceFailed,
           MembershipRules::giveUpMove,

@@ -31,6 +31,24 @@ public final class MembershipRules {
 
   private MembershipRules() {}
 
+  /// Pauses a move while voters are unhealthy but not down, as after one missed call. No [Move] is
+  /// due then, so the later rules would remove the successor as surplus.
+  public static Optional<Step> pauseMove(Situation s) {
+    boolean moves =
+        s.listedMembers().stream().filter(listed -> listed.member() != null).count() > s.size()
+            && s.operation()
+                .filter(o -> o.type() == ChangeType.REPLACE_MEMBER || s.wasReplaced(o.target()))
+                .isPresent()
+            && s.operationIsYoungerThan(LEARNER_START_LIMIT);
+    return moves && s.voters().stream().allMatch(voter -> voter.healthy() || isProbablyUp(s, voter))
+        ? awaitHealthyVoters(s)
+        : Optional.empty();
+  }
+
+  private static boolean isProbablyUp(Situation s, ListedMember voter) {
+    return voter.member() != null && voter.member().record().outage() == null && !due(s, voter);
+  }
+
   /// Removes one voter if there are more than desired.
   public static Optional<Step> removeSurplus(Situation s) {
     List<ListedMember> own = s.ownVoters();

@@ -96,10 +96,13 @@ final class OrdinaryDaysIT {
     }
     List<String> before = kubernetes.members(NAME);
     apply("", "storageClassName: other, size: 100Mi,");
-    Kubernetes.await(
-        "all members have moved",
-        TrialCluster.SETTLES,
-        () -> kubernetes.members(NAME).stream().noneMatch(before::contains));
+    // The members move one after the other, and the timeout is meant for one change.
+    for (int left : List.of(2, 1, 0)) {
+      Kubernetes.await(
+          left + " old members are left",
+          TrialCluster.SETTLES,
+          () -> kubernetes.members(NAME).stream().filter(before::contains).count() <= left);
+    }
     try (var client =
         new StoreClient(kubernetes.awaitEndpoints(NAME, 3).getFirst(), TrialCluster.SETTLES)) {
       assertThat(client.get("kept", false).getCount()).isOne();
