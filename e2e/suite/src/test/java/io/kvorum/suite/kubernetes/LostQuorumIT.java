@@ -106,9 +106,9 @@ final class LostQuorumIT {
 
   /// Suspends a member, and makes writes that it will never have. Returns the last revision.
   private long writeWithout(String suspended, String other) {
-    // The plugin refuses while the status shows another member as busy with the test's data.
-    kubernetes.awaitSettled("lost", 3, BOUND);
-    plugin("suspend", suspended);
+    // The plugin would reject this whenever another member has just missed a call. The operator
+    // waits.
+    kubernetes.patch("lost", "{\"suspendedMembers\":[\"%s\"]}".formatted(suspended));
     trial.awaitReason(CLUSTER, "Suspended");
     Kubernetes.await(
         suspended + " runs without the store",
