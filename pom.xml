@@ -99,11 +99,8 @@
     <test.jvm.compilers>-XX:TieredStopAtLevel=1</test.jvm.compilers>
     <!-- How many of a module's test classes run at a time. -->
     <test.threads>1</test.threads>
-    <!-- The tags of the *IT classes that `mvn verify` runs, as a JUnit tag expression. -->
-    <it.tags>smoke</it.tags>
-    <!-- Whether to leave out the *Test classes. -->
-    <unit.skip>${skipTests}</unit.skip>
-    <skipTests>false</skipTests>
+    <!-- The tests that run, as a JUnit tag expression. docs/develop/testing.md lists the tags. -->
+    <groups>(none() | slow | source | smoke) &amp; !nightly</groups>
     <!-- -Dtest and -Dit.test may name classes of another module. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
@@ -392,7 +389,6 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
-            <skipTests>${unit.skip}</skipTests>
             <argLine>${test.jvm.flags}</argLine>
             <runOrder>alphabetical</runOrder>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -414,7 +410,6 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
-            <groups>${it.tags}</groups>
             <classesDirectory>${project.build.outputDirectory}</classesDirectory>
             <argLine>${test.jvm.flags}</argLine>
             <runOrder>alphabetical</runOrder>
@@ -487,10 +482,15 @@
       <!-- The root's own target folder holds the built programs, which may be running. -->
       <plugin>
         <artifactId>maven-clean-plugin</artifactId>
-        <inherited>false</inherited>
-        <configuration>
-          <skip>true</skip>
-        </configuration>
+        <executions>
+          <execution>
+            <id>default-clean</id>
+            <inherited>false</inherited>
+            <configuration>
+              <skip>true</skip>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
@@ -580,6 +580,27 @@
       </properties>
       <build>
         <plugins>
+          <!-- The compiler would skip what a quick build has compiled, and so would the checks in it. -->
+          <plugin>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>compile-again</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}/maven-status</directory>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>

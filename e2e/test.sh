@@ -1,26 +1,36 @@
-# `./kvorum test`: turns its arguments into one run of Maven, whose exit code decides. Sourced by the launcher.
+# `./kvorum test` and `./kvorum check`: each turns its arguments into one run of Maven, whose exit code decides. Sourced by the launcher.
 
 # shellcheck source=e2e/tools.sh
 . "$root/e2e/tools.sh"
 
-tags='store tools kubernetes packaging'
+shopt -s extglob
+tags='unit store tools kubernetes packaging'
 
 test_usage() {
   cat <<'TEXT'
-Usage: ./kvorum test [--integration [TAG] | --soak] [--kubernetes [FLAGS]] [CLASS ...] [-- MAVEN ARGUMENTS]
+Usage: ./kvorum test [--integration [TAG] | --soak [TAG]] [--kubernetes [FLAGS]] [CLASS ...] [-- MAVEN ARGUMENTS]
 
-Builds with all checks, and runs the tests that start no program and a smoke test with real ones. This is `mvn verify`.
+Builds, and runs the unit tests, a few seeds of each simulation, and two smoke tests with real programs.
 With class names it runs only those, for example `./kvorum test LogCrashTest` or `./kvorum test 'JetcdIT#every*'`.
 
-  --integration [TAG]  run the tests that start programs instead; TAG is store, tools, kubernetes or packaging
-  --soak               run everything with fresh seeds and more data, and add chaos and a siege; this takes hours
+  --integration [TAG]  run the rest of the gate, or one tag of it
+  --soak [TAG]         the same with the nightly tests, fresh seeds and more data; this takes hours
+  --prepare            only download and build the programs that these two need
+
+Tags:
+  unit        the tests that start no program, with ten times the seeds and with the slow cases
+  store       members, proxies and stock clients, compared with etcd
+  tools       ctl, the console and the benchmarks
+  kubernetes  the operator on a local Kubernetes
+  packaging   the Debian package, the images and a release
+  nightly     the long variants, which the gate leaves out
 
 Programs that the tests need, such as etcd and kube-apiserver, are downloaded into ~/.cache/kvorum. Nothing is installed.
 If one cannot be had, its tests are skipped and named at the end; with CI=true they fail instead.
 
 --kubernetes runs the operator's scenarios on the cluster in your kubeconfig instead of the local Kubernetes. It installs the
 operator, starts privileged Pods and drains nodes, so use a disposable cluster. The cluster needs three schedulable nodes, a
-default StorageClass, and access to the images of `./kvorum images`, busybox:1.37 and quay.io/coreos/etcd:v3.4.23.
+default StorageClass, and access to the images of `./kvorum images`, busybox:1.37 and quay.io/coreos/etcd:v3.6.18.
 
   --images PREFIX       where the images are, such as registry.example.org/kvorum (default: ghcr.io/kvorum, which may be preloaded)
   --power-off COMMAND   command that stops a node, given its name ('docker kill' for kind); without it, node loss is not tested
@@ -42,7 +52,7 @@ choose_kubernetes() {
   [ ${#names[@]} -gt 0 ] || mapfile -t names < <(grep -rlx @AnyKubernetes "$root/e2e/suite/src" | sed 's,.*/,,; s,\.java$,,')
 }
 
-# Selects the classes in `names` and their modules. The checks stay out, so that the answer comes soon.
+# Selects the classes in `names` and their modules.
 choose_classes() {
   local name found modules=() unit=() integration=() IFS=,
   for name in "${names[@]}"; do
@@ -52,47 +62,113 @@ choose_classes() {
     modules+=("$found")
     if [[ ${name%%#*} == *IT ]]; then integration+=("$name"); else unit+=("$name"); fi
   done
-  if [ ${#integration[@]} = 0 ]; then goal=test tier=unit; else tier=integration; fi
-  arguments+=(-Dquick -pl "${modules[*]}" -am "-Dtest=${unit[*]:-None}" "-Dit.test=${integration[*]:-None}" '-Dit.tags=any()')
-  mark_unchecked
+  if [ ${#integration[@]} = 0 ]; then goal=test needs_tools=; else needs_tools=yes; fi
+  groups='any() | none()' progress=class
+  arguments+=(-pl "${modules[*]}" -am "-Dtest=${unit[*]:-None}" "-Dit.test=${integration[*]:-None}")
 }
 
-# Prints the slowest classes, and those with failed or skipped tests, from the reports that are newer than the file $1.
+# Selects the tests of the flag $1, which is --integration or --soak, with the tag $2 or with any.
+choose_tier() {
+  [[ " $tags nightly  " == *" $2 "* ]] || fail "unknown tag $2; the tags are: $tags nightly"
+  [ "$2" = unit ] || needs_tools=yes
+  groups=${2:-${tags// / | }} groups=${groups/unit/none() | slow} progress=class
+  if [ "$1" = --soak ]; then
+    arguments+=(-Deffort=soak)
+  elif [ "$2" != nightly ]; then
+    groups="($groups) & !nightly"
+  fi
+}
+
+# Filters Maven's log, whose lines begin with their thread. It prints the errors, and a line for each $1: for each `class` or
+# `module` that was tested, or for each module whose `build` begins. Lines without a level continue the previous line.
+filter_test_log() {
+  local line thread level shown='' entry='^\[([^]]*)\] \[([A-Z]+)\] ?(.*)'
+  while IFS= read -r line; do
+    line=${line//$'\e[0m'/}
+    if [[ $line =~ $entry ]]; then
+      thread=${BASH_REMATCH[1]} level=${BASH_REMATCH[2]} line=${BASH_REMATCH[3]} shown=
+      case "$1 $level $line" in
+        'build INFO Building '*' ['*/*']') report "${thread#mvn-builder-}" '' ;;
+        'module '*' Tests run: '*', Skipped: '+([0-9])) report "${thread#mvn-builder-}" "$line" ;;
+        'class '*' Tests run: '*' -- in '*) report "${line##*.}" "$line" ;;
+        # The rest is Maven's generic advice.
+        *' ERROR To see the full stack trace'*) cat >/dev/null ;;
+        *' ERROR '@(Tests\ run:|See\ |'-> [Help')*) ;;
+        *' ERROR '?* | *' WARNING '*.java:*) shown=yes ;;
+      esac
+    fi
+    # Of a stack trace, only the frames of this project say something.
+    [[ -z $shown || ($line == $'\tat '* && $line != *io.kvorum.*) ]] || printf '%s\n' "$line"
+  done
+}
+
+# Prints a line of progress for the name $1, with the counts in the test runner's line $2.
+report() {
+  local counts='' failed skipped
+  if [[ $2 =~ run:\ ([0-9]+),\ Failures:\ ([0-9]+),\ Errors:\ ([0-9]+),\ Skipped:\ ([0-9]+) ]]; then
+    [ "${BASH_REMATCH[1]}" != 0 ] || return 0
+    failed=$((BASH_REMATCH[2] + BASH_REMATCH[3])) skipped=${BASH_REMATCH[4]}
+    printf -v counts '%4d ok' $((BASH_REMATCH[1] - failed - skipped))
+    [ $failed = 0 ] || counts+=", $failed FAILED"
+    [ "$skipped" = 0 ] || counts+=", $skipped SKIPPED"
+  fi
+  printf '  %3d:%02d  %-30s %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1" "$counts"
+}
+
+# Prints the totals, and the classes with failed or skipped tests, from the reports that are newer than the file $1.
+# Fails if a test has failed, or none has run.
 summarize() {
   find "$root" -path '*/target/*-reports/TEST-*.xml' -newer "$1" -exec grep -hm1 '<testsuite ' {} + | awk -v seconds=$SECONDS '
     function value(name) { match($0, " " name "=\"[^\"]*"); return substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) }
     {
-      class = value("name"); sub(/.*\./, "", class)
+      class = value("name"); sub(/.*\./, "", class); sub(/\$.*/, "", class)
       bad = value("failures") + value("errors"); left = value("skipped") + 0
       passed += value("tests") - bad - left; failed += bad; skipped += left
       if (bad) failing = failing " " class
       if (left) skipping = skipping " " class
-      if (NR == 1) { print "\nkvorum: the slowest classes:"; fflush() }
-      printf "  %6.1f s  %s\n", value("time"), class | "sort -rn | head"
     }
     END {
-      close("sort -rn | head")
       if (skipped) print "kvorum: NOT TESTED: a program or a right is missing for tests in" skipping
       if (failed) print "kvorum: to repeat what failed: ./kvorum test" failing
       printf "kvorum: %d classes in %d:%02d min\n%d passed, %d failed, %d skipped\n", NR, seconds / 60, seconds % 60, passed, failed, skipped
+      exit failed || !(passed + skipped)
     }'
+}
+
+# run_maven PROGRESS ARGUMENT...: runs three modules at a time. PROGRESS is the argument of filter_test_log.
+run_maven() {
+  local start=$root/target/test.start status=0
+  touch "$start"
+  maven -T 3 --fail-at-end -Dorg.slf4j.simpleLogger.showThreadName=true "${@:2}" 9>&- \
+    | tee "$root/target/maven.log" | filter_test_log "$1" || status=$?
+  [ $status = 0 ] || printf 'kvorum: FAILED. Modules that need a failed one were not tested. See target/maven.log and MODULE/target/*-reports\n'
+  summarize "$start" || [ $status != 0 ] || fail 'a test has failed, or none has run'
+  return $status
+}
+
+run_checks() {
+  find_jdk
+  lock_builds
+  case $* in
+    '')
+      printf 'kvorum: checking the source\n'
+      run_maven build test -Dgroups=source '-Dtest=io/kvorum/checks/*Test'
+      ;;
+    --format) maven -q -T 1C spotless:apply 9>&- ;;
+    *) fail "unknown argument $*; see ./kvorum check --help" ;;
+  esac
 }
 
 run_tests() {
   local -A place=()
-  local real='' tier=smoke goal=verify names=() arguments=() own=() start=$root/target/test.start status=0
+  local real='' needs_tools='' goal=verify groups='none() | smoke' progress=module names=() arguments=() own=()
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) test_usage; return ;;
-      --integration)
-        tier=integration arguments=(-Dunit.skip "-Dit.tags=${tags// /|}")
-        if [[ ${2:-} =~ ^[a-z] ]]; then
-          [[ " $tags " == *" $2 "* ]] || fail "unknown tag $2; the tags are: $tags"
-          arguments[1]=-Dit.tags=$2
-          shift
-        fi
+      --integration | --soak)
+        if [[ ${2:-} == [[:lower:]]* ]]; then choose_tier "$1" "$2"; shift; else choose_tier "$1" ''; fi
         ;;
-      --soak) tier=soak arguments=(-Deffort=soak '-Dit.tags=any()') ;;
+      --prepare) get_all_tools; return ;;
       --kubernetes) real=yes ;;
       --images | --power-off | --power-on)
         [ -n "${2:-}" ] || fail "$1 needs a value"
@@ -109,16 +185,10 @@ run_tests() {
   [ -z "$real" ] || choose_kubernetes
   find_jdk
   lock_builds
-  if [ ${#names[@]} -gt 0 ]; then choose_classes; else forget_unchecked; fi
-  case $tier in
-    smoke) get_tools "${smoke_tools[@]}" ;;
-    integration | soak) get_tools "${all_tools[@]}" && get_languages ;;
-  esac
-  touch "$start"
-  printf 'kvorum: building and testing; the output of tests is in MODULE/target/{surefire,failsafe}-reports\n'
-  # Three modules at a time. Maven prints warnings and the test runner's lines.
-  maven $goal -T 3 --fail-at-end -Dorg.slf4j.simpleLogger.{defaultLogLevel=warn,log.org.apache.maven.plugin.{surefire,failsafe}=info} \
-    "${arguments[@]}" "${own[@]}" 9>&- || status=$?
-  summarize "$start"
-  return $status
+  [ ${#names[@]} = 0 ] || choose_classes
+  # The smoke tests need no Debian package, and no other module has to search its classes for their tag.
+  [ $progress != module ] || arguments+=(-Dseeds=few -Djdeb.skip '-Dit.test=*SmokeIT')
+  [ -z "$needs_tools" ] || get_all_tools
+  printf 'kvorum: building and testing (the first run downloads dependencies)\n'
+  run_maven $progress $goal -Dquick "-Dgroups=$groups" "${arguments[@]}" "${own[@]}"
 }

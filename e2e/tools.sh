@@ -6,15 +6,20 @@ tool_cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/kvorum/tools
 export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sbin:$tool_cache/debian/bin:$tool_cache/go/bin
 
 # Programs as command:Debian package.
-smoke_tools=(etcdctl:etcd-client)
-all_tools=("${smoke_tools[@]}" etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
+debian_tools=(etcdctl:etcd-client etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
   script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git patronictl:python3-etcd patronictl:patroni
   chromium:chromium)
 
-# get_tools COMMAND:PACKAGE...: a program that cannot be had is named, and its tests are skipped later.
-get_tools() {
+get_all_tools() {
+  get_debian_tools
+  get_languages
+  build_go_programs || fail 'cannot build the Go test programs; see the errors above'
+}
+
+# A program that cannot be had is named, and its tests are skipped later.
+get_debian_tools() {
   local tool packages=() libraries
-  for tool in "$@"; do
+  for tool in "${debian_tools[@]}"; do
     command -v "${tool%%:*}" >/dev/null || packages+=("${tool##*:}")
   done
   if [ ${#packages[@]} -gt 0 ]; then
@@ -56,11 +61,14 @@ build_go_programs() {
   link_old_etcd "$bin"
   command -v go >/dev/null || return 0
   [ -x "$bin/etcd" ] || printf 'kvorum: building the Go test programs; the first build takes minutes\n' >&2
-  CGO_ENABLED=0 go build -C "$root/e2e/go/etcd" "${flags[@]}" -o "$bin/etcd" . || return
+  local -x CGO_ENABLED=0 GOGC=400
+  go build -C "$root/e2e/go/etcd" "${flags[@]}" -o "$bin/etcd" . || return
   for name in etcdctl etcdutl goclient; do
     ln -sf etcd "$bin/$name"
   done
-  CGO_ENABLED=0 go test -C "$root/e2e/go/kubernetes" -c -vet=off "${flags[@]}" -o "$bin/kubernetes-storage-tests" . || return
+  # Most of what Kubernetes' store imports never runs, so optimizing it would only take time.
+  flags+=('-gcflags=k8s.io/...=-N -l -dwarf=false')
+  go test -C "$root/e2e/go/kubernetes" -c -vet=off "${flags[@]}" -o "$bin/kubernetes-storage-tests" . || return
   # The benchmarks run inside their tests' JVM, and search its PATH.
   PATH=$bin:$PATH
 }

@@ -1,4 +1,4 @@
-# Every check and every test, as `.ci/run` does on any machine.
+# What `.ci/run` does on one machine, with its parts side by side.
 name: gate
 on:
   push:
@@ -9,20 +9,32 @@ permissions:
   contents: read
 jobs:
   gate:
+    name: ${{ matrix.command }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {command: check, minutes: 15}
+          - {command: test, minutes: 15}
+          - {command: test --integration unit, minutes: 20}
+          - {command: test --integration store, minutes: 45}
+          - {command: test --integration tools, minutes: 30}
+          - {command: test --integration kubernetes, minutes: 45}
+          - {command: test --integration packaging, minutes: 30}
     runs-on: ubuntu-24.04
     # The tests unpack Debian's packages, and some need root.
     container:
       image: debian:12
       options: --privileged --init
-    timeout-minutes: 60
+    timeout-minutes: ${{ matrix.minutes }}
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
         with: {distribution: temurin, java-version: "25", cache: maven}
       - uses: actions/setup-go@v5
-        with: {go-version-file: e2e/suite/src/test/go/go.mod}
-      - run: .ci/run
+        with: {go-version-file: e2e/go/etcd/go.mod, cache-dependency-path: "e2e/go/*/go.sum"}
+      - run: ./kvorum ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@v4
-        with: {name: reports, path: "**/target/*-reports"}
+        with: {name: "reports of ${{ matrix.command }}", path: "**/target/*-reports"}

@@ -39,7 +39,8 @@ jobs:
       - uses: azure/setup-kubectl@v4
       - uses: anchore/scan-action/download-grype@v6
         id: grype
-      - run: sudo apt-get update -q && sudo apt-get install -qy --no-install-recommends etcd-client
+      - uses: actions/setup-go@v5
+        with: {go-version-file: e2e/go/etcd/go.mod, cache: false}
       - uses: actions/download-artifact@v4
         with: {name: arm64-images, path: target/images}
 

@@ -14,7 +14,7 @@
 
   <properties>
     <!-- These tests mostly wait for other processes. -->
-    <test.threads>3</test.threads>
+    <test.threads>4</test.threads>
   </properties>
 
   <dependencies>

@@ -88,7 +88,7 @@ check_versions() {
 check_machine() {
   local image
   [ "$(uname -m)" = x86_64 ] || fail 'release runs on amd64. On arm64 run ./kvorum images, and pass its archives with --arm64-images'
-  need helm kubectl dpkg-deb etcdctl curl
+  need helm kubectl dpkg-deb go curl
   for image in store operator; do
     [ -z "$arm64_images" ] || [ -r "$arm64_images/$image-arm64.tar" ] \
       || fail "$arm64_images/$image-arm64.tar does not exist; build it with ./kvorum images --platform arm64"
@@ -208,7 +208,8 @@ release_sboms() {
 # The tests that read this input also write it. CI=true makes them fail instead of being skipped.
 release_test_input() {
   step 'the test input for later versions'
-  CI=true quiet_maven verify -Dquick -pl e2e/suite -am -Dtest=KeptPodsTest -Dit.test=KeptDataIT -Dit.tags=store \
+  (. "$root/e2e/tools.sh" && build_go_programs) || fail "cannot build the tests' etcdctl"
+  CI=true quiet_maven verify -Dquick -pl e2e/suite -am -Dtest=KeptPodsTest -Dit.test=KeptDataIT -Dgroups='none()|store' \
     -Drelease.keep="$work/$version"
   pack "test-input-$version.tar.gz" "$version"
 }

@@ -7,10 +7,12 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The direction of dependencies, within modules. Maven guards the borders between modules.
 @Order(2)
+@Tag("source")
 final class LayersTest {
 
   private static final JavaClasses ALL = compiled();

@@ -18,10 +18,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Checks the Markdown pages: links resolve, the README leads to every page, and the pages for
 /// developers name classes that exist.
+@Tag("source")
 final class LinksTest {
 
   private static final Path ROOT = ProjectRoot.find().normalize();

@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The rules of the house that a formatter or compiler does not hold, over every source file.
 @Order(1)
+@Tag("source")
 final class StyleTest {
 
   private static final Pattern SLEEP =

@@ -43,6 +43,13 @@ public final class Program implements AutoCloseable {
   /// These count only in [#tools], because the machine's own may be of another release.
   private static final Set<String> REFERENCE = Set.of("etcd", "etcdctl", "etcdutl");
 
+  private static final String JAVA_OPTIONS = "KVORUM_JAVA_OPTS";
+
+  /// The optimizing compiler takes 40 % of the CPU time of a member that lives for a minute. So the
+  /// gate turns it off, and compiles nothing in advance. A soak runs the shipped flags.
+  private static final String FIRST_TIER =
+      "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining";
+
   private static final Set<Process> running = ConcurrentHashMap.newKeySet();
 
   static {
@@ -77,6 +84,17 @@ public final class Program implements AutoCloseable {
 
     private Launch(List<String> command) {
       this.command.addAll(command);
+      if (Effort.wanted() == Effort.GATE) {
+        environment.put(
+            JAVA_OPTIONS, FIRST_TIER + " " + System.getenv().getOrDefault(JAVA_OPTIONS, ""));
+      }
+    }
+
+    /// Leaves Kvorum's programs the optimizing compiler in the gate too. Use it where the test
+    /// depends on the JVM, as a limit of memory does.
+    public Launch asShipped() {
+      environment.remove(JAVA_OPTIONS);
+      return this;
     }
 
     /// Appends arguments.
@@ -215,16 +233,16 @@ public final class Program implements AutoCloseable {
             .noneMatch(folder -> Files.isExecutable(Path.of(folder, program)));
   }
 
-  /// A Kvorum program, started through the launcher with the shipped JVM flags and start-up caches.
-  /// The launcher execs the program, so signals and the exit code are the program's own.
+  /// A Kvorum program, started through the launcher with its start-up cache. The launcher execs the
+  /// program, so signals and the exit code are the program's own.
   public static Launch kvorum(String... arguments) {
     return command(ProjectRoot.find().resolve("kvorum").toString())
         .with(arguments)
         .environment("KVORUM_BUILD", "skip");
   }
 
-  /// The program of the module under test, with the shipped JVM flags but no start-up cache. Maven
-  /// assembles the launcher's programs only after the modules' own tests.
+  /// The program of the module under test, without a start-up cache. Maven assembles the launcher's
+  /// programs only after the modules' own tests.
   public static Launch ofThisModule(String name) {
     String script =
         """

@@ -6,8 +6,9 @@ import org.opentest4j.TestAbortedException;
 
 /// Runs a property over many seeds and names the seed that breaks it.
 ///
-/// `-Dseed=N` replays one seed, `-Dseeds=N` changes how many run. The seeds are the same in every
-/// run, so that results are reproducible. Only [Effort#SOAK] adds random ones.
+/// `-Dseed=N` replays one seed, `-Dseeds=N` changes how many run, and `-Dseeds=few` runs a tenth.
+/// The seeds are the same in every run, so that results are reproducible. Only [Effort#SOAK] adds
+/// random ones.
 public final class Seeds {
 
   /// A soak multiplies the number of seeds by this.
@@ -40,7 +41,12 @@ public final class Seeds {
       runOne(only, run);
       return;
     }
-    int wanted = Integer.getInteger("seeds", Effort.choose(count, count * SOAK_FACTOR));
+    int wanted =
+        switch (System.getProperty("seeds", "")) {
+          case "" -> Effort.choose(count, count * SOAK_FACTOR);
+          case "few" -> Math.ceilDiv(count, 10);
+          case String number -> Integer.parseInt(number);
+        };
     for (long seed = 1; seed <= wanted; seed++) {
       runOne(seed, run);
     }

@@ -46,7 +46,7 @@ final class GoldenTest {
   void seeds_failure_namesItsSeed() {
     assertThatThrownBy(() ->
             Seeds.forEachSeed(
-                10,
+                100,
                 (seed, _) -> {
                   if (seed == 7) {
                     throw new IllegalStateException("broken");

@@ -19,6 +19,7 @@ import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,7 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// one.
 final class PlannerSimulationTest {
 
-  private static final int SEEDS = 100;
+  private static final int SEEDS = Effort.choose(20, 100);
   private static final int SEEDS_FOR_A_BUG = 600;
 
   @Test
@@ -79,10 +81,11 @@ final class PlannerSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void rotationThatWaitsForNoMember_isFound() {
     assertThatThrownBy(
             () -> {
-              for (int seed = 1; seed <= SEEDS; seed++) {
+              for (int seed = 1; seed <= SEEDS_FOR_A_BUG; seed++) {
                 runWithCertificates(new SplittableRandom(seed), BuggyPlanners::ofHandshakes);
               }
             })
@@ -90,10 +93,11 @@ final class PlannerSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void rotationThatIgnoresApplications_isFound() {
     assertThatThrownBy(
             () -> {
-              for (int seed = 1; seed <= SEEDS; seed++) {
+              for (int seed = 1; seed <= SEEDS_FOR_A_BUG; seed++) {
                 runWithCertificates(new SplittableRandom(seed), BuggyPlanners::ofApplications);
               }
             })
@@ -130,10 +134,11 @@ final class PlannerSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void replacementThatRemovesBeforeItAdds_isFound() {
     assertThatThrownBy(
             () -> {
-              for (int seed = 1; seed <= SEEDS; seed++) {
+              for (int seed = 1; seed <= SEEDS_FOR_A_BUG; seed++) {
                 runWithOperations(new SplittableRandom(seed), PlannerSimulationTest::removesFirst);
               }
             })
@@ -149,6 +154,7 @@ final class PlannerSimulationTest {
   }
 
   @TestFactory
+  @Tag("slow")
   Stream<DynamicTest> plantedBugsAreFound() {
     return Stream.of(
             new Bug(
@@ -205,6 +211,7 @@ final class PlannerSimulationTest {
   }
 
   @TestFactory
+  @Tag("slow")
   Stream<DynamicTest> plantedBugsOfOrdinaryDaysAreFound() {
     return Stream.of(
             new Bug(

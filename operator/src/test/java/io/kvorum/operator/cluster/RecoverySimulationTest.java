@@ -20,6 +20,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -70,6 +71,7 @@ final class RecoverySimulationTest {
       String sign) {}
 
   @TestFactory
+  @Tag("slow")
   Stream<DynamicTest> plantedBugsAreFound() {
     return Stream.of(
             new Bug(

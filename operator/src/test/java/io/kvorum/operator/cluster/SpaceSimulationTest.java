@@ -20,6 +20,7 @@ import java.util.function.BiFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -39,6 +40,7 @@ final class SpaceSimulationTest {
   }
 
   @TestFactory
+  @Tag("slow")
   Stream<DynamicTest> plantedBugsAreFound() {
     return Stream.of(
         planted("nothing is compacted", SERVED, never(Step.Compact.class)),

@@ -104,6 +104,7 @@ class CompareCommandIT {
   }
 
   @Test
+  @Tag("nightly")
   void restartsOverTls() throws Exception {
     JsonNode results = compare(SYSTEMS, "--cases=loaded,past,return", "--tls");
 
@@ -140,6 +141,7 @@ class CompareCommandIT {
   }
 
   @Test
+  @Tag("nightly")
   void threeMembersLoseOneAndGainOne() throws Exception {
     JsonNode results = compare(SYSTEMS, "--cases=join,failover,roll");
 

@@ -35,7 +35,7 @@ public final class LocalKube implements AutoCloseable {
   private final Kubelet kubelet;
 
   /// Starts the cluster. The API is serving when this returns.
-  public LocalKube(Path stateFolder, KubernetesPrograms programs, int nodes)
+  public LocalKube(Path stateFolder, KubernetesPrograms programs, int nodes, boolean warmsUp)
       throws IOException, InterruptedException {
     Path launcher = StateOption.root().resolve("kvorum");
     this.folder = StateDir.open(stateFolder);
@@ -55,7 +55,8 @@ public final class LocalKube implements AutoCloseable {
         new Kubelet(
             api,
             credentials.tls(),
-            new Kubelet.Machine(new ImageCatalogue(launcher), addresses, processes, folder.root()),
+            new Kubelet.Machine(
+                new ImageCatalogue(launcher), addresses, processes, folder.root(), warmsUp),
             IntStream.rangeClosed(1, nodes).mapToObj(i -> "node-" + i).toList());
   }
 

@@ -42,7 +42,7 @@ public final class DemoCommand implements Callable<Integer> {
     KubernetesPrograms programs = KubernetesPrograms.find(spec.commandLine().getErr()::println);
     Path folder = Files.createTempDirectory("kvorum-demo");
     out.println("starting Kubernetes");
-    var kubernetes = new LocalKube(folder, programs, LocalKube.DEFAULT_NODES);
+    var kubernetes = new LocalKube(folder, programs, LocalKube.DEFAULT_NODES, /* warmsUp= */ false);
     var closed = new AtomicBoolean();
     Thread atExit = Thread.ofPlatform().unstarted(() -> leave(kubernetes, folder, closed));
     Runtime.getRuntime().addShutdownHook(atExit);

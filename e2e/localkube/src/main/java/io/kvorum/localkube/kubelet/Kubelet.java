@@ -29,8 +29,14 @@ public final class Kubelet implements AutoCloseable {
   private static final Duration RETRY = Duration.ofSeconds(1);
 
   /// What the kubelet uses of this machine.
+  ///
+  /// @param warmsUp whether members keep their warm-up, which takes a core each
   public record Machine(
-      ImageCatalogue images, Addresses addresses, Processes processes, Path stateFolder) {}
+      ImageCatalogue images,
+      Addresses addresses,
+      Processes processes,
+      Path stateFolder,
+      boolean warmsUp) {}
 
   private final Semaphore changes = new Semaphore(0);
   private final KubeletApi cluster;
@@ -52,7 +58,14 @@ public final class Kubelet implements AutoCloseable {
     var hosts = new HostsFile(folder.resolve("hosts"), addresses);
     this.site =
         new PodWorker.Site(
-            cluster, machine.images(), addresses, hosts, volumes, machine.processes(), folder);
+            cluster,
+            machine.images(),
+            addresses,
+            hosts,
+            volumes,
+            machine.processes(),
+            folder,
+            machine.warmsUp());
     this.provisioner = new Provisioner(cluster, volumes);
     this.services = new ServiceProxy(cluster);
     this.logs = new LogServer(addresses.controlPlane(), tls, cluster.pods(), folder);

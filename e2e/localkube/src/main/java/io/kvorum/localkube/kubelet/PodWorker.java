@@ -34,9 +34,6 @@ final class PodWorker {
   /// Where a container gets its service account's token. A process gets a kubeconfig instead.
   private static final String TOKEN_MOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-  private static final String SHORT_DNS_CACHE =
-      "-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=0";
-
   /// What all workers share.
   record Site(
       KubeletApi cluster,
@@ -45,7 +42,8 @@ final class PodWorker {
       HostsFile hosts,
       Volumes volumes,
       Processes processes,
-      Path stateFolder) {}
+      Path stateFolder,
+      boolean warmsUp) {}
 
   private final Site site;
   private final String namespace;
@@ -335,12 +333,13 @@ final class PodWorker {
       site.cluster().client().writeKubeconfig(kubeconfig, namespace, account);
       line.environment().put("KUBECONFIG", kubeconfig.toString());
     }
-    // All Pods share this machine's cores, so a warm-up would slow the other members down.
-    line.environment().replace("ETCD_WARM_UP", System.getenv().getOrDefault("ETCD_WARM_UP", "0s"));
+    if (!site.warmsUp()) {
+      line.environment().remove("ETCD_WARM_UP");
+    }
     boolean mounted = image.namedHosts() == ImageCatalogue.NamedHosts.MOUNT;
     if (!mounted) {
       String hosts = "-Djdk.net.hosts.file=" + site.hosts().path();
-      line.environment().putAll(Processes.launcherEnvironment(hosts + " " + SHORT_DNS_CACHE));
+      line.environment().putAll(Processes.launcherEnvironment(hosts + memoryFlag(run)));
     }
     return new Processes.Start(
         uid + "-" + run.name(),
@@ -349,6 +348,12 @@ final class PodWorker {
         Volumes.readOnly(run.spec(), place),
         folder,
         LogServer.file(site.stateFolder(), place.pod(), run.name(), run.nextRestartCount()));
+  }
+
+  /// A JVM sizes its heap by its container's limit. No cgroup tells it that limit here.
+  private static String memoryFlag(ContainerRun run) {
+    String limit = Json.text(run.spec(), "resources", "limits", "memory");
+    return limit.isEmpty() ? "" : " -XX:MaxRAM=" + Quantity.parse(limit);
   }
 
   private void publish(ObjectNode pod, boolean stopped) {

@@ -50,6 +50,11 @@ public final class UpCommand implements Callable<Integer> {
   private boolean noOperator;
 
   @Option(
+      names = "--warm-up",
+      description = "Let members warm up, as in production. Each start then takes a core for 30 s.")
+  private boolean warmsUp;
+
+  @Option(
       names = "--nodes",
       defaultValue = "" + LocalKube.DEFAULT_NODES,
       description = "Number of Kubernetes nodes (default: ${DEFAULT-VALUE}).")
@@ -111,6 +116,9 @@ public final class UpCommand implements Callable<Integer> {
     if (noOperator) {
       arguments.add("--no-operator");
     }
+    if (warmsUp) {
+      arguments.add("--warm-up");
+    }
     return arguments;
   }
 
@@ -120,7 +128,7 @@ public final class UpCommand implements Callable<Integer> {
     progress.say("starting Kubernetes, with a Kvorum member as its store");
     LocalKube kubernetes;
     try {
-      kubernetes = new LocalKube(folder.root(), programs, nodes);
+      kubernetes = new LocalKube(folder.root(), programs, nodes, warmsUp);
     } catch (FolderLock.AlreadyLocked e) {
       return taken(folder, e.pid());
     }

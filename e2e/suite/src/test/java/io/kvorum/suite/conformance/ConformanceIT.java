@@ -139,6 +139,7 @@ final class ConformanceIT {
   }
 
   @Test
+  @Tag("nightly")
   void generatedSequences_throughAProxy() {
     try (Contestant proxied = Contestant.start(Product.KVORUM, true)) {
       Seeds.forEach(

@@ -111,6 +111,7 @@ final class FireIT {
   /// The checker must detect stale reads. A client reads serializably from a member that is cut
   /// off, and records those reads as linearizable.
   @Test
+  @Tag("nightly")
   void staleReads_ofAMemberThatIsCutOff_areRefusedByTheJudge() throws Exception {
     try (var cluster = new FaultyCluster(folder, 3).start()) {
       MemberProcess behind = cluster.follower();

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 
 /// The scenarios with jetcd.
 @Tag("store")
+@Tag("nightly")
 final class StockJetcdClientIT extends StockClientScenarios {
 
   @Override

@@ -46,6 +46,7 @@ final class MemoryGroup implements AutoCloseable {
             Program.command("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", group + "/cgroup.procs"))
         .orElseGet(() -> Program.command("env", "KVORUM_JAVA_OPTS=-XX:MaxRAM=" + megabytes + "m"))
         .with(words.toArray(String[]::new))
+        .asShipped()
         .environment("KVORUM_BUILD", "skip");
   }
 

@@ -294,6 +294,7 @@ final class OverloadIT {
   }
 
   @Test
+  @Tag("nightly")
   void manyLeases_fitInLittleMemory() throws Exception {
     try (var pod = new Pod(512)) {
       var leases = LeaseGrpc.newFutureStub(pod.channel);
@@ -322,6 +323,7 @@ final class OverloadIT {
   /// Crowds of every protocol and pace come and go, while a polite client works.
   @ParameterizedTest
   @MethodSource("limits")
+  @Tag("nightly")
   void anyMixOfClients_endsNothing_andRefusesNoPoliteCall(int megabytes) throws Exception {
     long seed = Long.getLong("seed", Effort.wanted() == Effort.SOAK ? System.nanoTime() : 1);
     RandomGenerator random = new SplittableRandom(seed);

@@ -43,7 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// client puts and reads. It runs in plaintext and then with TLS. All members survive and end with
 /// the same data.
 @Timeout(value = 90, unit = TimeUnit.MINUTES)
-@Tag("soak")
+@Tag("store")
+@Tag("nightly")
 final class SiegeIT {
 
   /// Of each of the two sieges.

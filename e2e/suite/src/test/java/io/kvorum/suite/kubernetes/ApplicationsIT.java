@@ -53,6 +53,7 @@ final class ApplicationsIT {
   }
 
   @Test
+  @Tag("nightly")
   void twoApiServers_shareACluster_andOneThatIsFullStopsNoOther() throws Exception {
     try (var red = kubernetes.withNamespace("red");
         var blue = kubernetes.withNamespace("blue")) {

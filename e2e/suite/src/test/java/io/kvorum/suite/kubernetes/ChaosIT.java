@@ -12,18 +12,17 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Applies random, concurrent faults and edits, and reverts each after a while. The cluster
 /// recovers, loses no data, and its status matches what a client sees. A soak run takes an hour.
-@Order(3) // It takes minutes: no run shall end with it alone.
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @AnyKubernetes
 @Disruptive
-@Tag("soak")
+@Tag("kubernetes")
+@Tag("nightly")
 final class ChaosIT {
   private static final boolean SOAKS = Effort.wanted() == Effort.SOAK;
   private static final Duration BOUND = TrialCluster.SETTLES;

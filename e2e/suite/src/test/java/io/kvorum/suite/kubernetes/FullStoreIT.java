@@ -45,6 +45,7 @@ final class FullStoreIT {
   }
 
   @Test
+  @Tag("nightly")
   void upstreamEtcd_isCompactedAndDefragmented() {
     kubernetes.needsUpstreamEtcd();
     fill(

@@ -3,13 +3,11 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The main scenario: a cluster is created, used, scaled, damaged and repaired while clients write
 /// through all its members. No acknowledged write is lost, and the history is linearizable.
-@Order(2) // It takes minutes: no run shall end with it alone.
 @AnyKubernetes
 @Disruptive
 @Tag("kubernetes")

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// The local Kubernetes, started as a user would, in its own directory. Closing it removes the
@@ -20,10 +21,6 @@ class LocalKubernetes extends Kubernetes {
   private static final Duration START_BOUND = Duration.ofMinutes(8);
   private static final String DEFAULT = "default";
   private static final int NODES = 5;
-
-  /// No Pod of a test lives long enough to repay the optimizing compiler.
-  private static final String JAVA_OPTIONS =
-      System.getenv().getOrDefault("KVORUM_JAVA_OPTS", "") + " -XX:TieredStopAtLevel=1";
 
   private final Path stateFolder;
   private final String namespace;
@@ -35,9 +32,14 @@ class LocalKubernetes extends Kubernetes {
 
   /// Runs `up --detach` with these flags, which returns when all is ready.
   static LocalKubernetes start(Path stateFolder, String... flags) {
+    return start(stateFolder, up -> up.with(flags));
+  }
+
+  /// The same with any change to the launch of `up`.
+  static LocalKubernetes start(Path stateFolder, UnaryOperator<Program.Launch> change) {
     KubernetesTools.folder();
     var kubernetes = new LocalKubernetes(stateFolder, DEFAULT);
-    Program.Result result = kubernetes.up("--detach").with(flags).run(START_BOUND);
+    Program.Result result = change.apply(kubernetes.up("--detach")).run(START_BOUND);
     if (result.exitCode() != 0) {
       kubernetes.down();
       throw new AssertionError("up failed:\n" + result.output() + result.errors());
@@ -86,9 +88,7 @@ class LocalKubernetes extends Kubernetes {
   /// `up` on this folder, to be started.
   Program.Launch up(String... flags) {
     closeProxy();
-    return Program.kvorum("up", "--state-dir", stateFolder.toString())
-        .with(flags)
-        .environment("KVORUM_JAVA_OPTS", JAVA_OPTIONS);
+    return Program.kvorum("up", "--state-dir", stateFolder.toString()).with(flags);
   }
 
   /// `down` on this folder.

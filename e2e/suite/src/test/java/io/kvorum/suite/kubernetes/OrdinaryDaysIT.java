@@ -147,6 +147,7 @@ final class OrdinaryDaysIT {
   }
 
   @Test
+  @Tag("nightly")
   void upstreamMemberThatDiffers_isReplaced_althoughTheAlarmNamesAnother() throws Exception {
     kubernetes.needsUpstreamEtcd();
     apply(

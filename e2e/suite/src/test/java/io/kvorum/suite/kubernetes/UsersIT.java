@@ -320,6 +320,7 @@ final class UsersIT {
   }
 
   @Test
+  @Tag("nightly")
   void manyUsers_becomeReady_andThenCostFewRequests() throws Exception {
     int count = Integer.getInteger("suite.users.count", Effort.choose(20, 500));
     trial.applyCluster("many", "auth: {}");

@@ -101,6 +101,7 @@ final class BackupIT {
   /// More keys than a page of anything: their backup has three levels of pages from some 100,000
   /// on, and its maker no more memory than before.
   @Test
+  @Tag("nightly")
   void manyKeys_restoreIntoEtcd() throws IOException {
     Path backup = folder.resolve("backup.db");
     long revision;

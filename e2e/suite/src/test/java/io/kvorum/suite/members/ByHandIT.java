@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// fourth member is added and then removed, after which its process exits by itself.
 @Timeout(600)
 @Tag("store")
+@Tag("nightly")
 final class ByHandIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

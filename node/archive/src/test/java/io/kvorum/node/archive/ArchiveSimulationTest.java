@@ -47,7 +47,7 @@ final class ArchiveSimulationTest {
     var seen = new TreeSet<String>();
     Seeds.forEach(6, random -> new World(new ArchiveFixture(folder), random, seen).live());
     assertThat(folder).isEmptyDirectory();
-    if (System.getProperty("seed") == null) {
+    if (System.getProperty("seed") == null && System.getProperty("seeds") == null) {
       assertThat(seen).contains("killed", "second writer", "fork", "DAMAGED", "OUT_OF_RANGE");
     }
   }

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -93,6 +94,7 @@ final class ArchiveServiceTest {
 
   /// Nothing else flushes an idle store, so the deleted rows would keep their space.
   @Test
+  @Tag("slow")
   void releasedHold_givesItsDiskSpaceBack() throws Exception {
     try (var cluster = LocalCluster.started(folder, 1)) {
       LocalCluster.Node node = cluster.node(1);

@@ -63,6 +63,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -515,6 +516,7 @@ class AuthTest {
   }
 
   @Test
+  @Tag("slow")
   void usersReachAMemberWithASnapshot() throws Exception {
     try (var cluster = LocalCluster.of(folder, 3)) {
       cluster.withLimits(

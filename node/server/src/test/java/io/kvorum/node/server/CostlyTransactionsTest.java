@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ final class CostlyTransactionsTest {
   @TempDir Path folder;
 
   @Test
+  @Tag("slow")
   void sameKeysAgainAndAgain_areRefused_beforeTheyEnterTheLog() {
     try (var cluster = LocalCluster.started(folder, 1)) {
       LocalCluster.Node node = cluster.node(1);

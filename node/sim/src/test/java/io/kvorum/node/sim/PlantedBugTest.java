@@ -3,11 +3,13 @@ package io.kvorum.node.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
 /// The checks find each bug that is planted in the simulated drivers.
+@Tag("slow")
 class PlantedBugTest {
 
   @ParameterizedTest

@@ -42,6 +42,7 @@ import org.yaml.snakeyaml.Yaml;
 ///
 /// A normal run tries a sample. `-Dvariants=all` tries every variant.
 @Tag("store")
+@Tag("nightly")
 final class FlagHabitsIT {
 
   private static final int SAMPLE = Effort.choose(150, 400);

@@ -13,11 +13,13 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// One connection sends for as long as others want something what is cheap to send and dear to
 /// read. All share one event loop, and it never ends by itself.
+@Tag("slow")
 final class FloodTest {
 
   private static final int ANSWERS = 20;

@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Calls by JSON, byte by byte: bodies of every form and length, and clients that stop halfway.
@@ -119,6 +120,7 @@ final class JsonCallsTest {
   }
 
   @Test
+  @Tag("slow")
   void manyLongBodiesAtOnce_areAllTaken() throws Exception {
     String value = Base64.getEncoder().encodeToString(new byte[1_000_000]);
     String request = post("/v3/kv/put", "close", "{\"key\":\"YQ==\",\"value\":\"" + value + "\"}");

@@ -27,11 +27,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Whichever file of the state is damaged: each of its readers finds what it would in a sound one,
 /// or that the state is damaged.
+@Tag("slow")
 final class DamagedStateTest {
 
   private static final int KEYS = 60;

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Counts by buckets against counts by walking, over enough keys that buckets split and merge.
@@ -129,6 +130,7 @@ final class KeyCountsTest {
   }
 
   @Test
+  @Tag("slow")
   void keysThatReturnToGaps_areFoundAndCounted() {
     Seeds.forEach(
         3,
@@ -164,6 +166,7 @@ final class KeyCountsTest {
   }
 
   @Test
+  @Tag("slow")
   void survivorsOfManyDeletions_doNotKeepABucketEach() {
     var pair = new Pair();
     int rounds = KeyCounts.MAX_GAPS + 20;

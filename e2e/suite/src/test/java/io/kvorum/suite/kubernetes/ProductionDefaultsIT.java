@@ -1,0 +1,74 @@
+package io.kvorum.suite.kubernetes;
+
+import static io.kvorum.suite.kubernetes.TrialCluster.SETTLES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.suite.charts.Chart;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The README's installation, with none of the savings of the other tests. Both charts have their
+/// default values, the JVMs have the shipped flags, and members warm up.
+@Tag("kubernetes")
+final class ProductionDefaultsIT {
+
+  private static final long DEFAULT_MEMORY_BYTES = 1L << 30;
+
+  @Test
+  void cluster_warmsUp_replacesItsLeader_andIsBackedUp(@TempDir Path directory) throws Exception {
+    try (var kubernetes =
+        LocalKubernetes.start(
+            directory.resolve("state"), up -> up.with("--no-operator", "--warm-up").asShipped())) {
+      Chart.OPERATOR.install(kubernetes.kubeconfig(), "{}", "--wait");
+      try (var cluster = new TrialCluster(kubernetes, "demo", 3, Chart.CLUSTER.render("{}"))) {
+        cluster.act("lose the leader", 3, () -> cluster.deletePodAndVolume(cluster.leader()));
+        cluster.act("back up", 3, () -> backUp(kubernetes));
+        cluster.judge();
+        for (String member : cluster.members()) {
+          assertWarmedUp(kubernetes, member);
+          assertRunsAsShipped(kubernetes, member);
+        }
+      }
+    }
+  }
+
+  private static void backUp(Kubernetes kubernetes) {
+    String destination = BackupTrial.claim(kubernetes, "archive");
+    kubernetes.apply("StoreBackup", "once", "clusterRef: {name: demo}, " + destination);
+    new BackupTrial(kubernetes)
+        .await(
+            "storebackups/once",
+            "it has succeeded",
+            backup -> backup.at("/status/phase").asText().equals("Succeeded"));
+  }
+
+  /// A warm-up that fails ends too, with the error as its reason.
+  private static void assertWarmedUp(Kubernetes kubernetes, String member) {
+    Kubernetes.await(
+        member + " has warmed up",
+        SETTLES,
+        () -> kubernetes.kubectl("logs", member).contains("ended the warm-up"));
+    assertThat(kubernetes.kubectl("logs", member))
+        .containsPattern(
+            "ended the warm-up.*(the code is compiled|the time is over|clients have come)");
+  }
+
+  private static void assertRunsAsShipped(Kubernetes kubernetes, String member) throws IOException {
+    assertThat(kubernetes.pod(member).at("/status/containerStatuses/0/restartCount").asInt(-1))
+        .as("the restarts of " + member)
+        .isZero();
+    Path process = Path.of("/proc", kubernetes.container(member).id());
+    assertThat(Files.readString(process.resolve("cmdline")))
+        .contains("-XX:MaxRAM=" + DEFAULT_MEMORY_BYTES)
+        .doesNotContain("TieredStopAtLevel");
+    String peakKilobytes =
+        Files.readString(process.resolve("status")).replaceFirst("(?s).*VmHWM:\\s*(\\d+).*", "$1");
+    assertThat(Long.parseLong(peakKilobytes) << 10)
+        .as("the peak memory of " + member)
+        .isLessThan(DEFAULT_MEMORY_BYTES);
+  }
+}
