@@ -40,12 +40,15 @@ public final class MembershipRules {
                 .filter(o -> o.type() == ChangeType.REPLACE_MEMBER || s.wasReplaced(o.target()))
                 .isPresent()
             && s.operationIsYoungerThan(LEARNER_START_LIMIT);
-    return moves && s.voters().stream().allMatch(voter -> voter.healthy() || isProbablyUp(s, voter))
+    return moves && s.voters().stream().allMatch(voter -> isProbablyUp(s, voter))
         ? awaitHealthyVoters(s)
         : Optional.empty();
   }
 
   private static boolean isProbablyUp(Situation s, ListedMember voter) {
+    if (voter.healthy()) {
+      return !s.endangersQuorum(voter);
+    }
     return voter.member() != null && voter.member().record().outage() == null && !due(s, voter);
   }
 
