@@ -95,14 +95,17 @@ final class StyleTest {
     assertThat(found).isEmpty();
   }
 
-  /// Without a tag, no command would run the class.
+  /// Without a tag, no command would run the class. The launcher finds smoke tests by name too.
   @Test
   void everyIntegrationTest_hasATag() {
-    var tag = Pattern.compile("\n@Tag\\(\"(smoke|store|tools|kubernetes|packaging|soak)\"\\)");
+    var tag = Pattern.compile("\n@Tag\\(\"(store|tools|kubernetes|packaging)\"\\)");
     assertThat(sources())
         .filteredOn(file -> file.toString().endsWith("IT.java"))
         .isNotEmpty()
-        .allMatch(file -> tag.matcher(read(file)).find());
+        .allMatch(file ->
+            file.toString().endsWith("SmokeIT.java")
+                ? read(file).contains("\n@Tag(\"smoke\")")
+                : tag.matcher(read(file)).find());
   }
 
   private static List<Path> sources() {
