@@ -34,6 +34,8 @@ jobs:
         with: {distribution: temurin, java-version: "25", cache: maven}
       - uses: actions/setup-go@v5
         with: {go-version-file: e2e/go/etcd/go.mod, cache-dependency-path: "e2e/go/*/go.sum"}
+      - uses: actions/setup-node@v4
+        with: {node-version: "22"}
       - run: ./kvorum ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@v4
