@@ -187,15 +187,24 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
     }
   }
 
-  /// The JDK overlooks a wildcard that covers an excluded host.
-  private static boolean isForExcludedHost(X509Certificate authority, X509Certificate certificate) {
+  /// The JDK overlooks a wildcard that covers an excluded host, and a name with a trailing dot.
+  private static boolean isForExcludedHost(X509Certificate authority, X509Certificate certificate)
+      throws CertificateParsingException {
+    List<List<?>> hosts =
+        alternativeNames(certificate).stream()
+            .filter(name -> name.getFirst().equals(HOST_NAME))
+            .toList();
+    if (hosts.stream().anyMatch(host -> String.valueOf(host.get(1)).endsWith("."))) {
+      return true;
+    }
     var extension = ASN1OctetString.getInstance(authority.getExtensionValue(NAME_CONSTRAINTS));
     var excluded = NameConstraints.getInstance(extension.getOctets()).getExcludedSubtrees();
     return excluded != null
         && Stream.of(excluded)
             .map(GeneralSubtree::getBase)
             .filter(name -> name.getTagNo() == HOST_NAME)
-            .anyMatch(name -> Trust.isFor(name.getName().toString(), certificate));
+            .map(name -> name.getName().toString())
+            .anyMatch(name -> hosts.stream().anyMatch(host -> Trust.isFor(name, host)));
   }
 
   private static List<List<?>> alternativeNames(X509Certificate certificate)
