@@ -94,7 +94,7 @@
 
     <!-- JVM flags of every test: RocksDB and Netty load native code; what the compiler just wrote needs no verifying. -->
     <test.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx2g -XX:+UseSerialGC
-      -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${test.jvm.compilers}</test.jvm.flags>
+      -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Dkeystore.pkcs12.keyPbeIterationCount=1 ${test.jvm.compilers}</test.jvm.flags>
     <!-- Most tests are over before the slower compiler's code pays. -->
     <test.jvm.compilers>-XX:TieredStopAtLevel=1</test.jvm.compilers>
     <!-- How many of a module's test classes run at a time. -->

@@ -19,9 +19,7 @@ node_flags=(
   # Netty's JFR events would load the flight recorder.
   -Dio.netty.leakDetection.level=disabled -Dio.netty.jfr.enabled=false
   # Load the native TLS library from lib/ instead of unpacking it at each start.
-  -Dcom.amazon.corretto.crypto.provider.useExternalLib=true
-  # Key stores exist only in memory, so a slow key derivation protects nothing.
-  -Dkeystore.pkcs12.keyPbeIterationCount=1)
+  -Dcom.amazon.corretto.crypto.provider.useExternalLib=true)
 # Unless the user configures the heap, it starts small and may grow to a third of the machine's or container's memory,
 # and to less of a very small one.
 # Requests and the buffers for followers and watchers die young, so the old generation hardly grows. If it grows by heap-growth
@@ -62,6 +60,8 @@ java_arguments() {
   # shellcheck disable=SC2206
   arguments=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
     -XX:+UseCompactObjectHeaders -Djava.library.path="$folder/lib" -Dkvorum.root="$root"
+    # Each TLS context has a key store. It exists only in memory, so a slow key derivation protects nothing.
+    -Dkeystore.pkcs12.keyPbeIterationCount=1
     "${program_flags[@]}" "${@:3}" "${cache[@]}" ${KVORUM_JAVA_OPTS:-}
     -cp "$folder/${classpath//:/:$folder/}" "${main_class[$name]}")
 }
