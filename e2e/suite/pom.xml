@@ -13,8 +13,8 @@
   <name>Kvorum e2e: suite</name>
 
   <properties>
-    <!-- These tests mostly wait for other processes. -->
-    <test.threads>4</test.threads>
+    <!-- With more, clusters live longer, and their heartbeats and polls take the CPU. -->
+    <test.threads>3</test.threads>
   </properties>
 
   <dependencies>

@@ -173,7 +173,7 @@ final class PlannerSimulationTest {
                 .from(20),
             new Bug("a volume that is being deleted is not left", BuggyPlanners::ofDeletedVolumes)
                 .shownBy("last step: Done"),
-            new Bug("a refused write is tried again and again", BuggyPlanners::ofRefusals),
+            new Bug("a refused write is tried again and again", BuggyPlanners::ofRefusals).from(12),
             new Bug("nobody asks whether the next Pod is taken", BuggyPlanners::ofTheNextPod),
             new Bug("time in which nobody looked counts", BuggyPlanners::ofPauses)
                 .shownBy("was waited for")
@@ -181,22 +181,27 @@ final class PlannerSimulationTest {
             new Bug(
                 "the old member goes before the new one has a node", BuggyPlanners::ofSuccessors),
             new Bug("members are dialled by TLS before all have the files", BuggyPlanners::ofFiles)
+                .from(14)
                 .shownBy("trouble in planned work"),
             new Bug("somebody else's volume is not seen", BuggyPlanners::ofForeignVolumes),
-            new Bug("what an earlier cluster left is not seen", BuggyPlanners::ofEarlierClusters),
+            new Bug("what an earlier cluster left is not seen", BuggyPlanners::ofEarlierClusters)
+                .from(13),
             new Bug("volumes stay marked for deletion", BuggyPlanners::ofEditedRetention),
             new Bug("an edited Service is not seen", BuggyPlanners::ofEditedServices),
-            new Bug("a wiped member is not recognised", BuggyPlanners::ofExitCodes),
+            new Bug("a wiped member is not recognised", BuggyPlanners::ofExitCodes).from(6),
             new Bug("the second lost member waits for the rest", BuggyPlanners::ofCommonCauses)
                 .from(19),
-            new Bug("members are restarted outside of windows", BuggyPlanners::ofWindows),
+            new Bug("members are restarted outside of windows", BuggyPlanners::ofWindows).from(12),
             new Bug("the budget of a small cluster allows nothing", BuggyPlanners::ofSmallClusters)
                 .from(58),
-            new Bug("a volume counts as what it asks for", BuggyPlanners::ofWhatVolumesGot),
+            new Bug("a volume counts as what it asks for", BuggyPlanners::ofWhatVolumesGot)
+                .from(14),
             new Bug(
-                "a Pod that never starts is waited for",
-                BuggyPlanners.seeing(BuggyPlanners.without(PodState.Trouble.STUCK))),
-            new Bug("volumes without records are not taken up", BuggyPlanners::ofLostRecords),
+                    "a Pod that never starts is waited for",
+                    BuggyPlanners.seeing(BuggyPlanners.without(PodState.Trouble.STUCK)))
+                .from(14),
+            new Bug("volumes without records are not taken up", BuggyPlanners::ofLostRecords)
+                .from(11),
             Bug.inStatus("a planned restart counts as trouble", BuggyPlanners::ofOperations),
             Bug.inStatus("a Pod that fits no node is not told", BuggyPlanners::ofTroubles).from(24),
             Bug.inStatus(
@@ -244,10 +249,12 @@ final class PlannerSimulationTest {
                     BuggyPlanners.seeing(BuggyPlanners::withoutOutdatedVolumes))
                 .shownBy("a change of the storage"),
             new Bug("CORRUPT is left to a person", BuggyPlanners.seeing(BuggyPlanners.withHash("")))
+                .from(5)
                 .shownBy("after a corruption"),
             new Bug(
                     "CORRUPT ends without a comparison",
                     BuggyPlanners.seeing(BuggyPlanners.withHash("same")))
+                .from(13)
                 .shownBy("when CORRUPT ends"),
             Bug.inStatus("zones are not counted", BuggyPlanners::withoutZones)
                 .shownBy("one may fail"),

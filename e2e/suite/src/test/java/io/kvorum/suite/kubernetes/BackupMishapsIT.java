@@ -158,6 +158,7 @@ final class BackupMishapsIT {
   }
 
   @Test
+  @Tag("nightly")
   void fileOfStockEtcd_isRestored_thoughOperatorAndJobAreKilled(@TempDir Path folder)
       throws IOException {
     Path file = Files.createDirectory(s3.createBucket("moved").resolve("prod")).resolve("etcd.db");

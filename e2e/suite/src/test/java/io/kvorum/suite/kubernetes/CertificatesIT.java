@@ -163,6 +163,7 @@ final class CertificatesIT {
         "engine: Kvorum",
         "engine: Etcd, version: v3.6.18, image: {repository: quay.io/coreos/etcd, command: [etcd]}"
       })
+  @Tag("nightly")
   void operatorAsSource_encryptsClients_byAnAuthorityThatCanBeReplaced(
       String image, @TempDir Path folder) throws IOException {
     if (image.contains("etcd")) {

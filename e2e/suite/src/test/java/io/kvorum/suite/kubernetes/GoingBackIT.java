@@ -148,6 +148,7 @@ final class GoingBackIT {
   }
 
   @Test
+  @Tag("nightly")
   void backupTool_bringsEverythingBack_volumesLast_andThenElsewhere() throws IOException {
     kubernetes.applyCluster("tool", "replicas: 2, storage: {size: 1Gi, existingVolumes: Adopt}");
     try (var store = new StoreContents(kubernetes.awaitEndpoints("tool", 2).getFirst())) {

@@ -130,6 +130,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void claimsOfAllMembers_arePruned() {
     form("pruned", 3, "");
     assertThat(kubernetes.kubectl("get", "pvc", "-l", "app.kubernetes.io/instance=pruned"))
@@ -188,6 +189,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void podThatIsLost_whileTheWantedOneCannotRun_isMadeAsBefore() {
     form("lost", 1, "");
     Map.of(
@@ -254,6 +256,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void fullQuota_isTold_andLetsPodsBeRenewed() {
     form("capped", 1, "");
     Kubernetes.await(
@@ -278,6 +281,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void editOutsideTheWindows_waits_butARepairDoesNot() {
     form("weekly", 1, "");
     String day =
@@ -300,6 +304,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void sidecarThatCannotStart_reachesOneMemberOnly() {
     form("sidecar", 2, "");
     String containers = "{\"podTemplate\":{\"spec\":{\"containers\":[{\"name\":\"%s\",%s}]}}}";
@@ -365,6 +370,7 @@ final class MistakesIT {
     "budget, pdb, budget, create pdb budget --selector=app=shop --min-available=1",
     "map, configmap, map-bootstrap, create configmap map-bootstrap --from-literal=a=b"
   })
+  @Tag("nightly")
   void objectOfAnother_outlivesTheClusterOfItsName(
       String cluster, String kind, String name, String command) {
     kubernetes.kubectl(command.split(" ", -1));
@@ -402,6 +408,7 @@ final class MistakesIT {
 
   /// The first member's Pod names no other member that it could ask who it is.
   @Test
+  @Tag("nightly")
   void dataOfMembers_isWiped() {
     form("wiped", 3, "");
     kubernetes.patch("wiped", "{\"failurePolicy\":{\"replaceAfter\":\"1h\"}}");
@@ -418,6 +425,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void edit_thatFitsNoNode_costsNoVolume() {
     form("picky", 3, "");
     kubernetes.patch(
@@ -437,6 +445,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void clusterThatWakes_keepsItsMembers() {
     form("sleepy", 3, "");
     kubernetes.patch("sleepy", "{\"replicas\":0,\"failurePolicy\":{\"replaceAfter\":\"1s\"}}");

@@ -56,6 +56,7 @@ final class OrdinaryDaysIT {
   }
 
   @Test
+  @Tag("nightly")
   void members_moveApart_andWaitForTheirDrainedNode() {
     kubernetes.kubectl("cordon", "node-3", "node-4", "node-5");
     apply("failurePolicy: {replaceAfter: 1s},", "");
@@ -114,6 +115,7 @@ final class OrdinaryDaysIT {
   }
 
   @Test
+  @Tag("nightly")
   void memberWithADamagedFile_isReplaced() throws Exception {
     apply("", "");
     kubernetes.awaitEndpoints(NAME, 3);

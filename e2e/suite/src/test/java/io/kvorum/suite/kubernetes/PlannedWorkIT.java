@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedKubernetes.class)
 @AnyKubernetes
 @Tag("kubernetes")
+@Tag("nightly")
 final class PlannedWorkIT {
 
   private static final Duration BOUND = TrialCluster.SETTLES;
