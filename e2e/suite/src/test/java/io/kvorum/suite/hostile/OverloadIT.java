@@ -257,6 +257,7 @@ final class OverloadIT {
   }
 
   @Test
+  @Tag("nightly")
   void manySmallPuts_waitForEachOther() throws Exception {
     try (var pod = new Pod(512)) {
       var kv = KVGrpc.newFutureStub(pod.channel);
@@ -268,6 +269,7 @@ final class OverloadIT {
   }
 
   @Test
+  @Tag("nightly")
   void manyWritesThatReturnLists_waitForEachOther() throws Exception {
     try (var pod = new Pod(256)) {
       pod.fill(Demand.LARGE, 30, 100_000);
@@ -284,6 +286,7 @@ final class OverloadIT {
   }
 
   @Test
+  @Tag("nightly")
   void largePageOfKubernetes_isServed() throws Exception {
     try (var pod = new Pod(2_048)) {
       pod.fill(Demand.LARGE, 10_000, 15_000);

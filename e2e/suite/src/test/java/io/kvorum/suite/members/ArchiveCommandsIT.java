@@ -89,6 +89,7 @@ final class ArchiveCommandsIT {
   }
 
   @Test
+  @Tag("nightly")
   void etcd_goesIntoABucket_andComesBackAsEitherProduct() throws Exception {
     try (var s3 = new S3Server(dir("s3"));
         var from = new MemberCluster(Product.ETCD, dir("from"), 1).start();

@@ -259,7 +259,7 @@ final class EtcdctlScript implements AutoCloseable {
   private static String ownLines(String errors) {
     return errors
         .lines()
-        .filter(line -> !line.startsWith("{\"level\""))
+        .filter(line -> !line.startsWith("{\"level\"") && !line.matches("\\S+\tinfo\t.*"))
         .reduce("", (all, line) -> all + line + "\n");
   }
 

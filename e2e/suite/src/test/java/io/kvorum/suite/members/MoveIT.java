@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// is replaced. No acknowledged write is lost, and no read is stale.
 @Timeout(600)
 @Tag("store")
+@Tag("nightly")
 final class MoveIT {
 
   private static final int CLIENTS = 4;

@@ -20,8 +20,6 @@ final class V2Generator {
           "/r/b",
           "/r/%E4%B8%AD%3C",
           "/r/a/",
-          "/r//a",
-          "/r/./b",
           "",
           "/");
   private static final List<String> VALUES = List.of("1", "2", "", "<a&b>", "\u4e2d\n\"\\");

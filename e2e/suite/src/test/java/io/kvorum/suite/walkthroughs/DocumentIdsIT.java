@@ -45,6 +45,7 @@ final class DocumentIdsIT {
   }
 
   @Test
+  @Tag("nightly")
   void threeMachines() {
     assertIds(
         THREE_MACHINES,
