@@ -191,7 +191,8 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
   private static boolean isForExcludedHost(X509Certificate authority, X509Certificate certificate)
       throws CertificateParsingException {
     List<List<?>> hosts =
-        alternativeNames(certificate).stream()
+        Stream.ofNullable(certificate.getSubjectAlternativeNames())
+            .flatMap(Collection::stream)
             .filter(name -> name.getFirst().equals(HOST_NAME))
             .toList();
     if (hosts.stream().anyMatch(host -> String.valueOf(host.get(1)).endsWith("."))) {
