@@ -120,6 +120,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void claimOfTheOnlyMember_isDeleted_andThePodTemplateEdited() {
     form("solo", 1, "");
     kubernetes.kubectl("delete", "pvc", "solo-1", "--wait=false");
@@ -168,6 +169,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void editsThatKubernetesRefuses_areToldAndTakenBack() {
     kubernetes.apply(classWithoutGrowth("fixed"));
     form("edited", 1, ", storageClassName: fixed");
@@ -218,6 +220,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void labelsThatAreTakenOff_comeBack() {
     form("bare", 1, "");
     String uid = kubernetes.pod("bare-1").at("/metadata/uid").asText();
@@ -327,6 +330,7 @@ final class MistakesIT {
   }
 
   @Test
+  @Tag("nightly")
   void whatBelongsToOthers_isLeftAlone() {
     kubernetes.apply(
         """

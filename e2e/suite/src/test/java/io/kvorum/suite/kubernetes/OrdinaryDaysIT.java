@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 /// Drains, damaged data and a new StorageClass need no person.
 @Disruptive
 @Tag("kubernetes")
+@Tag("nightly")
 final class OrdinaryDaysIT {
   private static final String NAME = "days";
   private final LocalKubernetes kubernetes;
@@ -56,7 +57,6 @@ final class OrdinaryDaysIT {
   }
 
   @Test
-  @Tag("nightly")
   void members_moveApart_andWaitForTheirDrainedNode() {
     kubernetes.kubectl("cordon", "node-3", "node-4", "node-5");
     apply("failurePolicy: {replaceAfter: 1s},", "");
@@ -115,7 +115,6 @@ final class OrdinaryDaysIT {
   }
 
   @Test
-  @Tag("nightly")
   void memberWithADamagedFile_isReplaced() throws Exception {
     apply("", "");
     kubernetes.awaitEndpoints(NAME, 3);
@@ -149,7 +148,6 @@ final class OrdinaryDaysIT {
   }
 
   @Test
-  @Tag("nightly")
   void upstreamMemberThatDiffers_isReplaced_althoughTheAlarmNamesAnother() throws Exception {
     kubernetes.needsUpstreamEtcd();
     apply(

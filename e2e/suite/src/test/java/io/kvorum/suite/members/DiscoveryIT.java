@@ -33,6 +33,7 @@ final class DiscoveryIT {
 
   @ParameterizedTest
   @EnumSource(names = {"ETCD", "KVORUM"})
+  @Tag("nightly")
   void strangersFormACluster_oneMoreIsTooMany(Product product) throws Exception {
     Product host = product == Product.KVORUM ? Product.OLD_ETCD : Product.KVORUM;
     Path service = Files.createDirectory(folder.resolve("service"));
