@@ -39,6 +39,7 @@ public final class MembershipRules {
             && s.operation()
                 .filter(o -> o.type() == ChangeType.REPLACE_MEMBER || s.wasReplaced(o.target()))
                 .isPresent()
+            && s.leaving().isEmpty()
             && s.operationIsYoungerThan(LEARNER_START_LIMIT);
     return moves && s.voters().stream().allMatch(voter -> isProbablyUp(s, voter))
         ? awaitHealthyVoters(s)
