@@ -187,7 +187,7 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
     }
   }
 
-  /// The JDK overlooks a wildcard that covers an excluded host, and a name with a trailing dot.
+  /// The JDK overlooks a wildcard that covers an excluded host, and a name with an empty label.
   private static boolean isForExcludedHost(X509Certificate authority, X509Certificate certificate)
       throws CertificateParsingException {
     List<List<?>> hosts =
@@ -195,7 +195,7 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
             .flatMap(Collection::stream)
             .filter(name -> name.getFirst().equals(HOST_NAME))
             .toList();
-    if (hosts.stream().anyMatch(host -> String.valueOf(host.get(1)).endsWith("."))) {
+    if (hosts.stream().anyMatch(host -> hasEmptyLabel(String.valueOf(host.get(1))))) {
       return true;
     }
     var extension = ASN1OctetString.getInstance(authority.getExtensionValue(NAME_CONSTRAINTS));
@@ -205,7 +205,12 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
             .map(GeneralSubtree::getBase)
             .filter(name -> name.getTagNo() == HOST_NAME)
             .map(name -> name.getName().toString())
-            .anyMatch(name -> hosts.stream().anyMatch(host -> Trust.isFor(name, host)));
+            .anyMatch(name ->
+                hasEmptyLabel(name) || hosts.stream().anyMatch(host -> Trust.isFor(name, host)));
+  }
+
+  private static boolean hasEmptyLabel(String name) {
+    return name.endsWith(".") || name.contains("..");
   }
 
   private static List<List<?>> alternativeNames(X509Certificate certificate)
