@@ -298,7 +298,7 @@ test("a compacted revision has its own words, and a way on", async (t) => {
   await page.row("greeting").waitFor();
 });
 
-test("a folder of a million keys opens, scrolls and is measured", { skip: !process.env.NIGHTLY }, async (t) => {
+test("a folder of a million keys opens, scrolls and is measured", async (t) => {
   const name = (at) => "/million/" + String(at).padStart(7, "0");
   for (let at = 0; at < 1e6; at += 5000)
     await store.putAll(

@@ -104,7 +104,6 @@ class CompareCommandIT {
   }
 
   @Test
-  @Tag("nightly")
   void restartsOverTls() throws Exception {
     JsonNode results = compare(SYSTEMS, "--cases=loaded,past,return", "--tls");
 
@@ -141,7 +140,6 @@ class CompareCommandIT {
   }
 
   @Test
-  @Tag("nightly")
   void threeMembersLoseOneAndGainOne() throws Exception {
     JsonNode results = compare(SYSTEMS, "--cases=join,failover,roll");
 

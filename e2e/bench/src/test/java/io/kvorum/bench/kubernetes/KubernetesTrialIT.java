@@ -83,7 +83,6 @@ class KubernetesTrialIT {
   }
 
   @Test
-  @Tag("nightly")
   void runStartsThreeMembersAndReportsTheirTrial(@TempDir Path folder) {
     var run =
         new KubernetesRun(10, false, Duration.ZERO, Duration.ofMillis(200), Duration.ofSeconds(1));

@@ -25,13 +25,6 @@ final class ConsoleIT {
     BrowserTests.run("keys", Map.of());
   }
 
-  /// Adds a folder of a million keys.
-  @Test
-  @Tag("nightly")
-  void keys_ofALargeStore_areShown() {
-    BrowserTests.run("keys", Map.of("NIGHTLY", "true"));
-  }
-
   @Test
   void users_seeWhatTheyMay() {
     Program.needs("etcd");

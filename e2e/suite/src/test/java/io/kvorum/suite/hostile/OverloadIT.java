@@ -269,7 +269,6 @@ final class OverloadIT {
   }
 
   @Test
-  @Tag("nightly")
   void manyWritesThatReturnLists_waitForEachOther() throws Exception {
     try (var pod = new Pod(256)) {
       pod.fill(Demand.LARGE, 30, 100_000);

@@ -227,7 +227,6 @@ final class GoingBackIT {
   }
 
   @Test
-  @Tag("nightly")
   void upstreamEtcd_isRestoredAndRecovered() {
     kubernetes.needsUpstreamEtcd();
     String destination = BackupTrial.claim(kubernetes, "of-etcd");

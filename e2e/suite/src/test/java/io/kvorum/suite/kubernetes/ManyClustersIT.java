@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 /// It is [Disruptive] because no other test may use the operator meanwhile.
 @Disruptive
 @Tag("kubernetes")
-@Tag("nightly")
 final class ManyClustersIT {
 
   private static final Duration BOUND = TrialCluster.SETTLES;

@@ -191,7 +191,6 @@ final class MistakesIT {
   }
 
   @Test
-  @Tag("nightly")
   void podThatIsLost_whileTheWantedOneCannotRun_isMadeAsBefore() {
     form("lost", 1, "");
     Map.of(

@@ -117,7 +117,6 @@ final class MoveInIT {
   }
 
   @Test
-  @Tag("nightly")
   void kvorumAsSource_staysFenced_althoughItsOperatorEndsOtherAlarms() throws Exception {
     trial.applyCluster("old", "paused: false");
     String address = trial.awaitEndpoint("old");

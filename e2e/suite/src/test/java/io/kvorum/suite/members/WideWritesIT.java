@@ -40,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// survive and converge, even one that is killed midway, and watches miss nothing.
 @Timeout(600)
 @Tag("store")
-@Tag("nightly")
 final class WideWritesIT {
 
   /// Their values, twice, are more than a member's heap of 256 MiB.
