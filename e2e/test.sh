@@ -152,8 +152,6 @@ run_checks() {
   case $* in
     '')
       printf 'kvorum: checking the source\n'
-      # Error Prone runs long enough to repay the optimizing compiler.
-      maven_flags+=(-XX:TieredStopAtLevel=4)
       run_maven build test -Dgroups=source '-Dtest=io/kvorum/checks/*Test'
       ;;
     --format) maven -q -T 1C spotless:apply 9>&- ;;
