@@ -1,6 +1,6 @@
 // What fills the store: keys, bytes and writes by folder.
 import { useState } from "preact/hooks";
-import { call, useLoad } from "./api";
+import { call, type Page, useLoad } from "./api";
 import { show } from "./bytes";
 import { Path } from "./Keys";
 import { Await, Head, Icon, number, size } from "./parts";
@@ -21,8 +21,8 @@ const MEASURES = ["bytes", "count", "writes"] as const;
 
 /** A folder that is alone in its parent tells nothing, so its children are shown. */
 async function measure(prefix: string, start = "", depth = 0): Promise<Row[]> {
-  const { children } = await call<{ children: Row[] }>("children", { prefix, separator: separator() });
-  return children.length === 1 && children[0].folder && depth < 10
+  const { children, next } = await call<Page>("children", { prefix, separator: separator() });
+  return children.length === 1 && next === null && children[0].folder && depth < 10
     ? measure(children[0].key, start, depth + 1)
     : call("usage", { prefix, start, separator: separator() });
 }

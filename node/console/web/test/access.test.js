@@ -80,6 +80,13 @@ for (const [product, program] of [
       assert.deepEqual([await store.text("/teams/a/own/note"), await store.text("/teams/b/plan")], ["first", "second"]);
       assert.equal(served.audit().at(-1).user, "team");
       await page.press("Close");
+      // A busy member's listing ends after its first child.
+      await page.route("**/api/children", async (route) => {
+        const json = await (await route.fetch()).json();
+        await route.fulfill({
+          json: { ...json, children: json.children.slice(0, 1), next: json.children[1]?.key ?? json.next },
+        });
+      });
       for (const [view, text] of [
         ["usage", "motto"],
         ["leases", "There are no leases"],
