@@ -155,6 +155,7 @@ final class PlannerSimulationTest {
 
   @TestFactory
   @Tag("slow")
+  @Tag("nightly")
   Stream<DynamicTest> plantedBugsAreFound() {
     return Stream.of(
             new Bug(
@@ -217,6 +218,7 @@ final class PlannerSimulationTest {
 
   @TestFactory
   @Tag("slow")
+  @Tag("nightly")
   Stream<DynamicTest> plantedBugsOfOrdinaryDaysAreFound() {
     return Stream.of(
             new Bug(

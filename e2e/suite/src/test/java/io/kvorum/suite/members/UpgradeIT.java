@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The new members are the current program with one more feature level. `-Dsuite.old=FILE` names
 /// the `kvorum` program of an older release. Without it the old members are the current program.
 @Tag("store")
+@Tag("nightly")
 final class UpgradeIT {
 
   private static final @Nullable String OLD_PROGRAM = System.getProperty("suite.old");
