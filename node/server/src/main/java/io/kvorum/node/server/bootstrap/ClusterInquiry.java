@@ -31,6 +31,9 @@ final class ClusterInquiry {
 
   private static final long LAST_ATTEMPT_MILLIS = 24_000;
 
+  /// A founder's wait does not grow, so a longer attempt would use up the time of the next one.
+  private static final long LAST_FOUNDER_ATTEMPT_MILLIS = 4_000;
+
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final Bootstrap.Peers peers;
@@ -102,7 +105,11 @@ final class ClusterInquiry {
       if (answer instanceof Answer.Known) {
         return;
       }
-      attemptMillis *= getsMoreTime ? 2 : 1;
+      if (purpose instanceof Purpose.Found) {
+        attemptMillis = Math.min(2 * attemptMillis, LAST_FOUNDER_ATTEMPT_MILLIS);
+      } else if (getsMoreTime) {
+        attemptMillis *= 2;
+      }
       LockSupport.parkNanos(PAUSE.toNanos());
     }
   }

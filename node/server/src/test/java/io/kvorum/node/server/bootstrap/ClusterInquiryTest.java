@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -80,6 +81,24 @@ final class ClusterInquiryTest {
 
     assertThat(slow.known()).isNotEmpty();
     assertThat(hanging.known()).isEmpty();
+  }
+
+  @Test
+  void founder_givesCallsFourSeconds_afterAnyFailures() {
+    for (Answer failure : List.of(SILENT, new Answer.Silent(List.of("no host"), false, false))) {
+      var deadlines = new CopyOnWriteArrayList<Long>();
+      inquire(
+          FOUND,
+          ENDLESS,
+          (host, millis) -> {
+            if (host.equals("b")) {
+              deadlines.add(millis);
+            }
+            return host.equals("b") && deadlines.size() == 4 ? KNOWN : failure;
+          });
+
+      assertThat(deadlines).containsExactly(1_500L, 3_000L, 4_000L, 4_000L);
+    }
   }
 
   @Test
