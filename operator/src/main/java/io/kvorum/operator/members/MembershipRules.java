@@ -48,7 +48,7 @@ public final class MembershipRules {
 
   private static boolean isProbablyUp(Situation s, ListedMember voter) {
     if (voter.healthy()) {
-      return !s.endangersQuorum(voter);
+      return voter.member() == null || !s.isCrashLooping(voter.member());
     }
     return voter.member() != null && voter.member().record().outage() == null && !due(s, voter);
   }
