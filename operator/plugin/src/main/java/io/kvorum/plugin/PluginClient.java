@@ -32,6 +32,9 @@ import picocli.CommandLine.ScopeType;
 /// The plugin's access to the Kubernetes API, configured by kubectl's flags and the kubeconfig.
 final class PluginClient implements AutoCloseable {
 
+  /// Both timeouts include the first TLS handshake, which takes half a second of CPU time.
+  private static final int TIMEOUT_MILLIS = 30_000;
+
   @Option(
       names = {"-n", "--namespace"},
       paramLabel = "NAME",
@@ -60,6 +63,8 @@ final class PluginClient implements AutoCloseable {
       Config config = config();
       // Fail fast: the user is waiting and can run the command again.
       config.setRequestRetryBackoffLimit(0);
+      config.setConnectionTimeout(TIMEOUT_MILLIS);
+      config.setRequestTimeout(TIMEOUT_MILLIS);
       config.setUserAgent("kubectl-kvorum/" + OperatorVersion.get());
       client = KubernetesClients.of(config);
     }

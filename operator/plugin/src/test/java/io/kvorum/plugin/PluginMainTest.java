@@ -101,6 +101,16 @@ final class PluginMainTest {
   }
 
   @Test
+  void client_givesABusyMachineTimeToConnect() {
+    try (var api = new PluginClient()) {
+      api.kubeconfig = folder.resolve("config");
+
+      assertThat(api.client().getConfiguration().getConnectionTimeout()).isEqualTo(30_000);
+      assertThat(api.client().getConfiguration().getRequestTimeout()).isEqualTo(30_000);
+    }
+  }
+
+  @Test
   void status_usesNamespaceAndCredentialsOfTheKubeconfig() throws InterruptedException {
     assertThat(run("status").out())
         .startsWith(
