@@ -1,8 +1,6 @@
 package io.kvorum.node.net.tls;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathValidator;
@@ -15,15 +13,11 @@ import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.security.spec.PSSParameterSpec;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
-import org.bouncycastle.asn1.ASN1OctetString;
-import org.bouncycastle.asn1.x509.GeneralSubtree;
-import org.bouncycastle.asn1.x509.NameConstraints;
+import org.bouncycastle.asn1.x509.GeneralName;
 import org.jspecify.annotations.Nullable;
 
 /// Validates a path by the JDK's PKIX validator, and adds the checks that Go makes and PKIX leaves
@@ -40,15 +34,13 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
 
   private static final String ANY_PURPOSE = "2.5.29.37.0";
   private static final String NAME_CONSTRAINTS = "2.5.29.30";
-  private static final int DIRECTORY_NAME = 4;
 
-  private static final int HOST_NAME = 2;
-
-  /// The name types of email addresses, URIs and IP addresses.
-  private static final Set<Object> CONSTRAINED_NAMES = Set.of(1, 6, 7);
-
-  private static final int ASCII_TEXT = 0x16;
-  private static final int LENGTH_OF_ONE_BYTE = 0x81;
+  private static final Set<Integer> CONSTRAINED_NAMES =
+      Set.of(
+          GeneralName.dNSName,
+          GeneralName.iPAddress,
+          GeneralName.rfc822Name,
+          GeneralName.uniformResourceIdentifier);
 
   private static final Set<String> PROVING_HASHES = Set.of("SHA-256", "SHA-384", "SHA-512");
   private static final Set<String> PROOFS =
@@ -172,72 +164,29 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
   /// Whether the leaf's subject and a certificate's alternative names satisfy a CA's constraints.
   private boolean allowsNames(X509Certificate authority, X509Certificate certificate) {
     try {
-      var names = new ArrayList<List<?>>();
-      names.add(List.of(DIRECTORY_NAME, path.getFirst().getSubjectX500Principal().getEncoded()));
-      names.addAll(alternativeNames(certificate));
+      byte[] constraints = authority.getExtensionValue(NAME_CONSTRAINTS);
+      Collection<List<?>> all =
+          Objects.requireNonNullElse(certificate.getSubjectAlternativeNames(), List.of());
+      for (Integer type : CONSTRAINED_NAMES) {
+        List<String> names =
+            all.stream()
+                .filter(name -> name.getFirst().equals(type))
+                .map(name -> String.valueOf(name.get(1)))
+                .toList();
+        if (!Subtrees.of(constraints, type).allowsAll(names)) {
+          return false;
+        }
+      }
       var selector = new X509CertSelector();
-      selector.setPathToNames(names);
-      return selector.match(authority) && !isForExcludedHost(authority, certificate);
+      selector.addPathToName(
+          GeneralName.directoryName, path.getFirst().getSubjectX500Principal().getEncoded());
+      return selector.match(authority);
     } catch (CertificateParsingException
         | IOException
         | IndexOutOfBoundsException
         | IllegalArgumentException unreadable) {
-      // The JDK throws on an empty constraint.
       return false;
     }
-  }
-
-  /// The JDK overlooks a wildcard that covers an excluded host, and a name with an empty label.
-  private static boolean isForExcludedHost(X509Certificate authority, X509Certificate certificate)
-      throws CertificateParsingException {
-    List<List<?>> hosts =
-        Stream.ofNullable(certificate.getSubjectAlternativeNames())
-            .flatMap(Collection::stream)
-            .filter(name -> name.getFirst().equals(HOST_NAME))
-            .toList();
-    if (hosts.stream().anyMatch(host -> hasEmptyLabel(String.valueOf(host.get(1))))) {
-      return true;
-    }
-    var extension = ASN1OctetString.getInstance(authority.getExtensionValue(NAME_CONSTRAINTS));
-    var excluded = NameConstraints.getInstance(extension.getOctets()).getExcludedSubtrees();
-    return excluded != null
-        && Stream.of(excluded)
-            .map(GeneralSubtree::getBase)
-            .filter(name -> name.getTagNo() == HOST_NAME)
-            .map(name -> name.getName().toString())
-            .anyMatch(name ->
-                hasEmptyLabel(name) || hosts.stream().anyMatch(host -> Trust.isFor(name, host)));
-  }
-
-  private static boolean hasEmptyLabel(String name) {
-    return name.endsWith(".") || name.contains("..");
-  }
-
-  private static List<List<?>> alternativeNames(X509Certificate certificate)
-      throws CertificateParsingException {
-    Collection<List<?>> all = certificate.getSubjectAlternativeNames();
-    var names = new ArrayList<List<?>>();
-    for (List<?> name : all == null ? List.<List<?>>of() : all) {
-      if (name.getFirst().equals(HOST_NAME)) {
-        names.add(List.of(HOST_NAME, encoded(String.valueOf(name.get(1)))));
-      } else if (CONSTRAINED_NAMES.contains(name.getFirst())) {
-        names.add(name);
-      }
-    }
-    return names;
-  }
-
-  /// Encodes a host name in DER, because the JDK rejects `*` and `_` in the string form.
-  private static byte[] encoded(String host) {
-    byte[] text = host.getBytes(StandardCharsets.ISO_8859_1);
-    var encoded = new ByteArrayOutputStream();
-    encoded.write(ASCII_TEXT);
-    if (text.length > Byte.MAX_VALUE) {
-      encoded.write(LENGTH_OF_ONE_BYTE);
-    }
-    encoded.write(text.length);
-    encoded.writeBytes(text);
-    return encoded.toByteArray();
   }
 
   /// Whether a certificate's signature algorithm is still considered secure.

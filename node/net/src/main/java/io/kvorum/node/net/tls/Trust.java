@@ -88,7 +88,7 @@ public final class Trust extends X509ExtendedTrustManager {
     }
   }
 
-  static boolean isFor(String host, List<?> name) {
+  private static boolean isFor(String host, List<?> name) {
     String value = String.valueOf(name.get(1));
     InetAddress address = address(host);
     if (address != null) {

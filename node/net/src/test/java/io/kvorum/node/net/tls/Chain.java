@@ -261,6 +261,8 @@ final class Chain {
         switch (text.substring(0, colon)) {
           case "DNS" -> GeneralName.dNSName;
           case "IP" -> GeneralName.iPAddress;
+          case "EMAIL" -> GeneralName.rfc822Name;
+          case "URI" -> GeneralName.uniformResourceIdentifier;
           case "DIR" -> GeneralName.directoryName;
           case String other -> throw new IllegalArgumentException("no kind of name: " + other);
         };
