@@ -106,15 +106,18 @@ public final class Situation {
   }
 
   /// The voter that must be replaced, if any. One whose volume is being deleted comes before one
-  /// that a StoreOperation names.
+  /// that a StoreOperation names, unless it is unhealthy.
   private Optional<ListedMember> mustLeave() {
-    return ownVoters().stream()
-        .filter(listed ->
-            listed.healthy()
-                && listed.member() != null
-                && DataSafety.losesVolumeWithPod(listed.member()))
+    List<ListedMember> losingVolumes =
+        ownVoters().stream()
+            .filter(
+                listed -> listed.member() != null && DataSafety.losesVolumeWithPod(listed.member()))
+            .toList();
+    return losingVolumes.stream()
+        .filter(ListedMember::healthy)
         .findFirst()
-        .or(() -> requested(OperationType.REPLACE_MEMBER));
+        .or(() -> requested(OperationType.REPLACE_MEMBER))
+        .or(() -> losingVolumes.stream().findFirst());
   }
 
   /// The voter that leaves once a successor has joined, if any.
