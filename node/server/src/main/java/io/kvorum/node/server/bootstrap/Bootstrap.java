@@ -285,7 +285,7 @@ public final class Bootstrap {
   }
 
   private Decision join(InitialCluster cluster) {
-    ClusterInquiry.Findings found = ask(cluster, new ClusterInquiry.Purpose.Find());
+    ClusterInquiry.Findings found = ask(cluster, new ClusterInquiry.Purpose.Join());
     if (found.known().isEmpty()) {
       throw configuration(
           "cannot fetch cluster info from peer urls: could not retrieve cluster information"

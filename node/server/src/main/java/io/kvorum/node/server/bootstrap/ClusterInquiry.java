@@ -29,10 +29,10 @@ final class ClusterInquiry {
   /// gRPC and TLS, which takes about a second of CPU time.
   private static final long FIRST_ATTEMPT_MILLIS = 1_500;
 
-  private static final long LAST_ATTEMPT_MILLIS = 24_000;
+  private static final long LAST_ATTEMPT_MILLIS = 4_000;
 
-  /// A founder's wait does not grow, so a longer attempt would use up the time of the next one.
-  private static final long LAST_FOUNDER_ATTEMPT_MILLIS = 4_000;
+  /// Only a join extends its wait. Elsewhere a long attempt would use up the time of the next one.
+  private static final long LAST_JOIN_ATTEMPT_MILLIS = 24_000;
 
   private static final Duration PAUSE = Duration.ofMillis(200);
 
@@ -58,11 +58,14 @@ final class ClusterInquiry {
     /// To bootstrap this cluster, unless it exists.
     record Found(long clusterId) implements Purpose {}
 
-    /// To find an existing cluster.
+    /// To find an existing cluster, for a member that can start without an answer.
     record Find() implements Purpose {}
+
+    /// To join an existing cluster, which needs an answer.
+    record Join() implements Purpose {}
   }
 
-  /// @param getsMoreTime whether the call timed out, and the next one has a longer timeout
+  /// @param getsMoreTime whether a join's call timed out, and the next one has a longer timeout
   private record Reply(String name, Answer answer, boolean getsMoreTime) {}
 
   /// The answers of the other members.
@@ -98,18 +101,16 @@ final class ClusterInquiry {
     while (!over) {
       Answer answer = peers.ask(urls, attemptMillis);
       boolean getsMoreTime =
-          answer instanceof Answer.Silent silent
+          purpose instanceof Purpose.Join
+              && answer instanceof Answer.Silent silent
               && silent.timedOut()
-              && attemptMillis < LAST_ATTEMPT_MILLIS;
+              && attemptMillis < LAST_JOIN_ATTEMPT_MILLIS;
       replies.add(new Reply(name, answer, getsMoreTime));
       if (answer instanceof Answer.Known) {
         return;
       }
-      if (purpose instanceof Purpose.Found) {
-        attemptMillis = Math.min(2 * attemptMillis, LAST_FOUNDER_ATTEMPT_MILLIS);
-      } else if (getsMoreTime) {
-        attemptMillis *= 2;
-      }
+      long most = getsMoreTime ? LAST_JOIN_ATTEMPT_MILLIS : LAST_ATTEMPT_MILLIS;
+      attemptMillis = Math.max(attemptMillis, Math.min(2 * attemptMillis, most));
       LockSupport.parkNanos(PAUSE.toNanos());
     }
   }
@@ -127,7 +128,7 @@ final class ClusterInquiry {
       slow.put(reply.name(), reply.getsMoreTime());
       if (doOthersAgree()) {
         limit = Math.min(limit, System.nanoTime() - begun + timeouts.objections().toNanos());
-      } else if (purpose instanceof Purpose.Find && slow.containsValue(true)) {
+      } else if (slow.containsValue(true)) {
         limit = Long.MAX_VALUE;
       } else if (latest.size() == others.size()) {
         // Ask every member at least once, however short the timeout is.

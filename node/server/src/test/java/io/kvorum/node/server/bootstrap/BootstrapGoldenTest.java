@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// - `peers silent` and `peers known <cluster>` (with `member <id> <urls> [name] [learner]` and
 ///   `removed <id>` as input) are what running members answer from now on.
 /// - `also` takes the same, or `founding <cluster>`, for the peer at port 22380 alone.
+/// - `slow <millis>` makes calls with a shorter deadline time out.
 /// - `log`, `state` write a file there, as a member does; `opened`, `formed` and `removed` are what
 ///   the process records; `write <file> <text>` and `delete <file>` are accidents; `wipe` loses
 ///   all.
@@ -60,6 +61,7 @@ final class BootstrapGoldenTest {
     private volatile Answer answer = new Answer.Silent(List.of("connection refused"), true, false);
 
     private volatile Answer second = answer;
+    private volatile long answerMillis;
 
     Scene(Path folder) {
       this.data = folder.resolve("data");
@@ -77,6 +79,10 @@ final class BootstrapGoldenTest {
         }
         case "also" -> {
           second = answer(args, command.input().lines().toList());
+          yield "ok";
+        }
+        case "slow" -> {
+          answerMillis = Long.parseLong(args.getFirst());
           yield "ok";
         }
         case "log" -> create(member.resolve("log").resolve("segment"), "x");
@@ -125,6 +131,9 @@ final class BootstrapGoldenTest {
 
       @Override
       public Answer ask(List<URI> peerUrls, long deadlineMillis) {
+        if (deadlineMillis < answerMillis) {
+          return new Answer.Silent(List.of("timed out"), false, true);
+        }
         return peerUrls.getFirst().getPort() == SECOND_PORT ? second : answer;
       }
     }

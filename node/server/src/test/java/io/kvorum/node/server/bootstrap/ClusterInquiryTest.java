@@ -76,11 +76,30 @@ final class ClusterInquiryTest {
   void joiningMember_givesSlowCallsMoreTime_upToALimit() {
     var expired = new Timeouts(Duration.ZERO, Duration.ZERO);
     Findings slow =
-        inquire(new Purpose.Find(), expired, (_, millis) -> millis < 20_000 ? SILENT : KNOWN);
-    Findings hanging = inquire(new Purpose.Find(), expired, (_, _) -> SILENT);
+        inquire(new Purpose.Join(), expired, (_, millis) -> millis < 20_000 ? SILENT : KNOWN);
+    Findings hanging = inquire(new Purpose.Join(), expired, (_, _) -> SILENT);
 
     assertThat(slow.known()).isNotEmpty();
     assertThat(hanging.known()).isEmpty();
+  }
+
+  /// A call that is too short would miss a slow peer's veto.
+  @Test
+  void joiningMember_givesCallsFourSeconds_afterQuickFailures() {
+    var deadlines = new CopyOnWriteArrayList<Long>();
+    inquire(
+        new Purpose.Join(),
+        ENDLESS,
+        (host, millis) -> {
+          if (host.equals("b")) {
+            deadlines.add(millis);
+          }
+          return deadlines.size() == 4 && host.equals("b")
+              ? KNOWN
+              : new Answer.Silent(List.of("no host"), false, false);
+        });
+
+    assertThat(deadlines).containsExactly(1_500L, 3_000L, 4_000L, 4_000L);
   }
 
   @Test
@@ -103,7 +122,7 @@ final class ClusterInquiryTest {
 
   @Test
   void silentMember_isNotWaitedFor_onceOthersAgree() {
-    assertThat(inquire(new Purpose.Find(), Map.of("b", KNOWN)).known())
+    assertThat(inquire(new Purpose.Join(), Map.of("b", KNOWN)).known())
         .containsExactly((Answer.Known) KNOWN);
     assertThat(inquire(FOUND, Map.of("b", KNOWN)).known()).containsExactly((Answer.Known) KNOWN);
     assertThat(inquire(FOUND, Map.of("b", new Answer.Founding(7))).known()).isEmpty();
