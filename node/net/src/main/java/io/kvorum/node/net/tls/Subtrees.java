@@ -46,7 +46,8 @@ record Subtrees(int type, List<String> permitted, List<String> excluded) {
     if (type != GeneralName.dNSName && permitted.isEmpty() && excluded.isEmpty()) {
       return true;
     }
-    return !hasEmptyLabel("." + domain(name))
+    boolean isEmptyHost = type == GeneralName.dNSName && name.isEmpty();
+    return (isEmptyHost || !hasEmptyLabel("." + domain(name)))
         && (permitted.isEmpty() || permitted.stream().anyMatch(each -> includes(each, name)))
         && excluded.stream().noneMatch(each -> includes(each, name) || isWildcardFor(each, name));
   }
@@ -71,7 +72,9 @@ record Subtrees(int type, List<String> permitted, List<String> excluded) {
 
   private boolean isWildcardFor(String host, String name) {
     int dot = host.indexOf('.');
-    return dot >= 0 && domain(name).equalsIgnoreCase("*" + host.substring(dot));
+    return dot >= 0
+        && !host.contains("@")
+        && domain(name).equalsIgnoreCase("*" + host.substring(dot));
   }
 
   /// Returns the name's domain in lower case, or an empty string if it has none.
@@ -88,13 +91,17 @@ record Subtrees(int type, List<String> permitted, List<String> excluded) {
 
   /// `URI.getHost` knows no host with an underscore.
   private static String hostName(URI uri) {
-    String host = Objects.requireNonNullElse(uri.getAuthority(), "").replaceAll("^.*@|:\\d*$", "");
-    return host.contains(":") || host.matches("[0-9.]+") ? "" : host;
+    String host =
+        Objects.requireNonNullElse(uri.getRawAuthority(), "").replaceAll("^.*@|:\\d*$", "");
+    return host.contains(":") || host.contains("%") || host.matches("\\d+(\\.\\d+){3}") ? "" : host;
   }
 
   /// Returns the part of an email address before its domain, without quoting.
   private static String user(String address) {
-    return address.substring(0, address.lastIndexOf('@')).replaceAll("[\"\\\\]", "");
+    return address
+        .substring(0, address.lastIndexOf('@'))
+        .replaceAll("^\"(.*)\"$", "$1")
+        .replaceAll("\\\\(.)", "$1");
   }
 
   private static boolean hasEmptyLabel(String name) {
