@@ -106,18 +106,15 @@ public final class Situation {
   }
 
   /// The voter that must be replaced, if any. One whose volume is being deleted comes before one
-  /// that a StoreOperation names, unless it is unhealthy.
+  /// that a StoreOperation names.
   private Optional<ListedMember> mustLeave() {
-    List<ListedMember> losingVolumes =
-        ownVoters().stream()
-            .filter(
-                listed -> listed.member() != null && DataSafety.losesVolumeWithPod(listed.member()))
-            .toList();
-    return losingVolumes.stream()
-        .filter(ListedMember::healthy)
+    return ownVoters().stream()
+        .filter(listed ->
+            listed.healthy()
+                && listed.member() != null
+                && DataSafety.losesVolumeWithPod(listed.member()))
         .findFirst()
-        .or(() -> requested(OperationType.REPLACE_MEMBER))
-        .or(() -> losingVolumes.stream().findFirst());
+        .or(() -> requested(OperationType.REPLACE_MEMBER));
   }
 
   /// The voter that leaves once a successor has joined, if any.
