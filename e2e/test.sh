@@ -25,7 +25,7 @@ Tags:
   packaging   the Debian package, the images and a release
   nightly     the long variants, which the gate leaves out
 
-Programs that the tests need, such as etcd and kube-apiserver, are downloaded into ~/.cache/kvorum. Nothing is installed.
+Programs that the tests need, such as kube-apiserver, are downloaded into ~/.cache/kvorum. etcd is built into target/tools.
 If one cannot be had, its tests are skipped and named at the end; with CI=true they fail instead.
 
 --kubernetes runs the operator's scenarios on the cluster in your kubeconfig instead of the local Kubernetes. It installs the
@@ -54,11 +54,14 @@ choose_kubernetes() {
 
 # Selects the classes in `names` and their modules.
 choose_classes() {
-  local name found modules=() unit=() integration=() IFS=,
+  local name method found modules=() unit=() integration=() IFS=,
   for name in "${names[@]}"; do
     found=$(find "$root" \( -name target -o -path "$root/.*" \) -prune -o -path '*/src/test/java/*' -name "${name%%#*}.java" \
       -printf '%P\n' | sed 's,/src/test/.*,,' | sort -u | paste -sd,)
-    [ -n "$found" ] || fail "test class ${name%%#*} not found"
+    [ -n "$found" ] || fail "test class ${name%%#*} not found; give a simple class name, or --integration TAG"
+    # Maven ignores a method that it does not find.
+    method=${name#*#} method=${method%%[*+]*}
+    [[ $name != *#* ]] || grep -rqF --include="${name%%#*}.java" " $method" "$root/${found%%,*}/src/test" || fail "no test matches $name"
     modules+=("$found")
     if [[ ${name%%#*} == *IT ]]; then integration+=("$name"); else unit+=("$name"); fi
   done
@@ -176,7 +179,7 @@ run_tests() {
         shift
         ;;
       --) own=("${@:2}"); break ;;
-      -*) fail "unknown flag $1; see ./kvorum test --help" ;;
+      -*) fail "unknown flag $1; Maven's arguments go after --. See ./kvorum test --help" ;;
       *) names+=("$1") ;;
     esac
     shift
