@@ -14,6 +14,7 @@
     <module>node/proto</module>
     <module>node/core</module>
     <module>node/net</module>
+    <module>node/client</module>
     <module>node/runtime</module>
     <module>node/storage</module>
     <module>node/backup</module>
@@ -290,6 +291,11 @@
         <artifactId>node-core</artifactId>
         <version>${project.version}</version>
         <classifier>fakes</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-client</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>

@@ -26,8 +26,8 @@
       <artifactId>node-net</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty</artifactId>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-client</artifactId>
     </dependency>
     <dependency>
       <groupId>io.javaoperatorsdk</groupId>

@@ -30,8 +30,8 @@
       <artifactId>node-proto</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-netty</artifactId>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-client</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>

@@ -116,6 +116,18 @@ final class LayersTest {
         .check(ALL);
   }
 
+  @Test
+  void channels_areBuiltOnlyByTheClientTheMemberAndTheProxies() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(
+            "io.kvorum.node.client..", "io.kvorum.node.server..", "io.kvorum.node.proxy..")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching("io\\.grpc\\..*ChannelBuilder")
+        .check(ALL);
+  }
+
   private static JavaClasses compiled() {
     return new ClassFileImporter()
         .importPaths(

@@ -1,11 +1,11 @@
 package io.kvorum.plugin;
 
 import com.google.common.net.HostAndPort;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.console.ConsoleConfig;
 import io.kvorum.node.console.ConsoleServer;
 import io.kvorum.node.console.Fleet;
-import io.kvorum.node.ctl.client.ChannelFactory;
-import io.kvorum.node.ctl.client.ClientEndpoint;
+import io.kvorum.node.ctl.client.CtlChannels;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.net.tls.Pem;
@@ -136,7 +136,7 @@ final class ConsoleCommand implements Callable<Integer> {
   private Fleet store() throws CtlFailure, IOException {
     var files = new CtlConfig.Tls(certFile, keyFile, caFile, false, false, "");
     // A mistake in the files shows now, and not in the browser.
-    var _ = ChannelFactory.context(files);
+    var _ = CtlChannels.context(files);
     List<ClientEndpoint> members = CtlConfig.endpoints(endpoints);
     var address =
         new Fleet.Address(

@@ -6,19 +6,19 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.NegotiationType;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.client.ChannelFactory;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.ClientTls;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.Login;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
@@ -44,12 +44,12 @@ import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.StoreAlarm;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,7 +66,6 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /// Calls the etcd API of one cluster's members, each call with a deadline.
@@ -84,11 +83,8 @@ public final class AdminClient implements AutoCloseable {
   /// A longer compaction, defragmentation or hash goes on, but the operator no longer waits for it.
   private static final long LONG_CALL_MILLIS = 30_000;
 
-  private static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
-  private static final String FUTURE = "etcdserver: mvcc: required revision is a future revision";
-
   /// Detects dead connections. Servers reject pings that are less than 5 s apart.
-  private static final long KEEP_ALIVE_SECONDS = 10;
+  private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
   /// A Kvorum member answers this header with its product version in a trailer. The Status response
   /// holds the etcd API version instead.
@@ -100,29 +96,17 @@ public final class AdminClient implements AutoCloseable {
   private static final Metadata.Key<String> DISK_FREE_BYTES = key("kvorum-disk-free-bytes");
   private static final Metadata.Key<String> DISK_TOTAL_BYTES = key("kvorum-disk-total-bytes");
 
-  /// The messages with which etcd's API refuses a caller that is not root. Their codes say less.
-  private static final Set<String> NOT_ROOT =
-      Set.of(
-          "etcdserver: user name is empty",
-          "etcdserver: user name not found",
-          "etcdserver: permission denied");
-
-  private static final Set<String> STALE_TOKEN =
-      Set.of("etcdserver: invalid auth token", "etcdserver: revision of auth store is old");
-
-  private static final Metadata.Key<String> TOKEN = key("token");
+  /// The errors with which etcd's API rejects a caller that is not root.
+  private static final Set<ErrorType> NOT_ROOT =
+      Set.of(ErrorType.NO_USER, ErrorType.PERMISSION_DENIED);
 
   /// A password that is refused is tried again after this time, because each try costs a member
   /// much.
   private static final long LOGIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /// The list of accounts has every permission of every user.
-  private static final int MAX_RESPONSE_BYTES = 64 << 20;
-
   /// One thread serves all clusters.
-  private static final EventLoopGroup LOOP =
-      new MultiThreadIoEventLoopGroup(
-          1, new DefaultThreadFactory("members", true), NioIoHandler.newFactory());
+  private static final ChannelFactory FACTORY =
+      new ChannelFactory("members", ChannelFactory.Timeouts.pingingEvery(KEEP_ALIVE));
 
   private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
@@ -131,7 +115,7 @@ public final class AdminClient implements AutoCloseable {
       new SpaceMemory(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
   private @Nullable String accessDenied;
   private Supplier<List<AuthenticateRequest>> logins = List::of;
-  private volatile @Nullable String token;
+  private volatile Login login = Login.NONE;
   private long nextLoginNanos = System.nanoTime();
 
   /// The result of a Status call: a reply, or the reason why there is none.
@@ -348,7 +332,7 @@ public final class AdminClient implements AutoCloseable {
                   .withDeadlineAfter(LONG_CALL_MILLIS, TimeUnit.MILLISECONDS)
                   .compact(request));
     } catch (StoreException e) {
-      if (!String.valueOf(e.getMessage()).endsWith(COMPACTED)) {
+      if (e.type() != ErrorType.COMPACTED) {
         throw e;
       }
     }
@@ -384,7 +368,7 @@ public final class AdminClient implements AutoCloseable {
       compacted.accept(hashed.getCompactRevision());
       return Integer.toHexString(hashed.getHash());
     } catch (StoreException e) {
-      return String.valueOf(e.getMessage()).endsWith(FUTURE) ? "revisions are missing" : "";
+      return e.type() == ErrorType.FUTURE_REVISION ? "revisions are missing" : "";
     }
   }
 
@@ -404,19 +388,20 @@ public final class AdminClient implements AutoCloseable {
                 .alarm(request));
   }
 
-  private static ClusterGrpc.ClusterBlockingStub cluster(ManagedChannel channel) {
+  private static ClusterGrpc.ClusterBlockingStub cluster(Channel channel) {
     return ClusterGrpc.newBlockingStub(channel)
         .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private <T> T call(MemberEndpoint endpoint, String operation, Function<ManagedChannel, T> call) {
+  private <T> T call(MemberEndpoint endpoint, String operation, Function<Channel, T> call) {
     for (boolean mayLogIn = true; ; mayLogIn = false) {
       try {
         return call.apply(channel(endpoint));
       } catch (StatusRuntimeException e) {
         if (!mayLogIn || !maybeLogIn(endpoint, e.getStatus())) {
           noteFailure(endpoint, e.getStatus());
-          throw new StoreException(operation, endpoint, why(e.getStatus()));
+          throw new StoreException(
+              operation, endpoint, ErrorType.of(e.getStatus()), why(e.getStatus()));
         }
       }
     }
@@ -430,30 +415,31 @@ public final class AdminClient implements AutoCloseable {
         channel -> unary(channel, method, request));
   }
 
-  private static <Q, S> S unary(ManagedChannel channel, MethodDescriptor<Q, S> method, Q request) {
-    return ClientCalls.blockingUnaryCall(
-        channel,
-        method,
-        CallOptions.DEFAULT.withDeadlineAfter(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS),
-        request);
+  private static <Q, S> S unary(Channel channel, MethodDescriptor<Q, S> method, Q request) {
+    return ClientCalls.blockingUnaryCall(channel, method, slowCall(), request);
+  }
+
+  private static CallOptions slowCall() {
+    return CallOptions.DEFAULT.withDeadlineAfter(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /// Gets a new token if a call was refused for lack of one. A learner logs nobody in, so the other
   /// members are asked too. Their tokens are valid for all.
   private boolean maybeLogIn(MemberEndpoint refusing, Status status) {
-    String why = String.valueOf(status.getDescription());
-    if (!(NOT_ROOT.contains(why) || STALE_TOKEN.contains(why))
+    ErrorType why = ErrorType.of(status);
+    if (!(NOT_ROOT.contains(why) || why == ErrorType.STALE_TOKEN)
         || System.nanoTime() - nextLoginNanos < 0) {
       return false;
     }
-    token = null;
-    for (AuthenticateRequest login : logins.get()) {
+    login = Login.NONE;
+    for (AuthenticateRequest account : logins.get()) {
       for (MemberEndpoint endpoint :
           Stream.concat(Stream.of(refusing), List.copyOf(channels.keySet()).stream())
               .distinct()
               .toList()) {
         try {
-          token = unary(channel(endpoint), AuthGrpc.getAuthenticateMethod(), login).getToken();
+          login = new Login(account.getName(), account.getPassword());
+          login.logIn(channel(endpoint), slowCall());
           // The user may have lost its role.
           var _ =
               unary(
@@ -462,7 +448,7 @@ public final class AdminClient implements AutoCloseable {
                   AuthRoleListRequest.getDefaultInstance());
           return true;
         } catch (StatusRuntimeException e) {
-          token = null;
+          login = Login.NONE;
           if (Set.of(Status.Code.INVALID_ARGUMENT, Status.Code.PERMISSION_DENIED)
               .contains(e.getStatus().getCode())) {
             break;
@@ -472,20 +458,6 @@ public final class AdminClient implements AutoCloseable {
     }
     nextLoginNanos = System.nanoTime() + LOGIN_PAUSE_NANOS;
     return false;
-  }
-
-  /// Sends the token with every call.
-  private final class WithToken implements ClientInterceptor {
-    @Override
-    public <Q, S> ClientCall<Q, S> interceptCall(
-        MethodDescriptor<Q, S> method, CallOptions options, Channel next) {
-      var headers = new Metadata();
-      Optional.ofNullable(token)
-          .filter(_ -> !method.equals(AuthGrpc.getAuthenticateMethod()))
-          .ifPresent(known -> headers.put(TOKEN, known));
-      return MetadataUtils.newAttachHeadersInterceptor(headers)
-          .interceptCall(method, options, next);
-    }
   }
 
   private static String why(Status status) {
@@ -498,37 +470,27 @@ public final class AdminClient implements AutoCloseable {
     return description == null ? code : code + ": " + description;
   }
 
-  private ManagedChannel channel(MemberEndpoint endpoint) {
-    return channels.computeIfAbsent(endpoint, this::dial);
+  private Channel channel(MemberEndpoint endpoint) {
+    return ClientInterceptors.intercept(
+        channels.computeIfAbsent(endpoint, AdminClient::dial), login);
   }
 
-  private ManagedChannel dial(MemberEndpoint endpoint) {
-    NettyChannelBuilder builder =
-        NettyChannelBuilder.forTarget(Hosts.target(endpoint.address(), endpoint.port()))
-            .eventLoopGroup(LOOP)
-            .channelType(NioSocketChannel.class)
-            .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-            .maxInboundMessageSize(MAX_RESPONSE_BYTES)
-            .intercept(new WithToken())
-            .directExecutor();
+  private static ManagedChannel dial(MemberEndpoint endpoint) {
+    var address = new ClientEndpoint(endpoint.address(), endpoint.port());
     MemberEndpoint.Certificates tls = endpoint.tls();
     if (tls == null) {
-      return builder.negotiationType(NegotiationType.PLAINTEXT).build();
+      return FACTORY.connect(address, null, "");
     }
     if (!tls.missing().isEmpty()) {
       throw unusable(endpoint, tls, "it has no " + String.join(", ", tls.missing()));
     }
     try {
-      return builder
-          .overrideAuthority(endpoint.host())
-          .sslContext(
-              GrpcSslContexts.forClient()
-                  .trustManager(tls.chain("ca.crt"))
-                  .keyManager(tls.privateKey(), tls.chain("tls.crt"))
-                  .build())
-          .build();
-    } catch (SSLException | GeneralSecurityException | IllegalArgumentException e) {
+      List<X509Certificate> authorities = tls.chain("ca.crt");
+      PrivateKey key = tls.privateKey();
+      var client =
+          new ClientTls(ClientTls.Verification.AS_JDK, authorities, tls.chain("tls.crt"), key);
+      return FACTORY.connect(address, client.context(SslProvider.JDK), endpoint.host());
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw unusable(endpoint, tls, String.valueOf(e.getMessage()));
     }
   }
@@ -536,11 +498,14 @@ public final class AdminClient implements AutoCloseable {
   private static StoreException unusable(
       MemberEndpoint endpoint, MemberEndpoint.Certificates tls, String why) {
     return new StoreException(
-        "TLS", endpoint, "Secret %s cannot be used: %s".formatted(tls.secret(), why));
+        "TLS",
+        endpoint,
+        ErrorType.TLS_FAILED,
+        "Secret %s cannot be used: %s".formatted(tls.secret(), why));
   }
 
   private void noteFailure(MemberEndpoint endpoint, Status status) {
-    if (NOT_ROOT.contains(String.valueOf(status.getDescription()))) {
+    if (NOT_ROOT.contains(ErrorType.of(status))) {
       accessDenied = status.getDescription();
     }
     if (status.getCode() == Status.Code.UNAVAILABLE) {

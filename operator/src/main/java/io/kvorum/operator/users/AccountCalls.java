@@ -2,6 +2,7 @@ package io.kvorum.operator.users;
 
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleGetRequest;
 import io.kvorum.node.proto.etcd.AuthRoleListRequest;
@@ -23,9 +24,6 @@ import java.util.stream.Stream;
 
 /// Reads the accounts of one store, and checks its passwords.
 final class AccountCalls {
-  private static final String NOT_ENABLED = "authentication is not enabled";
-  private static final String WRONG = "authentication failed";
-
   /// Upstream etcd does not tell when a password was set. So each is tried this often, and less
   /// often if there are many.
   private static final long MIN_CHECK_SECONDS = 15;
@@ -59,10 +57,10 @@ final class AccountCalls {
       version = status.getHeader().getClusterId() + "/" + status.getAuthRevision();
     } catch (StoreException e) {
       // etcd 3.4 lacks that call.
-      if (!says(e, "UNIMPLEMENTED")) {
+      if (e.type() != ErrorType.UNIMPLEMENTED) {
         throw e;
       }
-      enabled = !refusal(member, "", "").equals(Optional.of(NOT_ENABLED));
+      enabled = !refusal(member, "", "").equals(Optional.of(ErrorType.AUTH_NOT_ENABLED));
     }
     if (version.isEmpty() || !version.equals(lastVersion)) {
       last = list(member);
@@ -115,7 +113,7 @@ final class AccountCalls {
     return refusal(member, name, password).isEmpty();
   }
 
-  private Optional<String> refusal(MemberEndpoint member, String name, String password) {
+  private Optional<ErrorType> refusal(MemberEndpoint member, String name, String password) {
     try {
       var _ =
           stores.call(
@@ -124,16 +122,11 @@ final class AccountCalls {
               AuthenticateRequest.newBuilder().setName(name).setPassword(password).build());
       return Optional.empty();
     } catch (StoreException e) {
-      return Optional.of(
-          Stream.of(NOT_ENABLED, WRONG)
-              .filter(words -> says(e, words))
-              .findFirst()
-              .orElseThrow(() -> e));
+      if (e.type() != ErrorType.AUTH_NOT_ENABLED && e.type() != ErrorType.LOGIN_FAILED) {
+        throw e;
+      }
+      return Optional.of(e.type());
     }
-  }
-
-  private static boolean says(StoreException failure, String words) {
-    return String.valueOf(failure.getMessage()).contains(words);
   }
 
   @SuppressWarnings("unchecked") // The method is chosen by the request's class.

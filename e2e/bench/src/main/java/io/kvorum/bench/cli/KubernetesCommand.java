@@ -2,7 +2,7 @@ package io.kvorum.bench.cli;
 
 import io.kvorum.bench.kubernetes.KubernetesRun;
 import io.kvorum.bench.kubernetes.KubernetesTable;
-import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.LoadPlan;
 import io.kvorum.bench.load.SecurityOptions;
 import java.util.List;
@@ -91,7 +91,7 @@ public final class KubernetesCommand implements Callable<Integer> {
       KubernetesTable table =
           endpoints.isEmpty()
               ? run.onSystems(systems.parse(), size, systems.dataFolder())
-              : run.onEndpoints(endpoints.stream().map(LoadEndpoint::parse).toList(), security);
+              : run.onEndpoints(endpoints.stream().map(Connections::endpoint).toList(), security);
       output.print(table::text, table::json);
       isSound &= table.isSound();
     }

@@ -3,7 +3,6 @@ package io.kvorum.bench.cli;
 import io.kvorum.bench.load.BenchWorkload;
 import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.Load;
-import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.bench.load.LoadKeys;
 import io.kvorum.bench.load.LoadPlan;
 import io.kvorum.bench.load.LoadReport;
@@ -118,7 +117,7 @@ final class LoadOptions {
   Connections connect(List<String> members) {
     checkPositive("--conns", connections);
     return new Connections(
-            members.stream().map(LoadEndpoint::parse).toList(), connections, security)
+            members.stream().map(Connections::endpoint).toList(), connections, security)
         .open();
   }
 

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.bench.load.Connections;
-import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.bench.load.SecurityOptions;
+import io.kvorum.node.client.ChannelFactory;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
@@ -56,6 +56,8 @@ public final class BenchCluster implements AutoCloseable {
   private static final Duration SHORT_CALL = Duration.ofSeconds(2);
   private static final Duration LONG_CALL = Duration.ofMinutes(1);
   private static final ByteString KEY = ByteString.copyFromUtf8("ready");
+  private static final ChannelFactory CHANNELS =
+      new ChannelFactory("bench-control", ChannelFactory.Timeouts.DEFAULT);
 
   /// Members count as idle when they stay below this share of a CPU for half a second. Three
   /// members that only exchange heartbeats use a few percent.
@@ -75,7 +77,7 @@ public final class BenchCluster implements AutoCloseable {
   private final Optional<BenchCertificates> certificates;
   private final SecurityOptions security;
   private final List<String> peers = new ArrayList<>();
-  private final List<LoadEndpoint> endpoints = new ArrayList<>();
+  private final List<ClientEndpoint> endpoints = new ArrayList<>();
   private final List<String> metricsUrls = new ArrayList<>();
   private final List<ServerProcess> members = new ArrayList<>();
   private final Thread hook = new Thread(this::remove, "remove-cluster");
@@ -120,7 +122,7 @@ public final class BenchCluster implements AutoCloseable {
   private synchronized void launch(String state) {
     checkNotRemoved();
     int number = members.size();
-    var endpoint = new LoadEndpoint("127.0.0.1", freePort());
+    var endpoint = new ClientEndpoint("127.0.0.1", freePort());
     String cluster =
         IntStream.range(0, peers.size())
             .mapToObj(i -> "m" + i + "=" + peers.get(i))
@@ -311,18 +313,13 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Makes one call over a new connection.
   private <T> T call(int number, Function<Channel, T> call) {
-    ManagedChannel channel = open(endpoints.get(number));
+    ClientEndpoint endpoint = endpoints.get(number);
+    ManagedChannel channel = CHANNELS.connect(endpoint, security.tls(endpoint), "");
     try {
       return call.apply(channel);
     } finally {
       channel.shutdownNow();
     }
-  }
-
-  private ManagedChannel open(LoadEndpoint endpoint) {
-    var builder = NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port());
-    security.applyTo(builder, endpoint);
-    return builder.build();
   }
 
   public Connections connectToLeader(int count) {
@@ -345,7 +342,7 @@ public final class BenchCluster implements AutoCloseable {
     return status.getLeader() == status.getHeader().getMemberId();
   }
 
-  public List<LoadEndpoint> endpoints() {
+  public List<ClientEndpoint> endpoints() {
     return List.copyOf(endpoints);
   }
 

@@ -1,6 +1,6 @@
 package io.kvorum.bench.cluster;
 
-import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.node.client.ClientEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -49,8 +49,8 @@ public record SystemUnderTest(String name, List<String> command, boolean tls) {
             .orElse("etcdctl"));
   }
 
-  String clientUrl(LoadEndpoint endpoint) {
-    return (tls ? "https://" : "http://") + endpoint;
+  String clientUrl(ClientEndpoint endpoint) {
+    return (tls ? "https://" : "http://") + endpoint.authority();
   }
 
   String peerUrl(int port) {

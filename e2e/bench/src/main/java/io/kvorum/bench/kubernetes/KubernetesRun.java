@@ -3,9 +3,9 @@ package io.kvorum.bench.kubernetes;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.load.Connections;
-import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.bench.load.ProgressLine;
 import io.kvorum.bench.load.SecurityOptions;
+import io.kvorum.node.client.ClientEndpoint;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,18 +52,21 @@ public record KubernetesRun(
 
   /// Runs on a store that is already there. It must be empty, because the load compacts its history
   /// and would look like real objects to a Kubernetes that uses it.
-  public KubernetesTable onEndpoints(List<LoadEndpoint> endpoints, SecurityOptions security) {
+  public KubernetesTable onEndpoints(List<ClientEndpoint> endpoints, SecurityOptions security) {
     long keys = countKeys(endpoints, security);
     if (keys > 0) {
       throw new IllegalStateException(
           "the store at %s holds %d keys; this load needs an empty store"
-              .formatted(endpoints.getFirst(), keys));
+              .formatted(endpoints.getFirst().authority(), keys));
     }
     var series = new TrialSeries(this, endpoints, security, Optional.empty());
-    return table(List.of(series.run("store", endpoints.toString())));
+    return table(
+        List.of(
+            series.run(
+                "store", endpoints.stream().map(ClientEndpoint::authority).toList().toString())));
   }
 
-  private static long countKeys(List<LoadEndpoint> endpoints, SecurityOptions security) {
+  private static long countKeys(List<ClientEndpoint> endpoints, SecurityOptions security) {
     try (var connections = new Connections(endpoints, 1, security).open()) {
       return BenchCluster.countKeys(connections.channel(0));
     }

@@ -3,9 +3,9 @@ package io.kvorum.bench.kubernetes;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.ServerProcess;
 import io.kvorum.bench.load.Connections;
-import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.bench.load.ProgressLine;
 import io.kvorum.bench.load.SecurityOptions;
+import io.kvorum.node.client.ClientEndpoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,7 +28,7 @@ final class TrialSeries {
   private static final int MAX_CONFIRMATIONS = 6;
 
   private final KubernetesRun settings;
-  private final List<LoadEndpoint> endpoints;
+  private final List<ClientEndpoint> endpoints;
   private final SecurityOptions security;
   private final Optional<BenchCluster> cluster;
   private final ObjectPopulation population = new ObjectPopulation();
@@ -38,7 +38,7 @@ final class TrialSeries {
   /// @param cluster the store's members, if they run on this machine
   TrialSeries(
       KubernetesRun settings,
-      List<LoadEndpoint> endpoints,
+      List<ClientEndpoint> endpoints,
       SecurityOptions security,
       Optional<BenchCluster> cluster) {
     this.settings = settings;

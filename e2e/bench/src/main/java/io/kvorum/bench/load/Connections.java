@@ -6,7 +6,8 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.client.ChannelFactory;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.netty.channel.EventLoopGroup;
@@ -16,7 +17,6 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -25,39 +25,47 @@ import java.util.concurrent.TimeUnit;
 public final class Connections implements AutoCloseable {
 
   private static final long CONNECT_TIMEOUT_SECONDS = 20;
-  private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
   private final EventLoopGroup loop;
   private final List<ManagedChannel> channels = new ArrayList<>();
   private List<? extends Channel> calls = channels;
 
   /// Plaintext connections without authentication.
-  public Connections(List<LoadEndpoint> endpoints, int count) {
+  public Connections(List<ClientEndpoint> endpoints, int count) {
     this(endpoints, count, new SecurityOptions());
   }
 
-  public Connections(List<LoadEndpoint> endpoints, int count, SecurityOptions security) {
+  public Connections(List<ClientEndpoint> endpoints, int count, SecurityOptions security) {
     boolean epoll = Epoll.isAvailable();
     loop =
         new MultiThreadIoEventLoopGroup(
             1, epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    var factory =
+        new ChannelFactory(
+            loop, ChannelFactory.Timeouts.DEFAULT, ChannelFactory.Limits.DEFAULT, false);
     for (int i = 0; i < count; i++) {
-      LoadEndpoint endpoint = endpoints.get(i % endpoints.size());
-      NettyChannelBuilder builder =
-          NettyChannelBuilder.forAddress(new InetSocketAddress(endpoint.host(), endpoint.port()))
-              .eventLoopGroup(loop)
-              .channelType(epoll ? EpollSocketChannel.class : NioSocketChannel.class)
-              .directExecutor()
-              .disableRetry()
-              .maxInboundMessageSize(MAX_MESSAGE_BYTES);
-      security.applyTo(builder, endpoint);
-      channels.add(builder.build());
+      ClientEndpoint endpoint = endpoints.get(i % endpoints.size());
+      channels.add(
+          factory.connectResolved(
+              endpoint,
+              security.tls(endpoint),
+              epoll ? EpollSocketChannel.class : NioSocketChannel.class));
     }
     security.authenticate(channels.getFirst()).ifPresent(this::sendWithEveryCall);
   }
 
   private void sendWithEveryCall(ClientInterceptor credentials) {
     calls = channels.stream().map(each -> ClientInterceptors.intercept(each, credentials)).toList();
+  }
+
+  /// Reads a value of `--endpoints`.
+  public static ClientEndpoint endpoint(String text) {
+    return ClientEndpoint.parse(text)
+        .filter(endpoint -> !endpoint.isUnix())
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "--endpoints: '%s' is not an endpoint; expected host:port, such as 127.0.0.1:2379"
+                    .formatted(text)));
   }
 
   /// Opens every connection; fails with the status of the first that does not answer.

@@ -6,6 +6,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
@@ -42,7 +43,7 @@ public final class ReturningClients implements AutoCloseable {
   private volatile boolean closed;
 
   /// Starts the clients.
-  public ReturningClients(LoadEndpoint member, SecurityOptions security, int count) {
+  public ReturningClients(ClientEndpoint member, SecurityOptions security, int count) {
     this.connections = new Connections(List.of(member), count, security);
     this.count = count;
     for (int i = 0; i < count; i++) {

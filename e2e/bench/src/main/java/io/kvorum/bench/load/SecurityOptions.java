@@ -1,34 +1,30 @@
 package io.kvorum.bench.load;
 
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
-import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.ClientTls;
+import io.kvorum.node.client.Login;
 import io.kvorum.node.net.tls.PemFile;
-import io.kvorum.node.proto.etcd.AuthGrpc;
-import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslSessionContext;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /// The load generator's TLS and authentication options.
 public final class SecurityOptions {
 
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
   private static final long AUTHENTICATE_SECONDS = 20;
 
   @Option(
@@ -73,17 +69,10 @@ public final class SecurityOptions {
     return options;
   }
 
-  /// Sets up TLS if the endpoint or a flag asks for it.
-  public void applyTo(NettyChannelBuilder builder, LoadEndpoint endpoint) {
-    if (!endpoint.secure()
-        && trusted == null
-        && certificate == null
-        && key == null
-        && !skipsVerification) {
-      builder.usePlaintext();
-    } else {
-      builder.sslContext(context());
-    }
+  /// Null unless the endpoint or a flag asks for TLS.
+  public @Nullable SslContext tls(ClientEndpoint endpoint) {
+    boolean hasFiles = trusted != null || certificate != null || key != null;
+    return endpoint.secure() || hasFiles || skipsVerification ? context() : null;
   }
 
   /// Builds the context once, because that costs more than a handshake.
@@ -95,36 +84,31 @@ public final class SecurityOptions {
   }
 
   private SslContext newContext() {
+    if ((certificate == null) != (key == null)) {
+      throw new IllegalArgumentException("--cert and --key must be set together");
+    }
+    var tls =
+        new ClientTls(
+            skipsVerification ? ClientTls.Verification.NONE : ClientTls.Verification.AS_JDK,
+            certificates("--cacert", trusted),
+            certificates("--cert", certificate),
+            key == null ? null : PemFile.read("--key", key, IllegalArgumentException::new).key());
     try {
-      SslContextBuilder tls = GrpcSslContexts.configure(SslContextBuilder.forClient(), provider);
-      if (trusted != null) {
-        tls.trustManager(certificates("--cacert", trusted));
-      }
-      if (skipsVerification) {
-        tls.trustManager(InsecureTrustManagerFactory.INSTANCE);
-      }
-      if (certificate != null && key != null) {
-        tls.keyManager(
-            PemFile.read("--key", key, IllegalArgumentException::new).key(),
-            certificates("--cert", certificate));
-      } else if (certificate != null || key != null) {
-        throw new IllegalArgumentException("--cert and --key must be set together");
-      }
-      SslContext built = tls.build();
+      SslContext built = tls.context(provider);
       if (built.sessionContext() instanceof OpenSslSessionContext sessions) {
         // etcd's clients resume no sessions, and separate clients could not share one.
         sessions.setSessionCacheEnabled(false);
       }
       return built;
-    } catch (SSLException e) {
+    } catch (IOException | GeneralSecurityException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
   }
 
-  private static X509Certificate[] certificates(String flag, String path) {
-    return PemFile.read(flag, path, IllegalArgumentException::new)
-        .certificates()
-        .toArray(X509Certificate[]::new);
+  private static List<X509Certificate> certificates(String flag, @Nullable String path) {
+    return path == null
+        ? List.of()
+        : PemFile.read(flag, path, IllegalArgumentException::new).certificates();
   }
 
   /// Authenticates, and returns an interceptor that adds the token. Empty without `--user`.
@@ -137,21 +121,17 @@ public final class SecurityOptions {
       throw new IllegalArgumentException(
           "--user %s has no password; use NAME:PASSWORD or add --password".formatted(user));
     }
-    var request =
-        AuthenticateRequest.newBuilder()
-            .setName(colon < 0 ? user : user.substring(0, colon))
-            .setPassword(password != null ? password : user.substring(colon + 1))
-            .build();
+    var login =
+        new Login(
+            colon < 0 ? user : user.substring(0, colon),
+            password != null ? password : user.substring(colon + 1));
     try {
-      String token =
-          AuthGrpc.newBlockingStub(channel)
+      login.logIn(
+          channel,
+          CallOptions.DEFAULT
               .withWaitForReady()
-              .withDeadlineAfter(AUTHENTICATE_SECONDS, TimeUnit.SECONDS)
-              .authenticate(request)
-              .getToken();
-      var headers = new Metadata();
-      headers.put(TOKEN, token);
-      return Optional.of(MetadataUtils.newAttachHeadersInterceptor(headers));
+              .withDeadlineAfter(AUTHENTICATE_SECONDS, TimeUnit.SECONDS));
+      return Optional.of(login);
     } catch (StatusRuntimeException e) {
       throw new IllegalStateException("authentication failed: " + e.getStatus(), e);
     }

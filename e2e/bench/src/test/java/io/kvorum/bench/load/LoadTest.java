@@ -8,6 +8,7 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
@@ -75,7 +76,7 @@ class LoadTest {
   }
 
   private LoadResult run(RequestTemplate requests, LoadPlan plan) {
-    var endpoint = new LoadEndpoint("127.0.0.1", server.getPort());
+    var endpoint = new ClientEndpoint("127.0.0.1", server.getPort());
     try (var connections = new Connections(List.of(endpoint), 2)) {
       connections.open();
       return Load.unary(connections, plan, requests).run();
@@ -143,8 +144,9 @@ class LoadTest {
   void wrongNumbersAreNamed() {
     assertThatThrownBy(() -> new LoadKeys(2, 1_000, false))
         .hasMessage("--key-size 2 is too small for --key-space-size 1000: 3 bytes are needed");
-    assertThatThrownBy(() -> LoadEndpoint.parse("host"))
+    assertThatThrownBy(() -> Connections.endpoint("host"))
         .hasMessageStartingWith("--endpoints: 'host' is not an endpoint");
-    assertThat(LoadEndpoint.parse("http://127.0.0.1:2379")).hasToString("127.0.0.1:2379");
+    assertThat(Connections.endpoint("http://127.0.0.1:2379").authority())
+        .isEqualTo("127.0.0.1:2379");
   }
 }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
@@ -121,7 +122,7 @@ class WatchLoadTest {
   }
 
   private WatchLoadResult run(int watching) {
-    var endpoint = List.of(new LoadEndpoint("127.0.0.1", server.getPort()));
+    var endpoint = List.of(new ClientEndpoint("127.0.0.1", server.getPort()));
     try (var connections = new Connections(endpoint, 2);
         var putting = new Connections(endpoint, 1);
         var load = new WatchLoad(connections, watching, 2, THREE_KEYS)) {

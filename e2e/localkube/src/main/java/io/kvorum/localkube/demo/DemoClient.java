@@ -4,7 +4,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.client.ChannelFactory;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
@@ -23,17 +24,14 @@ final class DemoClient implements AutoCloseable {
   /// Enough attempts to outlast a leader election.
   private static final int MAX_ATTEMPTS = 10;
 
-  private static final int MAX_ANSWER_BYTES = 64 << 20;
+  private static final ChannelFactory CHANNELS =
+      new ChannelFactory("demo-io", ChannelFactory.Timeouts.DEFAULT);
 
   private final ManagedChannel channel;
   private final KVGrpc.KVBlockingStub keys;
 
   DemoClient(String address, int port) {
-    this.channel =
-        NettyChannelBuilder.forAddress(address, port)
-            .usePlaintext()
-            .maxInboundMessageSize(MAX_ANSWER_BYTES)
-            .build();
+    this.channel = CHANNELS.connect(new ClientEndpoint(address, port), null, "");
     this.keys = KVGrpc.newBlockingStub(channel);
   }
 

@@ -20,6 +20,7 @@ final class NamedTests {
           "node/storage",
           "node/backup",
           "node/archive",
+          "node/client",
           "node/proxy",
           "node/sim",
           "node/ctl",

@@ -1,7 +1,7 @@
 package io.kvorum.node.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.RpcErrors;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.etcd.KVGrpc;
@@ -82,7 +82,7 @@ record KeyVersions(VisibleKeys keys, ConsoleCall call) {
         found = at(found.modified() - 1, false);
       }
     } catch (CtlFailure e) {
-      if (!RpcErrors.isCompacted(e)) {
+      if (e.type() != ErrorType.COMPACTED) {
         throw e;
       }
       return new Versions(versions, true);

@@ -1,8 +1,8 @@
 package io.kvorum.node.console;
 
-import io.kvorum.node.ctl.client.ChannelFactory;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.ClientEndpoint;
+import io.kvorum.node.ctl.client.CtlChannels;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
@@ -65,7 +65,7 @@ final class MemberSurvey {
     http =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .sslContext(ChannelFactory.context(address.client().tls()))
+            .sslContext(CtlChannels.context(address.client().tls()))
             .build();
   }
 

@@ -44,25 +44,20 @@ public final class Refusal extends RuntimeException {
   }
 
   static Refusal of(CtlFailure failure) {
-    String text = failure.text();
     Kind kind =
-        switch (text.replaceFirst("^etcdserver: (mvcc: )?", "")) {
-          case "user name is empty", "user name not found", "invalid auth token" ->
-              Kind.LOGIN_NEEDED;
-          case "authentication failed, invalid user ID or password" -> Kind.LOGIN_FAILED;
-          case "authentication is not enabled" -> Kind.AUTH_DISABLED;
-          case "permission denied" -> Kind.DENIED;
-          case "required revision has been compacted" -> Kind.COMPACTED;
-          case "required revision is a future revision" -> Kind.FUTURE;
-          case "database space exceeded" -> Kind.FULL;
-          case "too many requests" -> Kind.BUSY;
-          case String other when other.contains("too large") || other.contains("larger than max") ->
-              Kind.TOO_LARGE;
-          case String other
-              when other.matches(".*(deadline exceeded|Unavailable|no leader|timed out).*") ->
-              Kind.UNREACHABLE;
+        switch (failure.type()) {
+          case NO_USER, STALE_TOKEN -> Kind.LOGIN_NEEDED;
+          case LOGIN_FAILED -> Kind.LOGIN_FAILED;
+          case AUTH_NOT_ENABLED -> Kind.AUTH_DISABLED;
+          case PERMISSION_DENIED -> Kind.DENIED;
+          case COMPACTED -> Kind.COMPACTED;
+          case FUTURE_REVISION -> Kind.FUTURE;
+          case NO_SPACE -> Kind.FULL;
+          case TOO_MANY_REQUESTS -> Kind.BUSY;
+          case REQUEST_TOO_LARGE, MESSAGE_TOO_LARGE -> Kind.TOO_LARGE;
+          case NOT_LISTENING, TLS_FAILED, TIMED_OUT, UNAVAILABLE -> Kind.UNREACHABLE;
           default -> Kind.STORE;
         };
-    return new Refusal(kind, text);
+    return new Refusal(kind, failure.text());
   }
 }

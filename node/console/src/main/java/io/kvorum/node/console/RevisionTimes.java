@@ -1,7 +1,7 @@
 package io.kvorum.node.console;
 
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.client.KeySpan;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ClockNote;
@@ -46,7 +46,7 @@ record RevisionTimes(VisibleKeys keys) {
         var _ = keys.range(keys.probe().setRevision(tried).setSerializable(true));
         high = tried;
       } catch (CtlFailure e) {
-        if (!RpcErrors.isCompacted(e)) {
+        if (e.type() != ErrorType.COMPACTED) {
           throw e;
         }
         low = tried + 1;
@@ -68,7 +68,7 @@ record RevisionTimes(VisibleKeys keys) {
           .map(ClockNote::getUnixMillis)
           .toList();
     } catch (CtlFailure e) {
-      if (e.text().contains("Unimplemented")) {
+      if (e.type() == ErrorType.UNIMPLEMENTED) {
         throw new Refusal(Refusal.Kind.NO_CLOCK, "");
       }
       throw e;

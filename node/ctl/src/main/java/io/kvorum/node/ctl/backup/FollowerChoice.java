@@ -65,7 +65,7 @@ final class FollowerChoice {
     try {
       client = Client.open(settings, invocation.console());
     } catch (CtlFailure e) {
-      throw RemoteMember.failure("the store", e.text());
+      throw RemoteMember.failure("the store", e.type(), e.text());
     }
     List<Client> members = new ArrayList<>(client.each());
     try {

@@ -8,8 +8,9 @@ import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.save.LiveStore;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.snapshot.SnapshotDownload;
@@ -30,7 +31,6 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 
 /// The member that a backup reads from, over gRPC.
 ///
@@ -41,11 +41,6 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
   /// The limit of a call that reads the whole store. Keepalive pings notice a dead member sooner.
   private static final Duration LONG_CALL = Duration.ofHours(1);
 
-  private static final Pattern REFUSAL =
-      Pattern.compile(
-          "permission denied|user name|authentication failed|corrupt cluster|FailedPrecondition"
-              + "|PermissionDenied|Unauthenticated|InvalidArgument");
-
   /// Reads linearizably, after which the member has every finished write. It also renews the token.
   @Override
   public long revision() {
@@ -55,7 +50,7 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
     try {
       header = client.read(KVGrpc.getRangeMethod(), request.build()).getHeader();
     } catch (CtlFailure e) {
-      throw failure(client.endpoint().text(), e.text());
+      throw failure(client.endpoint().text(), e.type(), e.text());
     } catch (ConsoleOutput.Closed e) {
       throw new ArchiveException(Reason.INTERNAL, "standard error is closed", e);
     }
@@ -65,7 +60,7 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
 
   private void requireSameCluster(ResponseHeader header) {
     if (!Long.toHexString(header.getClusterId()).equals(origin.clusterID())) {
-      throw failure(client.endpoint().text(), "another cluster answers there now");
+      throw failure(client.endpoint().text(), ErrorType.OTHER, "another cluster answers there now");
     }
   }
 
@@ -75,7 +70,7 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
     try {
       SnapshotDownload.save(client, file, LONG_CALL.toNanos());
     } catch (CtlFailure e) {
-      throw failure(client.endpoint().text(), e.text());
+      throw failure(client.endpoint().text(), e.type(), e.text());
     } catch (IOException e) {
       throw ArchiveException.of(file, e);
     }
@@ -113,7 +108,7 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
   }
 
   private static boolean isCompacted(StatusRuntimeException e) {
-    return RpcErrors.text(e.getStatus()).equals(RpcErrors.COMPACTED);
+    return ErrorType.of(e.getStatus()) == ErrorType.COMPACTED;
   }
 
   @Override
@@ -190,12 +185,13 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
     boolean unreachable = status.getCode() == Status.Code.UNAVAILABLE;
     return failure(
         client.endpoint().text(),
+        ErrorType.of(status),
         unreachable ? RpcErrors.connectionText(status) : RpcErrors.text(status));
   }
 
-  /// The failure of a call, from the store's own words.
-  static ArchiveException failure(String member, String words) {
-    return REFUSAL.matcher(words).find()
+  /// The failure of a call, with the store's own words.
+  static ArchiveException failure(String member, ErrorType type, String words) {
+    return type.isDenied() || type == ErrorType.CORRUPT || type == ErrorType.REJECTED
         ? new ArchiveException(
             Reason.STORE_REFUSED,
             "%s refuses: %s; a backup needs a sound member, and the role root (--user, --cert)"

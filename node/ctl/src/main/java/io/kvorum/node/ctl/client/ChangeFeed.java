@@ -5,6 +5,8 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.FlowControlledWatch.Delivery;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.etcd.WatchResponse;
@@ -153,10 +155,11 @@ public final class ChangeFeed implements AutoCloseable {
   }
 
   private void takeCancel(String reason) throws CtlFailure, IOException {
-    if (reason.contains("auth token")) {
+    ErrorType type = ErrorType.ofReason(reason);
+    if (type == ErrorType.STALE_TOKEN) {
       // The call gets a new token, which the next stream carries.
       var _ = store.revision();
-    } else if (!reason.contains("no leader")) {
+    } else if (type != ErrorType.UNAVAILABLE) {
       throw CtlFailure.error("the watch was canceled: " + reason);
     }
     reopen(Status.UNAVAILABLE.withDescription(reason));
@@ -191,7 +194,8 @@ public final class ChangeFeed implements AutoCloseable {
           default -> false;
         };
     if (!retriable || now - brokenSince > SILENCE_MAX.toNanos()) {
-      throw CtlFailure.error("cannot watch the source: " + RpcErrors.text(status));
+      throw CtlFailure.error("cannot watch the source: " + RpcErrors.text(status))
+          .withType(ErrorType.of(status));
     }
     LockSupport.parkNanos(RECONNECT_PAUSE.toNanos());
     store.client().next();

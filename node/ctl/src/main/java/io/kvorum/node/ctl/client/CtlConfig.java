@@ -1,9 +1,15 @@
 package io.kvorum.node.ctl.client;
 
+import io.kvorum.node.client.ChannelFactory.Limits;
+import io.kvorum.node.client.ChannelFactory.Timeouts;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.Login;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
+import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.ctl.console.PasswordPrompt;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import java.time.Duration;
@@ -20,28 +26,11 @@ public record CtlConfig(
     String writeOut,
     boolean hex,
     boolean debug,
-    Duration dialTimeout,
     Duration commandTimeout,
-    KeepAlive keepAlive,
+    Timeouts timeouts,
     Limits limits,
     Tls tls,
     Credentials credentials) {
-
-  /// The keepalive ping interval, and the timeout for a ping's response.
-  record KeepAlive(Duration time, Duration timeout) {}
-
-  /// The maximum message sizes, in bytes.
-  record Limits(int requestBytes, int responseBytes) {
-    private static final long DEFAULT_REQUEST_BYTES = 2 << 20;
-
-    private static Limits of(FlagValues flags) {
-      long request = flags.number("max-request-bytes");
-      long response = flags.number("max-recv-bytes");
-      return new Limits(
-          Math.clamp(request <= 0 ? DEFAULT_REQUEST_BYTES : request, 1, Integer.MAX_VALUE),
-          Math.clamp(response <= 0 ? Integer.MAX_VALUE : response, 1, Integer.MAX_VALUE));
-    }
-  }
 
   /// The client's TLS files. An empty path means none.
   ///
@@ -61,8 +50,18 @@ public record CtlConfig(
   }
 
   /// `user` is `name` or `name:password`, or empty for no authentication.
-  public record Credentials(String user, String password) {}
+  public record Credentials(String user, String password) {
+    /// Prompts for the password if there is none.
+    public Login login(Console console) throws CtlFailure, ConsoleOutput.Closed {
+      if (user.isEmpty() || !password.isEmpty()) {
+        return new Login(user, password);
+      }
+      String[] parts = user.split(":", 2);
+      return new Login(parts[0], parts.length == 2 ? parts[1] : PasswordPrompt.password(console));
+    }
+  }
 
+  private static final long DEFAULT_REQUEST_BYTES = 2 << 20;
   private static final String PREFIX = "ETCDCTL_";
   private static final Set<String> OTHER_VARIABLES =
       Set.of("ETCDCTL_API", "ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END");
@@ -105,31 +104,13 @@ public record CtlConfig(
   /// A copy with another command timeout.
   public CtlConfig withCommandTimeout(Duration newCommandTimeout) {
     return new CtlConfig(
-        endpoints,
-        writeOut,
-        hex,
-        debug,
-        dialTimeout,
-        newCommandTimeout,
-        keepAlive,
-        limits,
-        tls,
-        credentials);
+        endpoints, writeOut, hex, debug, newCommandTimeout, timeouts, limits, tls, credentials);
   }
 
   /// A copy for another cluster.
   public CtlConfig forCluster(List<ClientEndpoint> others, Tls tls, Credentials credentials) {
     return new CtlConfig(
-        others,
-        writeOut,
-        hex,
-        debug,
-        dialTimeout,
-        commandTimeout,
-        keepAlive,
-        limits,
-        tls,
-        credentials);
+        others, writeOut, hex, debug, commandTimeout, timeouts, limits, tls, credentials);
   }
 
   /// The defaults of the global flags.
@@ -149,10 +130,12 @@ public record CtlConfig(
         flags.text("write-out"),
         flags.on("hex"),
         flags.on("debug"),
-        flags.duration("dial-timeout"),
         flags.duration("command-timeout"),
-        new KeepAlive(flags.duration("keepalive-time"), flags.duration("keepalive-timeout")),
-        Limits.of(flags),
+        new Timeouts(
+            flags.duration("dial-timeout"),
+            flags.duration("keepalive-time"),
+            flags.duration("keepalive-timeout")),
+        limits(flags),
         new Tls(
             flags.text("cert"),
             flags.text("key"),
@@ -161,6 +144,14 @@ public record CtlConfig(
             !flags.on("insecure-transport"),
             SrvEndpoints.serverName(flags)),
         new Credentials(flags.text("user"), flags.text("password")));
+  }
+
+  private static Limits limits(FlagValues flags) {
+    long request = flags.number("max-request-bytes");
+    long response = flags.number("max-recv-bytes");
+    return new Limits(
+        Math.clamp(request <= 0 ? DEFAULT_REQUEST_BYTES : request, 1, Integer.MAX_VALUE),
+        Math.clamp(response <= 0 ? Integer.MAX_VALUE : response, 1, Integer.MAX_VALUE));
   }
 
   private static void addEnvironment(FlagValues flags, Console console)
@@ -212,11 +203,19 @@ public record CtlConfig(
   public static List<ClientEndpoint> endpoints(List<String> texts) throws CtlFailure {
     var endpoints = new ArrayList<ClientEndpoint>();
     for (String text : texts) {
-      endpoints.add(ClientEndpoint.parse(text));
+      endpoints.add(endpoint(text));
     }
     if (endpoints.isEmpty()) {
       throw CtlFailure.of(ExitStatus.BAD_CONNECTION, "etcdclient: no available endpoints");
     }
     return endpoints;
+  }
+
+  public static ClientEndpoint endpoint(String text) throws CtlFailure {
+    return ClientEndpoint.parse(text)
+        .orElseThrow(() ->
+            CtlFailure.badArguments(
+                "bad endpoint %s: expected host:port, http://host:port or https://host:port"
+                    .formatted(GoText.quote(text))));
   }
 }

@@ -37,7 +37,7 @@ public final class KeyPager implements SortedKeys {
 
   /// Fetches a page if it must.
   ///
-  /// @throws CtlFailure `RpcErrors.isCompacted` if the revision has been compacted
+  /// @throws CtlFailure of the type `COMPACTED` if the revision has been compacted
   @Override
   public @Nullable KeyValue peek() throws CtlFailure, IOException {
     if (fetched.isEmpty() && more) {

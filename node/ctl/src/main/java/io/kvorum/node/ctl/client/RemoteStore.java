@@ -1,6 +1,7 @@
 package io.kvorum.node.ctl.client;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.proto.etcd.KVGrpc;
@@ -57,7 +58,7 @@ public record RemoteStore(Client client, KeySpan scope) {
             ? client.read(KVGrpc.getTxnMethod(), request)
             : client.write(KVGrpc.getTxnMethod(), request);
       } catch (CtlFailure e) {
-        if (!e.text().equals("etcdserver: too many requests") || attempt == BUSY_ATTEMPTS_MAX) {
+        if (e.type() != ErrorType.TOO_MANY_REQUESTS || attempt == BUSY_ATTEMPTS_MAX) {
           throw explained(e, request);
         }
         LockSupport.parkNanos(BUSY_PAUSE_NANOS);
@@ -67,10 +68,11 @@ public record RemoteStore(Client client, KeySpan scope) {
 
   /// Adds the key and a remedy to the server's error.
   private static CtlFailure explained(CtlFailure failure, TxnRequest request) {
-    if (failure.text().equals("etcdserver: request is too large")) {
+    if (failure.type() == ErrorType.REQUEST_TOO_LARGE) {
       return CtlFailure.error(
-          "%s (key %s): start the target's members with a larger --max-request-bytes"
-              .formatted(failure.text(), GoText.quote(firstKey(request))));
+              "%s (key %s): start the target's members with a larger --max-request-bytes"
+                  .formatted(failure.text(), GoText.quote(firstKey(request))))
+          .withType(failure.type());
     }
     return failure;
   }

@@ -1,5 +1,5 @@
-/// The gRPC client: global flags, endpoints, TLS, authentication, retries, watches, and paged reads
-/// and batched writes of many keys.
+/// ctl's use of the client: global flags, failover, watches, and paged reads and batched writes of
+/// many keys.
 @NullMarked
 package io.kvorum.node.ctl.client;
 

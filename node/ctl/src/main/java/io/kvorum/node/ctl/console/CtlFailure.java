@@ -1,5 +1,7 @@
 package io.kvorum.node.ctl.console;
 
+import io.kvorum.node.client.ErrorType;
+
 /// Ends a command with a one-line message and an exit code. An empty message is not printed.
 public final class CtlFailure extends Exception {
 
@@ -7,9 +9,15 @@ public final class CtlFailure extends Exception {
 
   private final ExitStatus exitCode;
   private final String text;
+  private final ErrorType type;
 
   private CtlFailure(ExitStatus exitCode, String text) {
+    this(exitCode, text, ErrorType.OTHER);
+  }
+
+  private CtlFailure(ExitStatus exitCode, String text, ErrorType type) {
     super(text);
+    this.type = type;
     this.exitCode = exitCode;
     this.text = text;
   }
@@ -42,6 +50,15 @@ public final class CtlFailure extends Exception {
 
   public static CtlFailure of(ExitStatus exitCode, String text) {
     return new CtlFailure(exitCode, text);
+  }
+
+  public CtlFailure withType(ErrorType newType) {
+    return new CtlFailure(exitCode, text, newType);
+  }
+
+  /// Why the store has failed the call; `OTHER` for ctl's own failures.
+  public ErrorType type() {
+    return type;
   }
 
   public ExitStatus exitCode() {

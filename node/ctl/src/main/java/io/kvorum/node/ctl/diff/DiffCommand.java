@@ -7,11 +7,11 @@ import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.BackupHash;
 import io.kvorum.node.backup.etcd.DamagedBackupException;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.client.KeyMergeJoin;
 import io.kvorum.node.ctl.client.KeyPager;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.client.RemoteStore;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.client.SortedKeys;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
@@ -131,7 +131,7 @@ public final class DiffCommand {
     try {
       report(new KeyMergeJoin(old, new KeyPager(store, to)), from);
     } catch (CtlFailure failure) {
-      if (!RpcErrors.isCompacted(failure)) {
+      if (failure.type() != ErrorType.COMPACTED) {
         throw failure;
       }
       throw CtlFailure.error(

@@ -1,5 +1,6 @@
 package io.kvorum.node.ctl.diff;
 
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Undoes differences, in transactions that require each key to be as the diff has read it.
 ///
@@ -24,9 +26,8 @@ public final class PutBack {
   private static final int MAX_KEYS = 128;
 
   private static final int MAX_BYTES = 1 << 20;
-  private static final String NO_LEASE = "etcdserver: requested lease not found";
-  private static final List<String> TOO_LARGE =
-      List.of("too many operations", "request is too large", "code = ResourceExhausted");
+  private static final Set<ErrorType> TOO_LARGE =
+      Set.of(ErrorType.REQUEST_TOO_LARGE, ErrorType.MESSAGE_TOO_LARGE, ErrorType.OVER_LIMIT);
 
   /// Learns what has become of each key.
   public interface Report {
@@ -87,8 +88,8 @@ public final class PutBack {
       }
       return isSingle ? Optional.of(refused(differences.getFirst(), response)) : Optional.empty();
     } catch (CtlFailure failure) {
-      boolean lacksLease = failure.text().equals(NO_LEASE);
-      if (!lacksLease && TOO_LARGE.stream().noneMatch(failure.text()::contains)) {
+      boolean lacksLease = failure.type() == ErrorType.LEASE_NOT_FOUND;
+      if (!lacksLease && !TOO_LARGE.contains(failure.type())) {
         throw failure;
       }
       return isSingle

@@ -4,7 +4,8 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.kvorum.node.ctl.client.ClientEndpoint;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.ConsoleOutput;
@@ -118,7 +119,7 @@ public final class DiscoveryCommand {
   }
 
   private static HttpServer server(FlagValues flags, boolean secure) throws CtlFailure {
-    ClientEndpoint where = ClientEndpoint.parse(flags.text("listen-addr"));
+    ClientEndpoint where = CtlConfig.endpoint(flags.text("listen-addr"));
     if (where.isUnix()) {
       throw CtlFailure.badArguments("--listen-addr=%s must be host:port".formatted(where.text()));
     }

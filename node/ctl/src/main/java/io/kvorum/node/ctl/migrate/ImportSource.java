@@ -1,7 +1,7 @@
 package io.kvorum.node.ctl.migrate;
 
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.client.RemoteStore;

@@ -38,7 +38,7 @@ final class KeyCopier {
     this.batch = new TxnBatch(limits, pipeline::send);
   }
 
-  /// @throws CtlFailure `RpcErrors.isCompacted` if the revision is compacted during the copy
+  /// @throws CtlFailure of the type `COMPACTED` if the revision is compacted during the copy
   void run(long revision) throws CtlFailure, IOException {
     long all = source.count(revision);
     progress.report("copying %d keys of revision %d".formatted(all, revision));

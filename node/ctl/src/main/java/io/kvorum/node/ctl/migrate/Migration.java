@@ -1,11 +1,12 @@
 package io.kvorum.node.ctl.migrate;
 
 import io.grpc.StatusRuntimeException;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.ChangeFeed;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.KeyPager;
 import io.kvorum.node.ctl.client.RemoteStore;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
@@ -127,7 +128,7 @@ final class Migration {
         }
         require(result);
       } catch (CtlFailure e) {
-        throw RpcErrors.isCompacted(e) ? historyCompacted(there) : e;
+        throw e.type() == ErrorType.COMPACTED ? historyCompacted(there) : e;
       }
     }
     progress.report("both are equal at revision " + there);
@@ -151,7 +152,7 @@ final class Migration {
           return at;
         }
       } catch (CtlFailure e) {
-        if (!RpcErrors.isCompacted(e) || round == ROUNDS_MAX) {
+        if (e.type() != ErrorType.COMPACTED || round == ROUNDS_MAX) {
           throw e;
         }
         if (options.keepRevisions()) {
@@ -193,7 +194,8 @@ final class Migration {
             at = revision;
           }
           case ChangeFeed.Update.Progress(var revision) -> at = Math.max(at, revision);
-          case ChangeFeed.Update.Compacted _ -> throw CtlFailure.error(RpcErrors.COMPACTED);
+          case ChangeFeed.Update.Compacted _ ->
+              throw CtlFailure.error(RpcErrors.COMPACTED).withType(ErrorType.COMPACTED);
           case ChangeFeed.Update.Idle _ -> {
             applier.flush();
             if (!source.scope().isEverything()) {

@@ -1,14 +1,15 @@
 package io.kvorum.node.ctl.migrate;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.ChangeFeed;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.client.KeyPager;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.client.RemoteStore;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
@@ -145,7 +146,8 @@ public final class MirrorCommand {
             }
             batch.flush();
           }
-          case ChangeFeed.Update.Compacted _ -> throw CtlFailure.error(RpcErrors.COMPACTED);
+          case ChangeFeed.Update.Compacted _ ->
+              throw CtlFailure.error(RpcErrors.COMPACTED).withType(ErrorType.COMPACTED);
           case ChangeFeed.Update.Progress _, ChangeFeed.Update.Idle _ -> {
             // There is nothing to do until something changes.
           }

@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.migrate;
 
-import io.kvorum.node.ctl.client.ClientEndpoint;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.CtlFailure;

@@ -3,11 +3,12 @@ package io.kvorum.node.ctl.migrate;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.ChangeFeed;
 import io.kvorum.node.ctl.client.KeyPager;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.client.RemoteStore;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;
@@ -62,7 +63,8 @@ final class SourceFollower implements AutoCloseable {
           applier.apply(next, changes);
           at = next;
         }
-        case ChangeFeed.Update.Compacted _ -> throw CtlFailure.error(RpcErrors.COMPACTED);
+        case ChangeFeed.Update.Compacted _ ->
+            throw CtlFailure.error(RpcErrors.COMPACTED).withType(ErrorType.COMPACTED);
         case ChangeFeed.Update.Progress _, ChangeFeed.Update.Idle _ -> {}
       }
     }

@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.migrate;
 
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.client.RemoteStore;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -82,7 +82,7 @@ public final class StandbyCommand {
 
   /// Only a new copy helps after `SourceCompacted`.
   private static String reason(CtlFailure failure) {
-    return RpcErrors.isCompacted(failure)
+    return failure.type() == ErrorType.COMPACTED
         ? "SourceCompacted"
         : failure.text().matches(".*(cluster ID|is behind|recreate the target|skips from).*")
             ? "SourceChanged"

@@ -1,8 +1,9 @@
 package io.kvorum.node.ctl.snapshot;
 
 import io.grpc.StatusRuntimeException;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -40,7 +41,8 @@ public final class SnapshotDownload {
       saving.finish();
       return version;
     } catch (StatusRuntimeException e) {
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, RpcErrors.text(e.getStatus()));
+      throw CtlFailure.of(ExitStatus.INTERRUPTED, RpcErrors.text(e.getStatus()))
+          .withType(ErrorType.of(e.getStatus()));
     }
   }
 }

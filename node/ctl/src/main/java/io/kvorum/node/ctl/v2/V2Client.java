@@ -4,7 +4,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import io.kvorum.node.ctl.client.ChannelFactory;
+import io.kvorum.node.ctl.client.CtlChannels;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -77,7 +77,7 @@ final class V2Client implements AutoCloseable {
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(settings.timeout());
     if (settings.tls().wanted()) {
-      builder.sslContext(ChannelFactory.context(settings.tls()));
+      builder.sslContext(CtlChannels.context(settings.tls()));
     }
     this.http = builder.build();
   }

@@ -1,6 +1,5 @@
 package io.kvorum.node.ctl.v2;
 
-import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.client.SrvEndpoints;
 import io.kvorum.node.ctl.console.Console;
@@ -102,7 +101,7 @@ record V2CtlConfig(
   /// Validates the endpoints and converts them to base URLs. The default scheme is http.
   private static List<String> checked(List<String> endpoints) throws CtlFailure {
     for (String endpoint : endpoints) {
-      if (ClientEndpoint.parse(endpoint).isUnix()) {
+      if (CtlConfig.endpoint(endpoint).isUnix()) {
         throw CtlFailure.badArguments(
             "%s: the API v2 client does not support unix sockets; use http://host:port"
                 .formatted(endpoint));

@@ -3,6 +3,7 @@ package io.kvorum.node.ctl.v3;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
@@ -113,14 +114,14 @@ public final class AuthCommands {
     try {
       invocation.write(AuthGrpc.getAuthEnableMethod(), request);
     } catch (CtlFailure e) {
-      if (!e.text().contains("root user does not have root role")) {
+      if (e.type() != ErrorType.ROOT_ROLE_MISSING) {
         throw e;
       }
       try {
         invocation.write(
             AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(ROOT).build());
       } catch (CtlFailure exists) {
-        if (!exists.text().contains("role name already exists")) {
+        if (exists.type() != ErrorType.ROLE_EXISTS) {
           throw exists;
         }
       }

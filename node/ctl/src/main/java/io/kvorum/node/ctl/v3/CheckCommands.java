@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.command.Invocation;

@@ -1,8 +1,10 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.ClientEndpoint;
+import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.ConsoleOutput;
@@ -95,7 +97,7 @@ public final class EndpointCommands {
       client.read(KVGrpc.getRangeMethod(), request);
     } catch (CtlFailure e) {
       // "Permission denied" shows that the member works.
-      error = e.text().equals("etcdserver: permission denied") ? "" : e.text();
+      error = e.type() == ErrorType.PERMISSION_DENIED ? "" : e.text();
     }
     long took = System.nanoTime() - start;
     if (error.isEmpty()) {
@@ -156,7 +158,7 @@ public final class EndpointCommands {
     try {
       for (Member member : MemberCommands.list(invocation.client(), true).getMembersList()) {
         for (String url : member.getClientURLsList()) {
-          endpoints.add(ClientEndpoint.parse(url));
+          endpoints.add(CtlConfig.endpoint(url));
         }
       }
     } catch (CtlFailure e) {

@@ -2,8 +2,8 @@ package io.kvorum.node.ctl.v3;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;

@@ -1,7 +1,7 @@
 package io.kvorum.node.ctl.v3;
 
-import io.kvorum.node.ctl.client.ChannelFactory;
-import io.kvorum.node.ctl.client.ClientEndpoint;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.ctl.client.CtlChannels;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.net.dns.Hosts;
@@ -28,9 +28,9 @@ final class MemoryProbe {
     HttpClient.Builder builder =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(settings.dialTimeout());
+            .connectTimeout(settings.timeouts().dial());
     if (secure) {
-      builder.sslContext(ChannelFactory.context(settings.tls()));
+      builder.sslContext(CtlChannels.context(settings.tls()));
     }
     URI address = URI.create((secure ? "https://" : "http://") + endpoint.authority() + "/metrics");
     try (HttpClient client = builder.build()) {

@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.v3;
 
 import io.grpc.Status;
+import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.FlowControlledWatch;
 import io.kvorum.node.ctl.client.FlowControlledWatch.Delivery;
-import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;

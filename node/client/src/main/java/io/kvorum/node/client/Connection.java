@@ -1,28 +1,24 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client;
 
 import io.grpc.Channel;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The gRPC channel to one endpoint, created on first use.
 final class Connection implements AutoCloseable {
 
-  private final ClientEndpoint endpoint;
-  private final ChannelFactory transport;
+  private final Supplier<ManagedChannel> dial;
   private @Nullable ManagedChannel channel;
 
-  Connection(ClientEndpoint endpoint, ChannelFactory transport) {
-    this.endpoint = endpoint;
-    this.transport = transport;
-  }
-
-  ClientEndpoint endpoint() {
-    return endpoint;
+  Connection(Supplier<ManagedChannel> dial) {
+    this.dial = dial;
   }
 
   synchronized Channel channel() {
     if (channel == null) {
-      channel = transport.connect(endpoint);
+      channel = dial.get();
     }
     return channel;
   }
@@ -31,6 +27,13 @@ final class Connection implements AutoCloseable {
   synchronized void reconnect() {
     if (channel != null) {
       channel.resetConnectBackoff();
+    }
+  }
+
+  /// Makes the next call dial again. gRPC would fail it with the last attempt's error.
+  synchronized void forgetFailure() {
+    if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+      channel.enterIdle();
     }
   }
 

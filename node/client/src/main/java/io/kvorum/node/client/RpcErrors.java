@@ -1,7 +1,6 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client;
 
 import io.grpc.Status;
-import io.kvorum.node.ctl.console.CtlFailure;
 import java.util.Locale;
 import java.util.Set;
 
@@ -17,11 +16,6 @@ public final class RpcErrors {
   public static final String COMPACTED = "etcdserver: mvcc: required revision has been compacted";
 
   private RpcErrors() {}
-
-  /// Whether the requested revision has been compacted.
-  public static boolean isCompacted(CtlFailure failure) {
-    return failure.text().equals(COMPACTED);
-  }
 
   /// A well-known etcd error is shown as it is, any other with its gRPC code.
   public static String text(Status status) {
