@@ -56,15 +56,21 @@ public final class EndpointClient implements AutoCloseable {
   /// Like [#call], but fails at once while the connection is down, so the caller can fail over.
   public <Q, R> R callOrFailFast(MethodDescriptor<Q, R> method, Q request, Deadline deadline)
       throws CallFailure {
-    if (!login.isDue()) {
-      try {
-        return send(method, request, deadline);
-      } catch (CallFailure e) {
-        if (!login.mayCure(e.type())) {
-          throw e;
-        }
+    if (login.isDue()) {
+      logInIfEnabled(deadline);
+    }
+    try {
+      return send(method, request, deadline);
+    } catch (CallFailure e) {
+      if (!login.mayCure(e.type())) {
+        throw e;
       }
     }
+    logInIfEnabled(deadline);
+    return send(method, request, deadline);
+  }
+
+  private void logInIfEnabled(Deadline deadline) throws CallFailure {
     try {
       logIn(deadline);
     } catch (CallFailure e) {
@@ -72,7 +78,6 @@ public final class EndpointClient implements AutoCloseable {
         throw new CallFailure(side, endpoint, e.status(), false);
       }
     }
-    return send(method, request, deadline);
   }
 
   private <Q, R> R send(MethodDescriptor<Q, R> method, Q request, Deadline deadline)
