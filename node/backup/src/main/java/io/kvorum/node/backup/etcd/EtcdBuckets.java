@@ -73,11 +73,11 @@ public record EtcdBuckets(
     return new TreeMap<>(Arrays::compareUnsigned);
   }
 
-  /// Omits CORRUPT_MEMBER alarms, because etcd would refuse all writes for them.
+  /// Omits a fence and any other alarm CORRUPT, because a restored etcd would reject all writes.
   private Map<byte[], byte[]> alarms() {
     Map<byte[], byte[]> rows = rows();
     for (Alarm alarm : view.alarms()) {
-      if (alarm.type() != Alarm.Type.CORRUPT_MEMBER) {
+      if (!alarm.type().matches(Alarm.Type.CORRUPT)) {
         rows.put(EtcdRows.alarmKey(alarm), EtcdRows.NOTHING);
       }
     }
@@ -120,10 +120,14 @@ public record EtcdBuckets(
     return rows;
   }
 
+  /// The leases of a fenced store get their whole TTL. It renews them after the snapshot too, so a
+  /// checkpoint could end a lock in the restored store while its holder still counts on it.
   private static Map<byte[], byte[]> leases(ReadView view) {
+    boolean isFenced = view.alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.Type.CORRUPT);
     Map<byte[], byte[]> rows = rows();
     for (Lease lease : view.leases()) {
-      rows.put(EtcdRows.number(lease.id()), EtcdRows.leaseValue(lease));
+      Lease saved = isFenced ? new Lease(lease.id(), lease.ttlSeconds(), 0, lease.tenant()) : lease;
+      rows.put(EtcdRows.number(lease.id()), EtcdRows.leaseValue(saved));
     }
     return rows;
   }

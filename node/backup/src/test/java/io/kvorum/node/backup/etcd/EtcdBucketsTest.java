@@ -19,25 +19,45 @@ import org.junit.jupiter.api.Test;
 final class EtcdBucketsTest {
 
   @Test
-  void alarmThatConcernsOneMember_stopsNobodyWhereTheBackupIsRestored() {
-    KvStateMachine kv = KvStateMachine.open(new MemoryStore());
-    List<Command> commands =
-        List.of(
+  void corruptAlarms_stopNobodyWhereTheBackupIsRestored() {
+    try (ReadView view =
+        after(
             raised(1, Alarm.Type.NO_SPACE),
             raised(2, Alarm.Type.CORRUPT_MEMBER),
-            raised(3, Alarm.Type.CORRUPT));
-    for (int i = 0; i < commands.size(); i++) {
-      byte[] entry = CommandCodec.encode(i, commands.get(i));
-      kv.apply(List.of(new Committed.CommandEntry(i + 1, 1, entry)));
-    }
-    try (ReadView view = kv.view()) {
+            raised(3, Alarm.Type.CORRUPT))) {
       assertThat(view.alarms()).hasSize(3);
       BoltBucket alarms = new EtcdBuckets(view, Cluster.UNKNOWN, "3.6.11", "").all().getFirst();
       assertThat(keys(alarms))
-          .containsExactly(
-              EtcdRows.alarmKey(new Alarm(1, Alarm.Type.NO_SPACE)),
-              EtcdRows.alarmKey(new Alarm(3, Alarm.Type.CORRUPT)));
+          .containsExactly(EtcdRows.alarmKey(new Alarm(1, Alarm.Type.NO_SPACE)));
     }
+  }
+
+  @Test
+  void leaseOfAFencedStore_hasItsWholeTtl() {
+    var grant = new Command.LeaseGrant(1, 600);
+    var checkpoint =
+        new Command.LeaseCheckpoint(List.of(new Command.LeaseCheckpoint.Remaining(1, 5)));
+    assertThat(leaseAfter(grant, checkpoint, raised(3, Alarm.Type.CORRUPT)))
+        .isEqualTo(leaseAfter(grant))
+        .isNotEqualTo(leaseAfter(grant, checkpoint));
+  }
+
+  private static byte[] leaseAfter(Command... commands) {
+    try (ReadView view = after(commands);
+        BoltRows rows = EtcdBuckets.leasesAndAccounts(view).getLast().rows().get()) {
+      assertThat(rows.next()).isTrue();
+      var value = new byte[rows.valueBytes()];
+      rows.writeValue(value, 0);
+      return value;
+    }
+  }
+
+  private static ReadView after(Command... commands) {
+    KvStateMachine kv = KvStateMachine.open(new MemoryStore());
+    for (int i = 0; i < commands.length; i++) {
+      kv.apply(List.of(new Committed.CommandEntry(i + 1, 1, CommandCodec.encode(i, commands[i]))));
+    }
+    return kv.view();
   }
 
   private static Command raised(long member, Alarm.Type type) {
