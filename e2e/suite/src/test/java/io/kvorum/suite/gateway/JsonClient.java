@@ -200,7 +200,7 @@ final class JsonClient implements AutoCloseable {
         .replaceAll("\"(ID|memberID)\":\"\\d{12,}\"", "\"$1\":\"*\"")
         .replaceAll("\"lease\":\"\\d{12,}\"", "\"lease\":\"*\"")
         .replaceAll("\"TTL\":\"(49\\d|500)\",\"granted", "\"TTL\":\"*\",\"granted")
-        .replaceAll("\"token\":\"[a-zA-Z]{16}\\.\\d+\"", "\"token\":\"*\"")
+        .replaceAll("\"token\":\"[a-zA-Z]{16}[.-]\\d+\"", "\"token\":\"*\"")
         .replaceAll("\"hash\":\\d+", "\"hash\":*")
         .replaceAll("http://127[.:\\d]+", "http://*");
   }

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
-/// Opaque tokens: sixteen letters, a dot, and the index of the log entry that created them. A
+/// Opaque tokens: sixteen letters, a hyphen, and the index of the log entry that created them. A
 /// member learns a token by applying that entry. It forgets the token when it is unused for its
 /// time to live, or on restart.
 ///
@@ -26,6 +26,10 @@ final class SimpleTokens implements TokenProvider, StateObserver {
   private static final int LETTERS = 16;
   private static final String ALPHABET = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
   private static final int MAX_INDEX_DIGITS = 19;
+
+  /// etcd has a dot here. So each store rejects the other's tokens at once after a live migration,
+  /// and the client logs in again. Otherwise its calls would wait for an index of another log.
+  private static final char SEPARATOR = '-';
 
   private final long ttlNanos;
   private final LongSupplier nanoTime;
@@ -76,7 +80,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
 
       @Override
       public String finish(Outcome.Authenticated authenticated) {
-        return letters + "." + authenticated.index();
+        return letters.toString() + SEPARATOR + authenticated.index();
       }
     };
   }
@@ -93,7 +97,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
   @Override
   public Resolution resolve(String token, Accounts accounts) {
     int digits = token.length() - LETTERS - 1;
-    if (digits < 1 || digits > MAX_INDEX_DIGITS || token.charAt(LETTERS) != '.') {
+    if (digits < 1 || digits > MAX_INDEX_DIGITS || token.charAt(LETTERS) != SEPARATOR) {
       return BAD;
     }
     long index;
