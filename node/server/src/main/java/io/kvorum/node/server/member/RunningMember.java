@@ -277,6 +277,9 @@ public final class RunningMember implements Member {
     if (graceful) {
       parts.departure.handOver();
     }
+    // The connections close first. etcd's Go client logs in before it resumes a watch, and ends the
+    // watch if the next server does not know that token.
+    front.drain(Integer.MAX_VALUE);
     parts.streams.stop();
     // Calls that outlast the drain get an answer before their connections close.
     long drainMillis = graceful ? DRAIN_MILLIS : 0;
