@@ -193,13 +193,13 @@ final class ApplicationsIT {
     assertThat(
             Kubernetes.mustSucceed(
                 post.apply("kv/range", range)
-                    .with("-H", "Authorization: endedendedendedx.1", "-w", "%{http_code}")))
+                    .with("-H", "Authorization: endedendedendedx-1", "-w", "%{http_code}")))
         .contains("invalid auth token")
         .endsWith("401");
     assertThat(
             Kubernetes.mustSucceed(
                 post.apply("auth/authenticate", login)
-                    .with("-H", "Authorization: endedendedendedx.1")))
+                    .with("-H", "Authorization: endedendedendedx-1")))
         .contains("\"token\"");
   }
 

@@ -116,7 +116,7 @@ final class HttpCallersIT {
       enableAuthentication(member);
       var tokens = new LinkedHashMap<String, String>();
       tokens.put("nobody", "");
-      tokens.put("forger", "abcdefghijklmnop.1");
+      tokens.put("forger", "abcdefghijklmnop-1");
       tokens.put("user", token(member, "user"));
       tokens.put("root", token(member, "root"));
       Golden.script(
