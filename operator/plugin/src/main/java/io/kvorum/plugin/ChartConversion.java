@@ -9,10 +9,12 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.kvorum.crds.Api;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.standby.SourceSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Turns the values of Bitnami's etcd chart into manifests. Each value that is carried over is
@@ -42,14 +44,25 @@ final class ChartConversion {
           Map.entry("/priorityClassName", "/podTemplate/spec/priorityClassName"),
           Map.entry("/affinity/nodeAffinity", "/podTemplate/spec/affinity/nodeAffinity"));
 
+  /// Variables that say who a member is and how it finds the others. The operator decides that.
+  private static final String IRRELEVANT =
+      "ETCD_(NAME|DATA_DIR|INITIAL_CLUSTER(_STATE|_TOKEN)?|(INITIAL_ADVERTISE|LISTEN)_PEER_URLS"
+          + "|ADVERTISE_CLIENT_URLS|CLUSTER_DOMAIN|ON_K8S)|ETCDCTL_.*|MY_(POD|STS)_.*";
+
+  private static final String POSITIVE = "[1-9]\\d{0,17}";
+
   private final ObjectNode values;
+  private final SourceSettings settings;
+  private final List<String> variables;
   private final String name;
   private final String source;
   private final ObjectNode spec = YAML.createObjectNode();
   private final List<String> notes = new ArrayList<>();
 
-  ChartConversion(ObjectNode values, String release, String name) {
-    this.values = values;
+  ChartConversion(ChartValues input, String release, String name) {
+    values = input.values();
+    settings = input.settings();
+    variables = new ArrayList<>(input.variables());
     this.name = name;
     String chart = take("/nameOverride").asText("etcd");
     source =
@@ -67,8 +80,9 @@ final class ChartConversion {
     if (spec.has("resources")) {
       notes.add("resources: a member needs at least 256Mi of memory");
     }
-    variables();
+    limits();
     compaction();
+    listVariables();
     ObjectNode from = spec.withObject("/bootstrap/importFrom");
     boolean secure = take("/auth/client/secureTransport").asBoolean();
     // The Service drops the Pods of a fenced source, so it could not be given back.
@@ -94,42 +108,67 @@ final class ChartConversion {
     List.of("/cutOver/serviceRef", "/cutOver/statefulSetRef")
         .forEach(path -> cutOver.withObject(path).put("name", source));
     cutOver.withObject("/cutOver").put("fence", "Alarm");
-    return notes.stream().map(note -> "# " + note + "\n").collect(Collectors.joining())
+    return notes.stream()
+            .map(note -> "# " + note.replaceAll("\\R", " ") + "\n")
+            .collect(Collectors.joining())
         + objects
         + "\n# When the cluster is Ready, create this to cut over:\n"
         + YAML.writeValueAsString(object("StoreOperation", name + "-cut-over", cutOver))
             .replaceAll("(?m)^", "# ");
   }
 
-  private void variables() {
-    for (JsonNode variable : take("/extraEnvVars")) {
-      String value = variable.path("value").asText();
-      ObjectNode config = spec.withObject("/config");
-      switch (value.isEmpty() ? "" : variable.path("name").asText()) {
-        case "ETCD_QUOTA_BACKEND_BYTES" -> config.put("quotaBackendBytes", value);
-        case "ETCD_HEARTBEAT_INTERVAL" -> config.put("heartbeatInterval", value + "ms");
-        case "ETCD_ELECTION_TIMEOUT" -> config.put("electionTimeout", value + "ms");
-        case "ETCD_MAX_REQUEST_BYTES" ->
-            config.put("maxRequestBytes", variable.path("value").asLong());
-        case "ETCD_MAX_TXN_OPS" -> config.put("maxTxnOps", variable.path("value").asLong());
-        case "ETCD_AUTO_COMPACTION_MODE" -> values.put("autoCompactionMode", value);
-        case "ETCD_AUTO_COMPACTION_RETENTION" -> values.put("autoCompactionRetention", value);
-        default -> notes.add("Not carried over: the variable " + variable.path("name").asText());
-      }
+  private void limits() {
+    takeVariable("ETCD_QUOTA_BACKEND_BYTES", POSITIVE)
+        .ifPresent(value -> config().put("quotaBackendBytes", value));
+    takeVariable("ETCD_HEARTBEAT_INTERVAL", POSITIVE)
+        .ifPresent(value -> config().put("heartbeatInterval", value + "ms"));
+    takeVariable("ETCD_ELECTION_TIMEOUT", POSITIVE)
+        .ifPresent(value -> config().put("electionTimeout", value + "ms"));
+    takeVariable("ETCD_MAX_REQUEST_BYTES", POSITIVE)
+        .ifPresent(value -> config().put("maxRequestBytes", Long.parseLong(value)));
+    takeVariable("ETCD_MAX_TXN_OPS", POSITIVE)
+        .ifPresent(value -> config().put("maxTxnOps", Long.parseLong(value)));
+  }
+
+  /// The mode gives the retention its unit, so neither is carried over alone.
+  private void compaction() {
+    String mode = settings.partialValue(ChartValues.COMPACTION_MODE);
+    if (mode.equals("revision")) {
+      takeVariable(ChartValues.COMPACTION_RETENTION, POSITIVE)
+          .ifPresent(value -> autoCompaction("Revision").put("revisions", Long.parseLong(value)));
+    } else if (mode.isEmpty() || mode.equals("periodic")) {
+      takeVariable(ChartValues.COMPACTION_RETENTION, POSITIVE + "|(?=.*[1-9])(\\d+[hms])+")
+          .map(value -> value.matches(POSITIVE) ? value + "h" : value)
+          .ifPresent(value -> autoCompaction("Periodic").put("retention", value));
     }
   }
 
-  private void compaction() {
-    boolean byRevision = take("/autoCompactionMode").asText().equals("revision");
-    String retention = take("/autoCompactionRetention").asText("0");
-    if (byRevision && retention.matches("[1-9]\\d{0,17}")) {
-      spec.withObject("/config/autoCompaction")
-          .put("mode", "Revision")
-          .put("revisions", Long.parseLong(retention));
-    } else if (!retention.equals("0")) {
-      spec.withObject("/config/autoCompaction")
-          .put("mode", "Periodic")
-          .put("retention", retention.matches("\\d+") ? retention + "h" : retention);
+  private ObjectNode autoCompaction(String mode) {
+    variables.remove(ChartValues.COMPACTION_MODE);
+    return config().putObject("autoCompaction").put("mode", mode);
+  }
+
+  private ObjectNode config() {
+    return spec.withObject("/config");
+  }
+
+  /// Takes a variable out, if its value is known and has this form.
+  private Optional<String> takeVariable(String variable, String form) {
+    Optional<String> value = settings.value(variable).filter(text -> text.matches(form));
+    value.ifPresent(_ -> variables.remove(variable));
+    return value;
+  }
+
+  private void listVariables() {
+    notes.addAll(settings.notes());
+    variables.removeIf(variable -> variable.matches(IRRELEVANT));
+    for (String variable : variables) {
+      String why =
+          settings
+              .secretOfValue(variable)
+              .map(secret -> ", whose value is in the Secret " + secret.name())
+              .orElse(settings.value(variable).isEmpty() ? ", whose value is unknown" : "");
+      notes.add("Not carried over: the setting " + variable + why);
     }
   }
 

@@ -3,13 +3,65 @@ package io.kvorum.plugin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.plugin.GeneratedSource.Way;
 import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 final class ChartConversionTest {
   private static final Path GOLDEN = Path.of("src/test/resources/convert");
+
+  /// The line that each flag becomes. It is empty if a StoreCluster has no such field.
+  private static final Map<String, String> LINES =
+      Map.of(
+          "max-request-bytes", "maxRequestBytes: VALUE",
+          "max-txn-ops", "maxTxnOps: VALUE",
+          "quota-backend-bytes", "quotaBackendBytes: \"VALUE\"",
+          "heartbeat-interval", "heartbeatInterval: VALUEms",
+          "election-timeout", "electionTimeout: VALUEms",
+          "auto-compaction-retention", "retention: VALUEh",
+          "auth-token", "",
+          "enable-v2", "",
+          "listen-metrics-urls", "",
+          "peer-cert-allowed-cn", "");
+
+  @Test
+  void everySetting_isCarriedOver_orNamedWithoutItsValue() {
+    Seeds.forEach(
+        300,
+        random -> {
+          var source = new GeneratedSource();
+          var present = new ArrayList<>(List.of("kind: StoreCluster"));
+          var absent = new ArrayList<>(List.of("\0"));
+          boolean hasFile = random.nextInt(4) == 0;
+          if (hasFile) {
+            source.addToFile("name", "etcd");
+          }
+          var chosen = new TreeMap<>(LINES);
+          chosen.keySet().removeIf(_ -> random.nextBoolean());
+          chosen.forEach((flag, line) -> {
+            String value = Integer.toString(random.nextInt(100_000_000, 1_000_000_000));
+            Way way = Way.values()[random.nextInt(Way.values().length)];
+            boolean isInFile = hasFile && random.nextBoolean();
+            if (isInFile) {
+              source.addToFile(flag, value);
+            } else {
+              source.add(flag, value, way);
+            }
+            boolean isCarried = !line.isEmpty() && (hasFile ? isInFile : way.isReadable());
+            present.add(isCarried ? line.replace("VALUE", value) : GeneratedSource.variable(flag));
+            absent.add(isCarried ? GeneratedSource.variable(flag) : value);
+          });
+          assertThat(source.convertStatefulSet()).contains(present).doesNotContain(absent);
+          assertThat(source.convertRelease()).contains(present).doesNotContain(absent);
+        });
+  }
 
   @Test
   void values_becomeManifests_andTheRestIsListed() throws IOException {
@@ -30,7 +82,11 @@ final class ChartConversionTest {
         disasterRecovery: {enabled: true, cronjob: {snapshotHistoryLimit: 5}}
         """;
     String manifests =
-        new ChartConversion((ObjectNode) ChartConversion.YAML.readTree(values), "apisix", "store")
+        new ChartConversion(
+                ChartValues.ofRelease(
+                    (ObjectNode) ChartConversion.YAML.readTree(values), new GeneratedSource()),
+                "apisix",
+                "store")
             .manifests("prod");
     assertThat(manifests).doesNotContain("hunter2");
     Golden.file(GOLDEN.resolve("values.txt"), manifests);
@@ -55,7 +111,58 @@ final class ChartConversionTest {
     Golden.file(
         GOLDEN.resolve("statefulset.txt"),
         new ChartConversion(
-                ConvertCommand.valuesOf(ChartConversion.YAML.readTree(set)), "etcd", "store")
+                ChartValues.ofStatefulSet(
+                    (ObjectNode) ChartConversion.YAML.readTree(set), new GeneratedSource()),
+                "etcd",
+                "store")
+            .manifests("prod"));
+  }
+
+  @Test
+  void whatCannotBeRead_isListed() throws IOException {
+    String set =
+        """
+        metadata: {name: etcd}
+        spec:
+          template:
+            metadata: {labels: {app: etcd}}
+            spec:
+              hostNetwork: true
+              dnsPolicy: ClusterFirst
+              volumes:
+                - {name: tls, secret: {secretName: server, items: [{key: tls.crt, path: cert}]}}
+                - {name: root, secret: {secretName: root}}
+              containers:
+                - {name: etcd-backup, image: etcd, args: [--max-txn-ops=1]}
+                - name: etcd
+                  lifecycle: {preStop: {exec: {command: [leave]}}}
+                  volumeMounts: [{name: tls, mountPath: /tls/}, {name: root, mountPath: /tls/root, subPath: password}]
+                  envFrom: [{configMapRef: {name: gone}}, {secretRef: {name: forbidden}}]
+                  env:
+                    - {name: ETCD_ROOT_PASSWORD_FILE, value: /tls/root}
+                    - {name: ETCD_CERT_FILE, value: /tls/cert}
+                    - {name: ETCD_CLIENT_CERT_AUTH, value: "false"}
+                    - {name: ETCD_LISTEN_CLIENT_URLS, value: "https://$(IP):4001"}
+                    - {name: ETCD_AUTO_COMPACTION_MODE, valueFrom: {secretKeyRef: {name: tuning, key: mode}}}
+                    - {name: ETCD_AUTO_COMPACTION_RETENTION, value: "1000"}
+                    - {name: ETCD_ELECTION_TIMEOUT, value: "5000"}
+                  command:
+                    - bash
+                    - -c
+                    - |
+                      unset ETCD_ELECTION_TIMEOUT
+                      if etcdctl --user root:hunter2 member list; then
+                        exec etcd --max-txn-ops 256 --max-request-bytes 2000000
+                      fi
+                      exec etcd --max-txn-ops 512 --max-request-bytes 2000000 $(cat /more)
+        """;
+    Golden.file(
+        GOLDEN.resolve("unreadable.txt"),
+        new ChartConversion(
+                ChartValues.ofStatefulSet(
+                    (ObjectNode) ChartConversion.YAML.readTree(set), new GeneratedSource()),
+                "etcd",
+                "store")
             .manifests("prod"));
   }
 }
