@@ -19,6 +19,7 @@
     <module>node/storage</module>
     <module>node/backup</module>
     <module>node/archive</module>
+    <module>node/standby</module>
     <module>node/proxy</module>
     <module>node/sim</module>
     <module>node/server</module>
@@ -310,6 +311,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>node-storage</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-standby</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

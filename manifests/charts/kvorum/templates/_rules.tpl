@@ -18,7 +18,10 @@
 - apiGroups: [kvorum.io]
   resources: [storeoperations]
   verbs: [get, list, watch, create, patch, delete]
-# A cut-over stops the source's StatefulSet, if it is asked to.
+# A cut-over checks and stops the source's StatefulSet, if it is asked to.
+- apiGroups: [apps]
+  resources: [statefulsets]
+  verbs: [get]
 - apiGroups: [apps]
   resources: [statefulsets/scale]
   verbs: [patch]

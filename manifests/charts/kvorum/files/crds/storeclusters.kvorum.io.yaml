@@ -165,7 +165,7 @@ spec:
                         - name
                         type: object
                       endpoints:
-                        description: Client URLs of the source, such as http://etcd:2379.
+                        description: Client URLs of the source, such as http://etcd-0.etcd-headless:2379.
                         items:
                           pattern: ^https?://[^/, ]+:[0-9]+$
                           type: string
@@ -174,7 +174,8 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       job:
-                        description: Customizes the Jobs that copy and follow.
+                        description: Customizes the Job that copies, and the agents
+                          that follow.
                         properties:
                           activeDeadlineSeconds:
                             description: 'Seconds after which an unfinished Job fails.
@@ -1776,6 +1777,17 @@ spec:
                       data.
                     format: int64
                     type: integer
+                  sourceAlarms:
+                    description: Number of the source's alarms, without the fence
+                      of this standby.
+                    format: int32
+                    type: integer
+                  sourceAuthEnabled:
+                    description: Whether the source has authentication enabled.
+                    type: boolean
+                  sourceVersion:
+                    description: Version of the source; empty until it has answered.
+                    type: string
                   time:
                     description: The standby has every write that the source acknowledged
                       before this time.
@@ -1784,6 +1796,9 @@ spec:
                 required:
                 - lagRevisions
                 - revision
+                - sourceAlarms
+                - sourceAuthEnabled
+                - sourceVersion
                 type: object
               version:
                 description: Lowest version that a member reports.

@@ -62,18 +62,39 @@ spec:
               cutOver:
                 description: Parameters for type CutOver.
                 properties:
+                  accept:
+                    description: The risks that the preflight check only warns of.
+                      kubectl kvorum preflight names them. SplitBrain lets fence None
+                      go on without asking the source.
+                    items:
+                      enum:
+                      - SplitBrain
+                      - UnverifiedSource
+                      - ControlledObject
+                      - MemberRemoval
+                      - DirectClients
+                      - UnstableEndpoints
+                      - LivenessProbe
+                      - ClientEncryption
+                      - SmallerLimits
+                      - Authentication
+                      type: string
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
                   fence:
                     description: Alarm raises the alarm CORRUPT in the source, which
-                      then refuses all writes. SourceIsLost promotes the standby without
-                      its source; you vouch that it stays away.
+                      then rejects all writes. None promotes the standby if its source
+                      does not answer; shut the source down first, or you risk split
+                      brain.
                     enum:
                     - Alarm
-                    - SourceIsLost
+                    - None
                     type: string
                   maxPause:
                     default: 10s
-                    description: The source is given back if the standby is not open
-                      this long after the fence.
+                    description: The cut-over is rolled back if the standby is not
+                      open this long after the fence.
                     format: duration
                     maxLength: 28
                     pattern: ^([0-9]{1,5}(h|m|s|ms)){1,4}$
@@ -739,6 +760,13 @@ spec:
                 - Succeeded
                 - Failed
                 type: string
+              preflightWarnings:
+                description: What the preflight check of a cut-over has warned of,
+                  before the fence.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               startTime:
                 description: Time at which the operation reached the front of the
                   queue.

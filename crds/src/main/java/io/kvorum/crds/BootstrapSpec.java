@@ -37,7 +37,8 @@ public record BootstrapSpec(
   public record Import(
       @Required
           @Size(min = 1, max = 9)
-          @JsonPropertyDescription("Client URLs of the source, such as http://etcd:2379.")
+          @JsonPropertyDescription(
+              "Client URLs of the source, such as http://etcd-0.etcd-headless:2379.")
           List<@Pattern("^https?://[^/, ]+:[0-9]+$") String> endpoints,
       @Default("root")
           @Size(min = 1, max = 256)
@@ -51,7 +52,7 @@ public record BootstrapSpec(
           @Nullable SecretKeyRef certSecretRef,
       @JsonPropertyDescription("Private key of the client certificate.")
           @Nullable SecretKeyRef keySecretRef,
-      @JsonPropertyDescription("Customizes the Jobs that copy and follow.")
+      @JsonPropertyDescription("Customizes the Job that copies, and the agents that follow.")
           @Nullable JobSpec job) {}
 
   /// The backup, and the point in it.

@@ -97,5 +97,13 @@ public record StoreClusterStatus(
       @Required
           @JsonPropertyDescription("Revisions that the source was ahead when it was last asked.")
           long lagRevisions,
-      @JsonPropertyDescription("Seconds since time.") @Nullable Long lagSeconds) {}
+      @JsonPropertyDescription("Seconds since time.") @Nullable Long lagSeconds,
+      @Required @JsonPropertyDescription("Version of the source; empty until it has answered.")
+          String sourceVersion,
+      @Required @JsonPropertyDescription("Whether the source has authentication enabled.")
+          boolean sourceAuthEnabled,
+      @Required
+          @JsonPropertyDescription(
+              "Number of the source's alarms, without the fence of this standby.")
+          int sourceAlarms) {}
 }

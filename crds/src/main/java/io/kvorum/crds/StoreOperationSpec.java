@@ -9,6 +9,7 @@ import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The action and the cluster to run it on. It is immutable.
@@ -148,7 +149,7 @@ public record StoreOperationSpec(
   /// What keeps the source from taking writes.
   public enum Fence implements ApiName {
     ALARM,
-    SOURCE_IS_LOST
+    NONE
   }
 
   /// The parameters of a cut-over.
@@ -156,18 +157,26 @@ public record StoreOperationSpec(
   public record CutOver(
       @Required
           @JsonPropertyDescription(
-              "Alarm raises the alarm CORRUPT in the source, which then refuses all writes. SourceIsLost promotes the standby without its source; you vouch that it stays away.")
+              "Alarm raises the alarm CORRUPT in the source, which then rejects all writes. None promotes the standby if its source does not answer; shut the source down first, or you risk split brain.")
           Fence fence,
       @Default("10s")
           @Pattern(Api.DURATION)
           @Size(max = 28)
           @JsonPropertyDescription(
-              "The source is given back if the standby is not open this long after the fence.")
+              "The cut-over is rolled back if the standby is not open this long after the fence.")
           String maxPause,
       @JsonPropertyDescription(
               "A Service in this namespace that selects the new members afterwards.")
           @Nullable ObjectRef serviceRef,
       @JsonPropertyDescription(
               "The source's StatefulSet in this namespace. It is scaled to 0 afterwards, which moves the open connections.")
-          @Nullable ObjectRef statefulSetRef) {}
+          @Nullable ObjectRef statefulSetRef,
+      @Size(max = 32)
+          @JsonPropertyDescription(
+              "The risks that the preflight check only warns of. kubectl kvorum preflight names them. SplitBrain lets fence None go on without asking the source.")
+          @Nullable Set<CutOverRisk> accept) {
+    public boolean accepts(CutOverRisk risk) {
+      return accept != null && accept.contains(risk);
+    }
+  }
 }

@@ -25,7 +25,10 @@ public record StoreOperationStatus(
     @JsonPropertyDescription(
             "Name of the new leader, of the member being replaced, or of the survivor.")
         @Nullable String member,
-    @JsonPropertyDescription("ID of that member, in hexadecimal.") @Nullable String memberID) {
+    @JsonPropertyDescription("ID of that member, in hexadecimal.") @Nullable String memberID,
+    @JsonPropertyDescription(
+            "What the preflight check of a cut-over has warned of, before the fence.")
+        @Nullable List<String> preflightWarnings) {
   public static final StoreOperationStatus EMPTY =
-      new StoreOperationStatus(null, null, null, null, null, null, null);
+      new StoreOperationStatus(null, null, null, null, null, null, null, null);
 }

@@ -12,6 +12,7 @@ import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
@@ -100,7 +101,8 @@ public final class Demo {
         List.of(),
         RecoveryState.NONE,
         certificates,
-        Map.of());
+        Map.of(),
+        ObservedStandby.NONE);
   }
 
   /// A new object with what a backup tool keeps of the old one: no UID and no status.

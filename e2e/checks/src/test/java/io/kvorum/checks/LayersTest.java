@@ -49,7 +49,7 @@ final class LayersTest {
   void coreAndPlanner_haveNoClockThreadOrUnseededRandomness() {
     noClasses()
         .that()
-        .resideInAPackage("io.kvorum.node.core..")
+        .resideInAnyPackage("io.kvorum.node.core..", "io.kvorum.node.standby..")
         .or()
         .haveNameMatching(PLANNER)
         .should()

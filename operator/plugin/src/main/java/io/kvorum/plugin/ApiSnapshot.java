@@ -13,6 +13,9 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
+import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.StandbyRecord;
+import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.AppliedObjects;
 import io.kvorum.operator.cluster.Observer;
@@ -36,6 +39,7 @@ import io.kvorum.operator.store.StatusReply;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -192,6 +196,24 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
         status != null && status.hasQuorum()
             ? new ReadResult.Known<>(list)
             : new ReadResult.Unknown<>("the cluster has no quorum"));
+  }
+
+  /// The status has only the number of the alarms, and not the phase of a cut-over.
+  @Override
+  public Optional<StandbyState> standby(ClusterRecord clusterRecord, Answers answers) {
+    return Optional.ofNullable(live.getStatus())
+        .map(StoreClusterStatus::standby)
+        .map(status ->
+            StandbyState.newBuilder()
+                .setRevision(status.revision())
+                .setAuthEnabled(status.sourceAuthEnabled())
+                .setRecord(
+                    StandbyRecord.newBuilder()
+                        .setSource(
+                            SourceFacts.newBuilder()
+                                .setVersion(status.sourceVersion())
+                                .addAllAlarms(Collections.nCopies(status.sourceAlarms(), 0L))))
+                .build());
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
@@ -82,6 +83,7 @@ final class ClusterModel {
   private final List<MemberListEntry> list = new ArrayList<>();
   private final List<ObservedState.Stray> strays;
   private final List<OperationRequest> requests;
+  private final List<ObservedStandby.Agent> agents;
   private final List<String> formerServices;
   private final List<ObservedState.ObjectName> mislabelled;
 
@@ -114,6 +116,7 @@ final class ClusterModel {
     mislabelled = new ArrayList<>(there.mislabelled());
     strays = new ArrayList<>(start.leftovers().pods());
     requests = new ArrayList<>(start.requests());
+    agents = new ArrayList<>(start.standby().agents());
     start.members().forEach(member -> parts.put(member.name(), new Part(member)));
     if (start.membership()
         instanceof ReadResult.Known<List<MemberListEntry>>(List<MemberListEntry> known)) {
@@ -152,7 +155,8 @@ final class ClusterModel {
         List.copyOf(requests),
         start.recovery(),
         start.certificates(),
-        start.nodes());
+        start.nodes(),
+        start.standby().with(List.copyOf(agents)));
   }
 
   Forecast.Entry entry(Step step) {
@@ -233,7 +237,19 @@ final class ClusterModel {
         leader = move.to();
         elect();
       }
+      case Step.CreateAgent create ->
+          agents.add(
+              new ObservedStandby.Agent(
+                  "for " + String.join(", ", create.members()),
+                  "",
+                  ObservedStandby.Agent.State.RUNNING,
+                  Instant.EPOCH,
+                  create.members(),
+                  false,
+                  null));
+      case Step.DeleteAgent delete -> agents.removeIf(agent -> agent.name().equals(delete.pod()));
       case Step.AdoptMembers _,
+          Step.OfStandby _,
           Step.CreateJob _,
           Step.DeleteJob _,
           Step.CreateFencedVolume _,

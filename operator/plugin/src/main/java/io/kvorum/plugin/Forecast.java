@@ -58,6 +58,12 @@ public record Forecast(List<Entry> entries, End end, String why) {
   public static Forecast of(DesiredState desired, ObservedState observed) {
     var cluster = new ClusterModel(desired, observed);
     var entries = new ArrayList<Entry>();
+    if (!observed.standby().cutOvers().isEmpty()) {
+      return new Forecast(
+          entries,
+          End.UNKNOWN,
+          "a cut-over is under way, and healthy members are changed only after it");
+    }
     for (int pass = 0; pass < MOST_PASSES; pass++) {
       ObservedState state = cluster.observe();
       if (state.clusterRecord().origin().recovery() != null) {

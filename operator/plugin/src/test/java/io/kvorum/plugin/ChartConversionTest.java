@@ -47,7 +47,7 @@ final class ChartConversionTest {
           chosen.keySet().removeIf(_ -> random.nextBoolean());
           chosen.forEach((flag, line) -> {
             String value = Integer.toString(random.nextInt(100_000_000, 1_000_000_000));
-            Way way = Way.values()[random.nextInt(Way.values().length)];
+            Way way = List.of(Way.values()).get(random.nextInt(Way.values().length));
             boolean isInFile = hasFile && random.nextBoolean();
             if (isInFile) {
               source.addToFile(flag, value);

@@ -82,7 +82,8 @@ public final class Secrets {
   /// Whether the Secret has this content and this metadata.
   boolean isStored(Certificates wanted, @Nullable MetadataSpec own) throws CertificateException {
     return readOwn(wanted.secret()).equals(wanted)
-        && (!isPeerBundle(wanted) || backupPassword(wanted).isPresent())
+        && (!isPeerBundle(wanted)
+            || PodTemplate.PASSWORDS.stream().allMatch(key -> password(wanted, key).isPresent()))
         && get(wanted.secret())
             .filter(there -> there.getMetadata().equals(metadata(wanted.secret(), own)))
             .isPresent();
@@ -125,14 +126,16 @@ public final class Secrets {
                 .put(
                     key, Base64.getEncoder().encodeToString(pem.getBytes(StandardCharsets.UTF_8))));
     if (isPeerBundle(wanted)) {
-      secret
-          .getData()
-          .put(
-              PodTemplate.BACKUP_PASSWORD,
-              backupPassword(wanted)
-                  .orElseGet(() ->
-                      Base64.getEncoder()
-                          .encodeToString(newPassword().getBytes(StandardCharsets.UTF_8))));
+      for (String key : PodTemplate.PASSWORDS) {
+        secret
+            .getData()
+            .put(
+                key,
+                password(wanted, key)
+                    .orElseGet(() ->
+                        Base64.getEncoder()
+                            .encodeToString(newPassword().getBytes(StandardCharsets.UTF_8))));
+      }
     }
     seen.put(
         wanted.secret(),
@@ -158,8 +161,8 @@ public final class Secrets {
     return of.secret().equals(Plane.PEER.bundle(settings.naming()));
   }
 
-  private Optional<String> backupPassword(Certificates of) {
-    return get(of.secret()).map(there -> there.getData().get(PodTemplate.BACKUP_PASSWORD));
+  private Optional<String> password(Certificates of, String key) {
+    return get(of.secret()).map(there -> there.getData().get(key));
   }
 
   /// 128 random bits, in characters that need no quoting anywhere.

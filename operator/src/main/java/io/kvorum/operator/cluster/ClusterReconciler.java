@@ -22,8 +22,10 @@ import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.SeenRevisions;
 import java.net.HttpURLConnection;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Connects java-operator-sdk with one [ManagedCluster] for each StoreCluster.
@@ -73,6 +75,11 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
 
     ManagedCluster managed = managed(cluster);
     if (context.isPrimaryResourceDeleted() || cluster.isMarkedForDeletion()) {
+      Optional<Duration> delay =
+          context.isPrimaryResourceDeleted() ? Optional.empty() : managed.rollBack(cluster);
+      if (delay.isPresent()) {
+        return UpdateControl.<StoreCluster>noUpdate().rescheduleAfter(delay.get());
+      }
       clusters.remove(ResourceID.fromResource(cluster));
       try (managed) {
         managed.delete(

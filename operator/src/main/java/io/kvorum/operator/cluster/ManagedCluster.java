@@ -4,10 +4,11 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreState;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.status.ClusterFigures;
 import io.kvorum.operator.cluster.status.ErrorStatus;
@@ -18,22 +19,26 @@ import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.Decision;
-import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.standby.StandbyRules;
 import io.kvorum.operator.store.AdminClient;
-import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.SeenRevisions;
 import io.kvorum.operator.users.ManagedUsers;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +58,10 @@ final class ManagedCluster implements AutoCloseable {
   /// A member whose image is already pulled starts within seconds, and that triggers no event.
   private static final Duration WHILE_STARTING = Duration.ofMillis(100);
 
-  /// How long such a start is expected to take.
+  /// The source's clients wait for the operator to see the next phase.
+  private static final Duration DURING_A_FENCE = Duration.ofMillis(50);
+
+  /// How long a member's start is expected to take.
   private static final Duration QUICK_START = Duration.ofSeconds(5);
 
   /// The store intentionally rejects membership changes for a few seconds after a change.
@@ -82,7 +90,7 @@ final class ManagedCluster implements AutoCloseable {
   private final Observer observer;
   private final StepExecutor executor;
   private final ManagedUsers users;
-  private final ManagedImport standby;
+
   private final RejectedSteps refusals = new RejectedSteps();
 
   /// Kept while the spec is the same, because it caches the desired state.
@@ -106,7 +114,7 @@ final class ManagedCluster implements AutoCloseable {
     this.executor = new StepExecutor(client, stores, shared.informers(), applied, certificates);
     this.users = new ManagedUsers(client, stores, certificates, shared.informers(), shared.clock());
     users.resume(cluster);
-    this.standby = new ManagedImport(client, stores, shared.clock());
+
     stores.logInWith(() -> users.logins(settings));
   }
 
@@ -126,25 +134,16 @@ final class ManagedCluster implements AutoCloseable {
         refusals.record(step, executor.perform(settings, view, step), shared.clock().instant());
     // After a step the observation is out of date, and the next one may be urgent.
     boolean isFresh = !(outcome instanceof StepOutcome.Made);
-    boolean cutsOver =
-        isFresh
-            && standby.sync(
-                new ManagedImport.Look(
-                    cluster,
-                    settings,
-                    view,
-                    leader(view),
-                    shared.informers().list(StoreOperation.class, settings.naming())));
+    var situation = new Situation(settings.desired(), observed);
     // A standby has the users of its source.
-    boolean hasOwnUsers = !standby.isStandby(settings);
+    boolean hasOwnUsers = situation.importStage() != DataOrigin.ImportStage.STANDBY;
     boolean usersWait = isFresh && hasOwnUsers && users.sync(ofUsers(view));
     var result =
         new StepResult(
             decision,
             outcome,
             stores.takeAccessDenied().orElse(null),
-            hasOwnUsers ? users.finding(settings) : null,
-            standby.report(settings));
+            hasOwnUsers ? users.finding(settings) : null);
     StoreClusterStatus before = cluster.getStatus();
     StoreClusterStatus status =
         StatusBuilder.of(cluster, settings, observed, view.details(), result);
@@ -158,30 +157,34 @@ final class ManagedCluster implements AutoCloseable {
             && before != null
             && (step instanceof Step.UpdateOperationStatus
                 || essentials(status).equals(essentials(before)));
-    if (!canWait && !report(cluster, status, save)) {
+    boolean isSaved = canWait || report(cluster, status, save);
+    if (StandbyRules.isTimeCritical(situation)) {
+      return isFresh ? DURING_A_FENCE : AFTER_A_WRITE;
+    }
+    if (!isSaved) {
       return WHILE_WAITING;
     }
-    return usersWait || cutsOver || isStarting(observed, step)
-        ? WHILE_STARTING
+    if (usersWait || isStarting(observed, step)) {
+      return WHILE_STARTING;
+    }
+    return isFresh && !observed.standby().cutOvers().isEmpty()
+        ? WHILE_WAITING
         : pause(step, outcome);
   }
 
-  private static @Nullable MemberEndpoint leader(ClusterView view) {
-    return view.observed().members().stream()
-        .filter(member ->
-            member.health() instanceof MemberHealth.Up up && up.leaderId().equals(up.memberId()))
-        .findFirst()
-        .map(member -> view.endpoints().get(member.name()))
-        .orElse(null);
-  }
-
+  /// Only the standby's record tells whether the users are imported ones.
   private ManagedUsers.Cluster ofUsers(ClusterView view) {
+    Optional<String> cutOver =
+        view.observed()
+            .standby()
+            .openedBy(view.observed().clusterRecord().origin(), settings.hasAdminPort());
     return new ManagedUsers.Cluster(
         settings,
         shared.informers().users(id),
         shared.informers().list(Pod.class, settings.naming()),
-        leader(view),
-        view.observed().certificates().authorities());
+        view.leader().filter(_ -> cutOver.isPresent()).orElse(null),
+        view.observed().certificates().authorities(),
+        cutOver.orElse(""));
   }
 
   private ClusterView observe(StoreCluster cluster) {
@@ -210,6 +213,39 @@ final class ManagedCluster implements AutoCloseable {
       spec = cluster.getSpec();
       refusals.clear();
     }
+  }
+
+  /// Takes one step to lift the fence of a deleted standby, and returns the time until the next.
+  /// Empty if the deletion may go on.
+  Optional<Duration> rollBack(StoreCluster cluster) {
+    StoreState state =
+        shared
+            .informers()
+            .get(StoreState.class, settings.naming().namespace(), id.getName())
+            .orElse(null);
+    if (!cluster.hasFinalizer(Labels.FINALIZER)
+        || Observer.clusterRecord(state, settings.uid()).origin().importStage()
+            != DataOrigin.ImportStage.STANDBY) {
+      return Optional.empty();
+    }
+    ClusterView view = observe(cluster);
+    Step step =
+        StandbyRules.beforeDeletion(
+                new Situation(settings.desired(), view.observed()),
+                Instant.parse(cluster.getMetadata().getDeletionTimestamp()))
+            .orElse(null);
+    if (step == null) {
+      return Optional.empty();
+    }
+    announce(
+        cluster,
+        step,
+        refusals.record(step, executor.perform(settings, view, step), shared.clock().instant()));
+    if (step instanceof Step.Done) {
+      shared.events().record(cluster, true, Reason.TIMED_OUT, step.reason());
+      return Optional.empty();
+    }
+    return Optional.of(WHILE_WAITING);
   }
 
   /// Takes all steps of a deletion. Nothing calls again once the StoreCluster is gone.
@@ -291,6 +327,12 @@ final class ManagedCluster implements AutoCloseable {
       LOG.info("{}/{} {}", id.getNamespace().orElse(""), id.getName(), line);
     }
     logged = line;
+    if (made && step instanceof Step.UpdateOperationStatus(var request, var progress)) {
+      progress.warnings().stream()
+          .filter(warning -> !request.progress().warnings().contains(warning))
+          .forEach(
+              warning -> shared.events().record(cluster, true, Reason.PREFLIGHT_WARNING, warning));
+    }
     if (made && step.action().hasEvent()) {
       shared
           .events()

@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.OperationType;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
@@ -31,6 +32,7 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.ObservedState.BootstrapState;
 import io.kvorum.operator.model.PodState;
@@ -45,6 +47,7 @@ import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.recovery.RecoveryObserver;
+import io.kvorum.operator.standby.StandbyObserver;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
 import io.kvorum.operator.store.StatusReply;
 import java.time.Clock;
@@ -72,6 +75,7 @@ public final class Observer {
   private final AppliedObjects applied;
   private final PodDryRun trial;
   private final RecoveryObserver recoveries;
+  private final StandbyObserver standbys;
   private final Clock clock;
 
   public Observer(
@@ -87,6 +91,7 @@ public final class Observer {
 
     this.trial = new PodDryRun(client);
     this.recoveries = new RecoveryObserver(client, caches, clock);
+    this.standbys = new StandbyObserver(client, caches, clock);
     this.clock = clock;
   }
 
@@ -123,9 +128,21 @@ public final class Observer {
               volume(settings, record, volumes.get(name)),
               MemberCalls.health(clusterRecord, statuses.get(name))));
     }
+    List<StoreOperation> operations = caches.list(StoreOperation.class, naming);
+    ObservedStandby standby =
+        standbys.observe(
+            settings,
+            new StandbyObserver.Cluster(
+                clusterRecord,
+                members,
+                nodes,
+                around.certificates().authorities(),
+                operations,
+                OperationMapper.unfinished(operations, type -> type == OperationType.CUT_OVER)),
+            () -> store.standby(clusterRecord, answers));
     var observed =
         new ObservedState(
-            now,
+            clock.instant(),
             clusterRecord,
             supports(
                 cluster,
@@ -156,7 +173,7 @@ public final class Observer {
                     .or(() -> podRefusal(settings, around.certificates(), pods.values()))
                     .orElse(null),
                 around.refused()),
-            OperationMapper.requests(caches.list(StoreOperation.class, naming)),
+            OperationMapper.requests(operations),
             recoveries.observe(
                 cluster,
                 clusterRecord,
@@ -164,7 +181,8 @@ public final class Observer {
                 statuses.values(),
                 pods),
             around.certificates(),
-            nodes);
+            nodes,
+            standby);
     return new ClusterView(
         observed, details(pods, statuses, now), answers.endpoints(), records, state);
   }

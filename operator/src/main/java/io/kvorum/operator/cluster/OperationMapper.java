@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,13 +34,18 @@ public final class OperationMapper {
   }
 
   /// The unfinished operations, oldest first. Skips types that only a newer operator knows, and
-  /// cut-overs, which change no member.
+  /// cut-overs, which do not queue.
   public static List<OperationRequest> requests(Collection<StoreOperation> operations) {
+    return unfinished(operations, type -> type != OperationType.CUT_OVER);
+  }
+
+  static List<OperationRequest> unfinished(
+      Collection<StoreOperation> operations, Predicate<OperationType> types) {
     return operations.stream()
         .filter(each ->
             !each.isMarkedForDeletion()
                 && each.getSpec().type() != null
-                && each.getSpec().type() != OperationType.CUT_OVER
+                && types.test(each.getSpec().type())
                 && !progress(each).phase().isFinal())
         .sorted(
             Comparator.comparing((StoreOperation each) -> each.getMetadata().getCreationTimestamp())
@@ -81,7 +87,8 @@ public final class OperationMapper {
                 ready.reason(),
                 ready.message(),
                 text(status.member()),
-                text(status.memberID())))
+                text(status.memberID()),
+                Objects.requireNonNullElse(status.preflightWarnings(), List.of())))
         .orElse(Progress.NONE);
   }
 
@@ -117,7 +124,8 @@ public final class OperationMapper {
                 : Objects.requireNonNullElse(before.startTime(), time),
             phase.isFinal() ? Objects.requireNonNullElse(before.completionTime(), time) : null,
             next.member().isEmpty() ? null : next.member(),
-            next.memberId().isEmpty() ? null : next.memberId());
+            next.memberId().isEmpty() ? null : next.memberId(),
+            next.warnings().isEmpty() ? null : next.warnings());
     return status.equals(operation.getStatus())
         ? operation
         : SavedStatus.write(client, operation, status, phase != RunPhase.PENDING);
@@ -125,16 +133,5 @@ public final class OperationMapper {
 
   private static String text(@Nullable String field) {
     return Objects.requireNonNullElse(field, "");
-  }
-
-  /// The operations of this type that have not ended.
-  static List<StoreOperation> unfinished(
-      Collection<StoreOperation> operations, OperationType type) {
-    return operations.stream()
-        .filter(each ->
-            each.getSpec().type() == type
-                && !each.isMarkedForDeletion()
-                && !progress(each).phase().isFinal())
-        .toList();
   }
 }

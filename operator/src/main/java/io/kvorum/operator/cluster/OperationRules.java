@@ -64,7 +64,7 @@ final class OperationRules {
               case REPLACE_MEMBER ->
                   request.runs() ? followReplacement(s, request) : queue(s, request);
               case RECOVER_QUORUM, RESTORE -> RecoveryRequests.progress(s, request);
-              case CUT_OVER -> throw new IllegalStateException("the planner gets no cut-over");
+              case CUT_OVER -> throw new IllegalStateException("a cut-over is not in this queue");
             });
   }
 

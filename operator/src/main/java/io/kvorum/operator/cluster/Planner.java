@@ -19,6 +19,7 @@ import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.recovery.RecoveryRequests;
 import io.kvorum.operator.recovery.RecoveryRules;
+import io.kvorum.operator.standby.StandbyRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +27,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Chooses the next step for a cluster. The first rule that returns a step wins.
+///
+/// Clients wait during a cut-over, so its steps go before all of these:
 ///
 /// 1. A cluster that is not bootstrapped deals with what a previous cluster of its name left.
 /// 2. A recovery from a lost quorum suspends all other rules about members.
@@ -48,13 +51,15 @@ public final class Planner {
           RecordRules::cleanUp,
           AdoptionRules::adoptVolumes,
           OperationRules::answer,
+          StandbyRules::next,
           RecoveryRules::acknowledge,
           RepairRules::hibernate,
           SuspensionRules::restart,
           RepairRules::inPlace);
 
   private static final List<Function<Situation, Stream<Step>>> DURING_RECOVERY =
-      List.of(SupportRules::next, TlsRotationRules::next, OperationRules::answer);
+      List.of(
+          SupportRules::next, TlsRotationRules::next, OperationRules::answer, StandbyRules::next);
 
   private static final List<Function<Situation, Optional<Step>>> CHANGES =
       List.of(
@@ -80,6 +85,13 @@ public final class Planner {
   public static Decision next(DesiredState desired, ObservedState observed) {
     var situation = new Situation(desired, observed);
     var objections = new ArrayList<Decision.Objection>();
+    Optional<Step> urgent =
+        StandbyRules.urgent(situation)
+            .filter(step -> isPossible(situation, step, objections))
+            .findFirst();
+    if (urgent.isPresent()) {
+      return new Decision(urgent.get(), List.copyOf(objections));
+    }
     Optional<Finding> lostRecord = RecoveryRequests.lostRecord(situation);
     if (lostRecord.isPresent()) {
       return new Decision(new Step.Wait(lostRecord.get().message()), List.of());
@@ -91,7 +103,9 @@ public final class Planner {
     if (instead.isPresent()) {
       // StoreOperations still get their status updates.
       Optional<Step> answer =
-          OperationRules.answer(situation)
+          Stream.concat(
+                  OperationRules.answer(situation),
+                  desired.paused() ? StandbyRules.next(situation) : Stream.empty())
               .filter(save -> isPossible(situation, save, objections))
               .findFirst();
       return new Decision(answer.orElse(instead.get()), List.copyOf(objections));
@@ -101,6 +115,7 @@ public final class Planner {
         (recovery.isPresent() ? DURING_RECOVERY : REPAIRS)
             .stream()
                 .flatMap(rule -> rule.apply(situation))
+                .filter(repair -> StandbyRules.delay(situation, repair).isEmpty())
                 .filter(repair -> isPossible(situation, repair, objections))
                 .findFirst()
                 .or(() -> recovery.map(next -> orWait(situation, next, objections)))
@@ -134,7 +149,9 @@ public final class Planner {
   }
 
   private static Step orWait(Situation s, Step step, List<Decision.Objection> objections) {
-    return isPossible(s, step, objections) ? step : new Step.Wait(objections.getLast().why());
+    return isPossible(s, step, objections)
+        ? StandbyRules.delay(s, step).<Step>map(Step.Wait::new).orElse(step)
+        : new Step.Wait(objections.getLast().why());
   }
 
   private static Step change(Situation s, List<Decision.Objection> objections) {

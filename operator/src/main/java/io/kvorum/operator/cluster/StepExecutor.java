@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
+import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.KubernetesClients;
@@ -28,6 +29,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.recovery.RecoverySteps;
+import io.kvorum.operator.standby.StandbySteps;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.StoreException;
@@ -161,6 +163,14 @@ public final class StepExecutor {
                   view.state(),
                   ClusterObjects.metadata(settings, settings.naming().cluster()).build(),
                   record));
+      case Step.OfStandby standby ->
+          new StandbySteps(client, settings)
+              .perform(
+                  standby,
+                  view.observed().certificates().authorities(),
+                  update ->
+                      stores.call(
+                          view.leader().orElseThrow(), StandbyGrpc.getUpdateMethod(), update));
       case Step.Wait _ -> new StepOutcome.Nothing();
       case Step.Done _ -> new StepOutcome.Nothing();
     };

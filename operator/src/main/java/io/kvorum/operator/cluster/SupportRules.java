@@ -1,5 +1,6 @@
 package io.kvorum.operator.cluster;
 
+import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Situation;
@@ -67,6 +68,12 @@ final class SupportRules {
       return there.hasFinalizer()
           ? Optional.empty()
           : Optional.of(new Step.AddFinalizer("volumes are deleted with the cluster"));
+    }
+    if (s.importStage() == DataOrigin.ImportStage.STANDBY) {
+      return there.hasFinalizer()
+          ? Optional.empty()
+          : Optional.of(
+              new Step.AddFinalizer("a deleted standby must not leave its source fenced"));
     }
     // Keep the finalizer until no volume has an owner, or garbage collection would delete it.
     return there.hasFinalizer()

@@ -9,6 +9,8 @@ import io.fabric8.kubernetes.api.model.KeyToPath;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
@@ -161,21 +163,18 @@ public final class CtlJob {
 
   /// Adds the endpoints of these members, and the credentials for backups.
   public void connect(List<String> members) {
+    if (settings.hasAdminPort()) {
+      connectToAdminPorts(members, BuiltInUser.BACKUP.username(), PodTemplate.BACKUP_PASSWORD);
+      return;
+    }
     Naming naming = settings.naming();
-    boolean byAdminPort = settings.hasAdminPort();
     Scheme scheme = settings.scheme(Plane.CLIENT);
     flag(
         "endpoints",
         members.stream()
-            .map(each -> byAdminPort ? naming.adminUrl(each) : naming.clientUrl(each, scheme))
+            .map(each -> naming.clientUrl(each, scheme))
             .collect(Collectors.joining(",")));
     String own = naming.secretOf(BuiltInUser.BACKUP);
-    if (byAdminPort) {
-      trust(Plane.PEER.bundle(naming), List.of("ca.crt"));
-      flag("user", BuiltInUser.BACKUP.username());
-      variable("ETCDCTL_PASSWORD", Plane.PEER.bundle(naming), PodTemplate.BACKUP_PASSWORD, false);
-      return;
-    }
     if (settings.requiresClientCertificates()) {
       // Only its own CA gives the operator a certificate other than the members'.
       boolean hasOwn = settings.tls(Plane.CLIENT).source() == TlsSpec.Source.OPERATOR;
@@ -188,6 +187,15 @@ public final class CtlJob {
     // The operator may have no right to make that Secret.
     variable("ETCDCTL_USER", own, "username", true);
     variable("ETCDCTL_PASSWORD", own, "password", true);
+  }
+
+  /// Adds the admin ports of these members, and the password under this key of the peer bundle.
+  public void connectToAdminPorts(List<String> members, String user, String passwordKey) {
+    Naming naming = settings.naming();
+    flag("endpoints", members.stream().map(naming::adminUrl).collect(Collectors.joining(",")));
+    trust(Plane.PEER.bundle(naming), List.of("ca.crt"));
+    flag("user", user);
+    variable("ETCDCTL_PASSWORD", Plane.PEER.bundle(naming), passwordKey, false);
   }
 
   private void trust(String secret, List<String> keys) {
@@ -264,6 +272,11 @@ public final class CtlJob {
                   .build());
     }
     return patched;
+  }
+
+  /// Builds only the Pod, without a name or an owner.
+  public Pod pod() {
+    return new PodBuilder().withMetadata(pod.metadata()).withSpec(podSpec().spec()).build();
   }
 
   /// Builds the Job. Kubernetes deletes it with its owner.

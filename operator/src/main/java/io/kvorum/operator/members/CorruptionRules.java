@@ -15,9 +15,6 @@ import java.util.stream.Stream;
 public final class CorruptionRules {
   private static final String DIFFERS = "its data differs from the majority's";
 
-  /// The member ID of the alarm with which a cut-over has fenced its source. That one stays.
-  private static final String FENCE = "6b766f[0-9a-f]{10}";
-
   private CorruptionRules() {}
 
   public static Optional<Step> next(Situation s) {
@@ -101,7 +98,6 @@ public final class CorruptionRules {
 
   private static Stream<StoreAlarm> alarms(Situation s) {
     return s.observed().alarms().stream()
-        .filter(
-            alarm -> alarm.type() == StoreAlarm.Type.CORRUPT && !alarm.memberId().matches(FENCE));
+        .filter(alarm -> alarm.type() == StoreAlarm.Type.CORRUPT && !alarm.isFence());
   }
 }

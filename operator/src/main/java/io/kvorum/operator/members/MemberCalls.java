@@ -5,6 +5,9 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.proto.standby.GetStandbyRequest;
+import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.operator.certificates.Secrets;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.model.ClusterRecord;
@@ -82,6 +85,26 @@ public final class MemberCalls implements MemberStatusSource {
         statuses,
         endpoints,
         listed(settings, clusterRecord, list(clusterRecord, statuses, endpoints), records));
+  }
+
+  @Override
+  public Optional<StandbyState> standby(ClusterRecord clusterRecord, Answers answers) {
+    try {
+      return answers.endpoints().entrySet().stream()
+          .filter(each ->
+              each.getValue().port() == Naming.ADMIN_PORT
+                  && health(clusterRecord, answers.statuses().get(each.getKey()))
+                      instanceof MemberHealth.Up up
+                  && up.leaderId().equals(up.memberId()))
+          .findFirst()
+          .map(leader ->
+              stores.call(
+                  leader.getValue(),
+                  StandbyGrpc.getGetMethod(),
+                  GetStandbyRequest.getDefaultInstance()));
+    } catch (StoreException _) {
+      return Optional.empty();
+    }
   }
 
   /// The voters' hashes at a revision that a majority has reached, if the alarm CORRUPT is raised.

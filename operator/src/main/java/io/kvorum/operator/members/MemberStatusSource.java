@@ -2,6 +2,7 @@ package io.kvorum.operator.members;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.ReadResult;
@@ -11,6 +12,7 @@ import io.kvorum.operator.store.MemberEndpoint;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// The source of the members' statuses. The operator calls the members. The plugin cannot reach
 /// them, so it reads the StoreCluster's status.
@@ -27,4 +29,9 @@ public interface MemberStatusSource {
       ClusterRecord clusterRecord,
       Collection<StoreMember> records,
       Map<String, Pod> pods);
+
+  /// The standby's record, from the leader among these answers; empty if it cannot be read.
+  default Optional<StandbyState> standby(ClusterRecord clusterRecord, Answers answers) {
+    return Optional.empty();
+  }
 }

@@ -142,15 +142,17 @@ public record ClusterRecord(
   }
 
   public ClusterRecord restoring(RestoreRecord restore) {
-    return with(new DataOrigin(restore, origin.recovery(), origin.lastRecovery()));
+    return with(
+        new DataOrigin(restore, origin.recovery(), origin.lastRecovery(), origin.importStage()));
   }
 
   public ClusterRecord recovering(@Nullable RecoveryRecord recovery) {
-    return with(new DataOrigin(origin.restore(), recovery, origin.lastRecovery()));
+    return with(
+        new DataOrigin(origin.restore(), recovery, origin.lastRecovery(), origin.importStage()));
   }
 
   public ClusterRecord recovered(RecoveryRecord recovery) {
-    return with(new DataOrigin(origin.restore(), null, recovery));
+    return with(new DataOrigin(origin.restore(), null, recovery, null));
   }
 
   public ClusterRecord with(DataOrigin next) {

@@ -8,12 +8,26 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param recovery the recovery in progress
 /// @param lastRecovery the latest recovery that was completed
+/// @param importStage as last read from the store; null without an import, and just after a
+///   recovery
 public record DataOrigin(
     @Nullable RestoreRecord restore,
     @Nullable RecoveryRecord recovery,
-    @Nullable RecoveryRecord lastRecovery) {
+    @Nullable RecoveryRecord lastRecovery,
+    @Nullable ImportStage importStage) {
 
-  public static final DataOrigin NONE = new DataOrigin(null, null, null);
+  public static final DataOrigin NONE = new DataOrigin(null, null, null, null);
+
+  /// How far an import has come. Clients can write in the last two stages.
+  public enum ImportStage {
+    STANDBY,
+    DRAINING,
+    OPEN
+  }
+
+  public DataOrigin at(ImportStage stage) {
+    return new DataOrigin(restore, recovery, lastRecovery, stage);
+  }
 
   /// The latest recovery that has passed the point of no return.
   public @Nullable RecoveryRecord committedRecovery() {

@@ -1,6 +1,7 @@
 package io.kvorum.operator.model;
 
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Decides whether a copy of the data may be deleted.
 ///
@@ -13,6 +14,9 @@ public final class DataSafety {
   /// Why the step is unsafe. Empty if it deletes no copy of the data, or if enough other copies
   /// exist.
   public static Optional<String> objection(Situation s, Step step) {
+    if (step instanceof Step.RedirectClients redirect) {
+      return damageToSource(s, redirect);
+    }
     return step.deletedCopy()
         .filter(member -> !isPartOfRecovery(s, step))
         .filter(member -> !othersHoldTheData(s, member) && mayHoldData(s, member))
@@ -20,6 +24,17 @@ public final class DataSafety {
             ("cannot delete the volume of %s until a quorum of other members is known to"
                     + " have the data")
                 .formatted(member));
+  }
+
+  /// The source is the way back. Its StatefulSet may have been edited since the standby opened.
+  private static Optional<String> damageToSource(Situation s, Step.RedirectClients step) {
+    return s.standby().cutOvers().stream()
+        .flatMap(each ->
+            each.source() instanceof ReadResult.Known<ObservedStandby.Source>(var source)
+                    && step.equals(source.redirect())
+                ? source.preflight().damage().stream()
+                : Stream.empty())
+        .findFirst();
   }
 
   /// A recovery stops Pods without a quorum, and may discard the copy that it has made itself. It

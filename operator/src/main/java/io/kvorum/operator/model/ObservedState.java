@@ -26,7 +26,8 @@ public record ObservedState(
     List<OperationRequest> requests,
     RecoveryState recovery,
     CertificateState certificates,
-    Map<String, NodeView> nodes) {
+    Map<String, NodeView> nodes,
+    ObservedStandby standby) {
 
   /// The volumes that have no StoreMember, from this cluster and from previous ones.
   public List<String> existingVolumes() {

@@ -4,6 +4,7 @@ import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RunPhase;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// An unfinished StoreOperation, as the planner sees it.
@@ -48,14 +49,23 @@ public record OperationRequest(
   /// The progress of a request. `member` and `memberId` are set when it starts running, and never
   /// change after that.
   public record Progress(
-      Phase phase, Reason reason, String message, String member, String memberId) {
+      Phase phase,
+      Reason reason,
+      String message,
+      String member,
+      String memberId,
+      List<String> warnings) {
 
     /// The progress of a request that has no status yet.
     public static final Progress NONE = new Progress(Phase.QUEUED, Reason.QUEUED, "", "", "");
 
+    public Progress(Phase phase, Reason reason, String message, String member, String memberId) {
+      this(phase, reason, message, member, memberId, List.of());
+    }
+
     /// A copy in another phase, for the same member.
     public Progress to(Phase next, Reason nextReason, String nextMessage) {
-      return new Progress(next, nextReason, nextMessage, member, memberId);
+      return new Progress(next, nextReason, nextMessage, member, memberId, warnings);
     }
   }
 

@@ -403,6 +403,14 @@ public final class Situation {
     return clusterRecord().origin();
   }
 
+  public ObservedStandby standby() {
+    return observed.standby();
+  }
+
+  public DataOrigin.ImportStage importStage() {
+    return standby().stage(origin());
+  }
+
   public RestoreJobState job() {
     return observed.recovery().job();
   }

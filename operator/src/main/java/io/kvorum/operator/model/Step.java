@@ -2,10 +2,15 @@ package io.kvorum.operator.model;
 
 import io.kvorum.crds.Action;
 import io.kvorum.crds.OperationType;
+import io.kvorum.node.proto.standby.StandbyRecord;
+import io.kvorum.node.proto.standby.StandbyState;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/// The planner's decision: at most one write to Kubernetes or to the store, with its reason.
+/// The planner's decision: at most one write to Kubernetes or to the store, with its reason. Only a
+/// cut-over makes several at once, because clients wait meanwhile.
 public sealed interface Step {
 
   String reason();
@@ -54,6 +59,13 @@ public sealed interface Step {
       case Compact _ -> Action.COMPACT;
       case Defragment _ -> Action.DEFRAGMENT;
       case Disarm _ -> Action.DISARM;
+      case CreateAgent _ -> Action.CREATE_AGENT;
+      case DeleteAgent _ -> Action.DELETE_AGENT;
+      case UpdateStandby _ -> Action.UPDATE_STANDBY;
+      case OpenStandby _ -> Action.OPEN_STANDBY;
+      case RedirectClients _ -> Action.REDIRECT_CLIENTS;
+      case CreateReimport _ -> Action.CREATE_REIMPORT;
+      case DeleteReimport _ -> Action.DELETE_REIMPORT;
       case Wait _ -> Action.WAIT;
       case Done _ -> Action.DONE;
     };
@@ -294,6 +306,38 @@ public sealed interface Step {
           .formatted(request.name(), progress.phase().shown().text(), progress.message());
     }
   }
+
+  /// The steps of an import and its cut-over.
+  sealed interface OfStandby extends Step {}
+
+  /// Creates the Pod of an agent with the addresses of these members.
+  record CreateAgent(List<String> members, String reason) implements OfStandby {}
+
+  record DeleteAgent(String pod, String reason) implements OfStandby {}
+
+  /// Written only if the record is still that of `before`.
+  record UpdateStandby(StandbyState before, StandbyRecord record, String reason)
+      implements OfStandby {}
+
+  /// Opens the standby. If that succeeds, it redirects the clients without another observation.
+  record OpenStandby(UpdateStandby update, @Nullable RedirectClients redirect)
+      implements OfStandby {
+    @Override
+    public String reason() {
+      return update.reason() + (redirect == null ? "" : "; " + redirect.reason());
+    }
+  }
+
+  /// Points the Service at the members, deletes the Pods and scales the StatefulSet to 0.
+  record RedirectClients(
+      @Nullable String service, List<String> pods, @Nullable String statefulSet, String reason)
+      implements OfStandby {}
+
+  /// Creates the StoreOperation that imports again.
+  record CreateReimport(String name, String clusterId, Duration ttl, String reason)
+      implements OfStandby {}
+
+  record DeleteReimport(String name, String reason) implements OfStandby {}
 
   /// Nothing can be done now. The reconciler checks again soon.
   record Wait(String reason) implements Step {}

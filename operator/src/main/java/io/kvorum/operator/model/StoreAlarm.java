@@ -7,4 +7,9 @@ public record StoreAlarm(Type type, String memberId) {
     NOSPACE,
     CORRUPT
   }
+
+  /// Whether a cut-over has raised it, to fence its source. The operator never ends that one.
+  public boolean isFence() {
+    return type == Type.CORRUPT && memberId.matches("6b766f[0-9a-f]{10}");
+  }
 }

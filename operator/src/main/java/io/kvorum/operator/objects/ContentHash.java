@@ -13,7 +13,7 @@ import java.util.HexFormat;
 
 /// A short hash that tells whether two objects are meant to be equal. It is computed from what the
 /// operator writes, never from what the API server returns.
-final class ContentHash {
+public final class ContentHash {
 
   private static final int HASH_BYTES = 6;
 
@@ -29,7 +29,7 @@ final class ContentHash {
 
   private ContentHash() {}
 
-  static String hash(Object content) {
+  public static String hash(Object content) {
     try {
       byte[] text = CANONICAL.writeValueAsString(content).getBytes(StandardCharsets.UTF_8);
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(text);

@@ -23,7 +23,7 @@ public final class Labels {
   public static final String ROLE = "kvorum.io/role";
   public static final String TEMPLATE = "kvorum.io/template-hash";
   public static final String SPEC = "kvorum.io/spec-hash";
-  static final String TRUST = "kvorum.io/trust-hash";
+  public static final String TRUST = "kvorum.io/trust-hash";
   public static final String CLIENT_SCHEME = "kvorum.io/client-scheme";
 
   /// The prefix of a Pod annotation, followed by the plane. Its value is the version of the bundle
@@ -53,6 +53,9 @@ public final class Labels {
   /// On a Job and its Pods: the name of the cluster that it works for.
   public static final String JOB_OF = "kvorum.io/job-of";
 
+  /// On the Pod of an agent: the name of its standby.
+  public static final String AGENT_OF = "kvorum.io/agent-of";
+
   /// On a Job: the UID of the object that it was made for.
   public static final String OWNER_UID = "kvorum.io/owner-uid";
 
@@ -74,7 +77,8 @@ public final class Labels {
   /// Delays the deletion of a StoreUser until its keys are deleted.
   public static final String KEYS_FINALIZER = "kvorum.io/keys";
 
-  /// Delays the deletion of a StoreCluster until the operator has applied the retention policy.
+  /// Delays the deletion of a StoreCluster until the operator has applied the retention policy, and
+  /// rolled back a cut-over.
   public static final String FINALIZER = "kvorum.io/volumes";
 
   /// Deployment tools prune objects that have their value of this label but are not in their

@@ -136,6 +136,7 @@ public final class MemberArguments {
       if (settings.hasAdminPort()) {
         flags.add(LISTEN_TO_ADMIN);
         flags.add("--backup-password-file=" + at + PodTemplate.BACKUP_PASSWORD);
+        flags.add("--import-password-file=" + at + PodTemplate.IMPORT_PASSWORD);
         if (settings.wantsAuth()) {
           flags.add(AWAIT_AUTH);
         }

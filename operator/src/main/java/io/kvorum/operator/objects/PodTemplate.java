@@ -45,6 +45,11 @@ public final class PodTemplate {
   /// The key of the peer bundle with which Jobs log in on the admin port.
   public static final String BACKUP_PASSWORD = "backup-password";
 
+  /// The same for the agents of an import. No Job gets it.
+  public static final String IMPORT_PASSWORD = "import-password";
+
+  public static final List<String> PASSWORDS = List.of(BACKUP_PASSWORD, IMPORT_PASSWORD);
+
   static final String TLS_MOUNT = "/etc/kvorum/tls/";
 
   static final String STATE_KEY = "initial-cluster-state";
@@ -261,7 +266,7 @@ public final class PodTemplate {
               .withItems(
                   Stream.concat(
                           TLS_KEYS.stream(),
-                          Stream.of(BACKUP_PASSWORD)
+                          PASSWORDS.stream()
                               .filter(_ -> plane == Plane.PEER && settings.hasAdminPort()))
                       .map(key -> new KeyToPath(key, null, key))
                       .toList())

@@ -16,6 +16,7 @@ import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.RestoreJobState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.standby.StandbyRules;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -136,9 +137,11 @@ public final class RecoveryRequests {
                       : "kubectl kvorum recover %s -n %s"
                           .formatted(s.naming().cluster(), s.naming().namespace())));
     }
-    return request.type() == OperationType.RESTORE
-        ? endangeredVolume(s)
-        : quorum(s).or(() -> unusable(s, request.member())).or(() -> endangeredVolume(s));
+    return StandbyRules.rejection(s, request)
+        .or(() ->
+            request.type() == OperationType.RESTORE
+                ? endangeredVolume(s)
+                : quorum(s).or(() -> unusable(s, request.member())).or(() -> endangeredVolume(s)));
   }
 
   /// Why the recovery must not begin yet. Members that are starting may bring the quorum back, and

@@ -223,7 +223,7 @@ public final class RecoveryRules {
         // A restore that waited would hold up all repairs of a cluster that still serves.
         yield s.objection(create)
             .filter(_ -> recovery.inPlace())
-            .map(why -> fail(s, recovery, Reason.STEP_REFUSED, why))
+            .map(why -> fail(s, recovery, Reason.REQUEST_REJECTED, why))
             .orElse(create);
       }
       case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);

@@ -12,7 +12,6 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupStatus;
-import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.operator.jobs.CtlJob;
@@ -186,38 +185,11 @@ public final class VolumeJobs {
         operation == null ? null : Defaults.apply(operation.getSpec(), StoreOperationSpec.class);
     if (spec != null && spec.restore() != null) {
       StoreOperationSpec.Restore asked = spec.restore();
-      return conflict(spec).orElseGet(() -> asked.reimport() ? importFrom() : inPlace(step, asked));
+      return asked.reimport() ? importFrom() : inPlace(step, asked);
     }
     return spec == null || spec.recoverQuorum() == null
         ? new Draft.Impossible("StoreOperation " + step.request() + " no longer exists")
         : recovery(step, spec.recoverQuorum());
-  }
-
-  /// Either would leave two stores that take writes, or none with all of them.
-  private Optional<Draft> conflict(StoreOperationSpec spec) {
-    StoreCluster cluster =
-        client
-            .resources(StoreCluster.class)
-            .inNamespace(namespace)
-            .withName(settings.naming().cluster())
-            .get();
-    if (cluster != null
-        && cluster.getStatus() != null
-        && cluster.getStatus().standby() != null
-        && !Objects.requireNonNull(spec.restore()).reimport()) {
-      return Optional.of(
-          new Draft.Impossible(
-              "the cluster is a standby; cut over first, or set restore.reimport"));
-    }
-    return client.resources(StoreOperation.class).inNamespace(namespace).list().getItems().stream()
-        .filter(each ->
-            each.getSpec().cutOver() != null
-                && each.getSpec().clusterRef().equals(spec.clusterRef())
-                && SavedStatus.of(each).completionTime() == null)
-        .findFirst()
-        .map(each ->
-            new Draft.Impossible(
-                "the cut-over %s has not ended".formatted(each.getMetadata().getName())));
   }
 
   /// The revision rises above the present one, whatever is written until the old members stop.

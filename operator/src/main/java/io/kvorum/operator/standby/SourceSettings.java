@@ -41,6 +41,7 @@ public final class SourceSettings {
   private final Map<String, String> settings = new TreeMap<>();
   private final Map<String, KeyRef> secrets = new HashMap<>();
   private final Set<String> notes = new LinkedHashSet<>();
+  private final StartCommand.Budget budget = new StartCommand.Budget();
 
   /// @param pod the spec of a Pod, or of a StatefulSet's template
   public SourceSettings(JsonNode pod, Lookup lookup) {
@@ -86,6 +87,18 @@ public final class SourceSettings {
   /// The value with `?` for each unknown part, such as the Pod's address in a URL.
   public String partialValue(String name) {
     return settings.getOrDefault(name, "").replace(StartCommand.UNKNOWN, "?");
+  }
+
+  String containerName() {
+    return container.path("name").asText();
+  }
+
+  /// A setting as an absolute path; empty if its beginning is unknown.
+  Optional<String> directory(String name) {
+    String path = partialValue(name);
+    String base = container.path("workingDir").asText("?").replaceFirst("/*$", "/");
+    return Optional.of(path.matches("[^/?].*") ? base + path.replaceFirst("^\\./", "") : path)
+        .filter(each -> each.matches("/[^?].*"));
   }
 
   /// The Secret that has a setting's value.
@@ -157,7 +170,7 @@ public final class SourceSettings {
             Matcher.quoteReplacement(
                 found.group(1) == null
                     ? "$"
-                    : settings.getOrDefault(found.group(1), StartCommand.UNKNOWN)));
+                    : budget.spend(settings.getOrDefault(found.group(1), StartCommand.UNKNOWN))));
   }
 
   private void readConfigFile() {
@@ -205,7 +218,7 @@ public final class SourceSettings {
 
   /// The entry behind a file, if the innermost mount above it is a volume of this type.
   private Optional<KeyRef> mounted(String path, String type) {
-    Path file = Path.of(path.replace(StartCommand.UNKNOWN, "?")).normalize();
+    Path file = Path.of(path.replaceAll("[^ -~]", "?")).normalize();
     return container
         .path("volumeMounts")
         .valueStream()

@@ -38,6 +38,19 @@ final class StartCommand {
   private static final Pattern FLAG = Pattern.compile("(?s)--?([a-z][a-z0-9-]*)(?:=(.*)|(\0+))?");
   private static final Pattern SETTING = Pattern.compile("(?<![\\w${])ETCD_\\w+");
 
+  private static final int MAX_CALLS = 32;
+
+  /// Bounds the text that variables expand to, so that no Pod can exhaust the operator's memory.
+  static final class Budget {
+    private long characters = 1 << 18;
+
+    String spend(String value) {
+      characters -= value.length();
+      return characters < 0 ? UNKNOWN : value;
+    }
+  }
+
+  private final Budget budget = new Budget();
   private final Map<String, String> variables;
   private final Set<String> exported;
   private final Function<String, Optional<String>> files;
@@ -101,7 +114,7 @@ final class StartCommand {
   private void script(String text) {
     var words = new ArrayList<String>();
     Matcher token = TOKEN.matcher(text.replace("\\\n", "") + "\n");
-    while (token.find()) {
+    while (calls.size() < MAX_CALLS && token.find()) {
       if (token.group().matches("[\n;&|]")) {
         statement(words);
         words.clear();
@@ -182,7 +195,7 @@ final class StartCommand {
       // Whatever was not read may have set the variable.
       return notes.isEmpty() ? fallback : UNKNOWN;
     }
-    return Objects.requireNonNullElse(value, UNKNOWN);
+    return budget.spend(Objects.requireNonNullElse(value, UNKNOWN));
   }
 
   private void call(List<String> arguments) {

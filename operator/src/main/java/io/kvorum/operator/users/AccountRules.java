@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The calls that bring a store's accounts to what is wanted. What is right needs none.
@@ -42,20 +43,53 @@ final class AccountRules {
     }
   }
 
+  /// Marks the accounts that a cut-over has brought, once, before the operator makes any of its
+  /// own.
+  ///
+  /// @param cutOver its ID; empty if there was none
+  /// @param isManaged whether the cluster has `spec.auth` or a StoreUser
+  static List<Change> markImported(StoredAccounts store, String cutOver, boolean isManaged) {
+    List<String> roles =
+        store.roles().keySet().stream()
+            .filter(role -> role.startsWith(Grant.USER_ROLE) || role.startsWith(Grant.TENANT_ROLE))
+            .toList();
+    if (cutOver.isEmpty()
+        || store.roles().containsKey(Grant.CUT_OVER_ROLE + cutOver)
+        || (roles.isEmpty() && !isManaged)) {
+      return List.of();
+    }
+    String root = Grant.USER_ROLE + BuiltInUser.ROOT.username();
+    Stream<String> marks =
+        Stream.concat(roles.stream(), Stream.of(root))
+            .distinct()
+            .filter(role -> store.enabled() || !role.equals(root))
+            .map(role -> Grant.IMPORTED_ROLE + role);
+    return Stream.concat(marks, Stream.of(Grant.CUT_OVER_ROLE + cutOver))
+        .flatMap(mark -> role(store, mark, List.of()).stream())
+        .toList();
+  }
+
   /// Deletes the operator's users and tenants that nothing asks for any more. The role goes last,
-  /// because it is the mark.
+  /// because it is the mark. Imported ones stay, and become the operator's once something asks for
+  /// them.
   static List<Change> revoke(StoredAccounts store, Set<String> names, Set<String> tenantRoles) {
     var changes = new ArrayList<Change>();
     for (String name : store.marked(Grant.USER_ROLE)) {
-      if (!names.contains(name) && !name.equals(BuiltInUser.ROOT.username())) {
+      if (!names.contains(name)
+          && !store.isImported(Grant.USER_ROLE + name)
+          && !name.equals(BuiltInUser.ROOT.username())) {
         store.family(name).forEach(user -> changes.add(deleteUser(user.getName())));
         changes.add(deleteRole(Grant.USER_ROLE + name));
       }
     }
     store.marked(Grant.TENANT_ROLE).stream()
         .map(rest -> Grant.TENANT_ROLE + rest)
-        .filter(role -> !tenantRoles.contains(role))
+        .filter(role -> !tenantRoles.contains(role) && !store.isImported(role))
         .forEach(role -> changes.add(deleteRole(role)));
+    Stream.concat(names.stream().map(name -> Grant.USER_ROLE + name), tenantRoles.stream())
+        .filter(store::isImported)
+        .sorted()
+        .forEach(role -> changes.add(deleteRole(Grant.IMPORTED_ROLE + role)));
     return changes;
   }
 

@@ -16,6 +16,13 @@ record Grant(String name, boolean root, List<Permission> permissions, @Nullable 
 
   static final String TENANT_ROLE = "kvorum:tenant:";
 
+  /// Before the name of such a role, it makes an empty role that says: the source's operator made
+  /// it.
+  static final String IMPORTED_ROLE = "kvorum:imported:";
+
+  /// Before the ID of a cut-over, it makes an empty role that says: all imported roles are marked.
+  static final String CUT_OVER_ROLE = "kvorum:cut-over:";
+
   /// It has the prefix, because upstream etcd has no other place for that.
   static String tenantRole(String namespace, String prefix) {
     return TENANT_ROLE + namespace + ":" + prefix;

@@ -119,12 +119,14 @@ public final class ManagedUsers {
   ///
   /// @param leader null if there is none
   /// @param authorities changes when the CAs do
+  /// @param cutOver the ID of the cut-over that has opened the cluster; empty if there was none
   public record Cluster(
       ClusterSettings settings,
       List<StoreUser> users,
       List<Pod> pods,
       @Nullable MemberEndpoint leader,
-      String authorities) {}
+      String authorities,
+      String cutOver) {}
 
   public ManagedUsers(
       KubernetesClient client,
@@ -283,6 +285,12 @@ public final class ManagedUsers {
     }
 
     void run() {
+      perform(
+          AccountRules.markImported(
+              store,
+              cluster.cutOver(),
+              settings.spec().auth() != null || !cluster.users().isEmpty()));
+      refresh();
       var rules = new UserRules(settings, store);
       var verdicts = new LinkedHashMap<StoreUser, UserRules.Verdict>();
       UserRules.inOrder(cluster.users()).forEach(user -> verdicts.put(user, rules.judge(user)));
@@ -342,7 +350,7 @@ public final class ManagedUsers {
       return Stream.of(BuiltInUser.values())
           .filter(user ->
               user == BuiltInUser.ROOT
-                  ? settings.spec().auth() != null
+                  ? UserRules.managesRoot(settings.spec().auth(), store)
                   : !settings.hasAdminPort() || leader.port() != Naming.ADMIN_PORT)
           .toList();
     }

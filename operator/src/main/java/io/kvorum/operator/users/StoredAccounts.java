@@ -41,4 +41,9 @@ record StoredAccounts(
         .map(role -> role.substring(prefix.length()))
         .toList();
   }
+
+  /// Whether this role of an operator came by an import, and nothing here has taken it over.
+  boolean isImported(String role) {
+    return roles.containsKey(Grant.IMPORTED_ROLE + role);
+  }
 }

@@ -109,6 +109,14 @@ final class UserRules {
                 Map.Entry::getValue));
   }
 
+  /// An imported root keeps its password until the spec names one.
+  static boolean managesRoot(@Nullable AuthSpec auth, StoredAccounts store) {
+    return auth != null
+        && (auth.rootPasswordSecretRef() != null
+            || !store.enabled()
+            || !store.isImported(Grant.USER_ROLE + BuiltInUser.ROOT.username()));
+  }
+
   /// What is wrong with the list of tenants.
   @Nullable Finding fault() {
     return fault;
@@ -192,6 +200,17 @@ final class UserRules {
           Reason.USER_EXISTS,
           "StoreUser %s has the user %s already; delete one of the two"
               .formatted(holders.get(name), name));
+    }
+    if (store.isImported(Grant.USER_ROLE + name)
+        && !store.family(name).isEmpty()
+        && !hadUser(user)
+        && user.getSpec().credentials().type() == StoreUserSpec.CredentialType.PASSWORD
+        && user.getSpec().credentials().passwordSecretRef() == null
+        && (isTenant || user.getSpec().existingUser() != StoreUserSpec.ExistingUser.ADOPT)) {
+      return refused(
+          Reason.USER_EXISTS,
+          "the user %s was imported, and a new password would lock its clients out; name its password in spec.credentials.passwordSecretRef"
+              .formatted(name));
     }
     boolean isOwn =
         store.roles().containsKey(Grant.USER_ROLE + name)

@@ -8,6 +8,7 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
@@ -136,7 +137,8 @@ final class BuggyPlanners {
             o.requests(),
             o.recovery(),
             o.certificates(),
-            o.nodes()));
+            o.nodes(),
+            o.standby()));
   }
 
   static Step ofPauses(DesiredState desired, ObservedState o) {
@@ -214,7 +216,8 @@ final class BuggyPlanners {
             o.requests(),
             o.recovery(),
             o.certificates(),
-            o.nodes()));
+            o.nodes(),
+            o.standby()));
   }
 
   static Step ofExitCodes(DesiredState desired, ObservedState o) {
@@ -310,7 +313,8 @@ final class BuggyPlanners {
             o.requests(),
             o.recovery(),
             o.certificates(),
-            o.nodes()));
+            o.nodes(),
+            o.standby()));
   }
 
   /// The budget of one or two members keeps them all.
@@ -436,7 +440,8 @@ final class BuggyPlanners {
             o.requests(),
             o.recovery(),
             new CertificateState(hasty, null, c.usable(), "", Map.of()),
-            o.nodes()));
+            o.nodes(),
+            o.standby()));
   }
 
   /// The planner sees what `seen` makes of the observation.
@@ -459,7 +464,8 @@ final class BuggyPlanners {
         o.requests(),
         o.recovery(),
         o.certificates(),
-        nodes);
+        nodes,
+        ObservedStandby.NONE);
   }
 
   static ObservedState withoutCordons(ObservedState o) {

@@ -17,6 +17,7 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.ObservedState.BootstrapState;
 import io.kvorum.operator.model.OperationRequest;
@@ -79,6 +80,9 @@ public final class ClusterSimulation {
 
   private Instant lastLook = Instant.EPOCH;
   public DesiredState desired;
+
+  /// What [CutOverSimulation] shows of an import.
+  ObservedStandby standby = ObservedStandby.NONE;
 
   /// The latest spec whose Pods Kubernetes took.
   private DesiredState accepted;
@@ -574,7 +578,8 @@ public final class ClusterSimulation {
         unfinishedRequests(),
         recoveries.observe(kubernetes.clusterRecord),
         certificates.observe(),
-        kubernetes.views(now));
+        kubernetes.views(now),
+        standby);
   }
 
   public List<OperationRequest> unfinishedRequests() {
@@ -859,7 +864,7 @@ public final class ClusterSimulation {
       }
       case Step.UpdateCertificates update -> certificates.update(update.change(), stateVersion);
       case Step.RefreshMount refresh -> certificates.refresh(refresh.member());
-      case Step.DeleteService _, Step.SetVolumeOwner _ ->
+      case Step.DeleteService _, Step.OfStandby _, Step.SetVolumeOwner _ ->
           throw new AssertionError("nothing here calls for " + step);
       case Step.AdoptMembers _ -> kubernetes.inherit();
       case Step.UpdateClusterState(ClusterRecord clusterRecord, var _) ->

@@ -458,7 +458,8 @@ final class FaultScenario {
             o.requests(),
             world.recoveries.observe(o.clusterRecord()),
             o.certificates(),
-            o.nodes()),
+            o.nodes(),
+            o.standby()),
         old.version());
   }
 
@@ -481,7 +482,8 @@ final class FaultScenario {
         o.requests(),
         o.recovery(),
         o.certificates(),
-        o.nodes());
+        o.nodes(),
+        o.standby());
   }
 
   /// False if the store refused the step, which is tried again after a while. What Kubernetes

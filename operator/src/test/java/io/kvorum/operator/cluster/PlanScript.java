@@ -18,6 +18,7 @@ import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
@@ -235,7 +236,8 @@ final class PlanScript {
         requests,
         RecoveryState.NONE,
         CertificateState.NONE,
-        nodes);
+        nodes,
+        ObservedStandby.NONE);
   }
 
   private ObservedState.Leftovers leftovers() {

@@ -393,7 +393,8 @@ final class PlannerSimulationTest {
             o.requests(),
             o.recovery(),
             o.certificates(),
-            o.nodes()));
+            o.nodes(),
+            o.standby()));
   }
 
   private static Step noRecord(DesiredState desired, ObservedState o) {
@@ -471,6 +472,7 @@ final class PlannerSimulationTest {
         o.requests(),
         o.recovery(),
         o.certificates(),
-        o.nodes());
+        o.nodes(),
+        o.standby());
   }
 }

@@ -65,7 +65,7 @@ final class StoreStatesTest {
             null,
             5,
             new DataOrigin(
-                restore, recovery, recovery.copied(data, 9).at(RecoveryRecord.Stage.DONE)),
+                restore, recovery, recovery.copied(data, 9).at(RecoveryRecord.Stage.DONE), null),
             new ClusterRecord.LastSeen(3, true, Demo.settings("").desired().podSettings(), 8)));
   }
 

@@ -3,11 +3,13 @@ package io.kvorum.operator.users;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.Defaults;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
@@ -185,5 +187,30 @@ final class UserRulesTest {
     assertThat(AccountRules.rights(StoredAccounts.of(store.build()), grant))
         .map(Object::toString)
         .containsExactly("AuthRoleRevokePermissionRequest", "AuthRoleGrantPermissionRequest");
+  }
+
+  @Test
+  void importedAccounts_stay_untilAnObjectTakesThemOver() {
+    store.setEnabled(true).addUsersBuilder().setName("app");
+    store.addRolesBuilder().setName("kvorum:user:app");
+    store.addRolesBuilder().setName("kvorum:tenant:a:b");
+    AccountRules.markImported(StoredAccounts.of(store.build()), "id", false)
+        .forEach(change ->
+            store.addRolesBuilder().setName(((AuthRoleAddRequest) change.request()).getName()));
+    StoredAccounts marked = StoredAccounts.of(store.build());
+
+    assertThat(AccountRules.revoke(marked, Set.of(), Set.of())).isEmpty();
+    assertThat(UserRules.managesRoot(new AuthSpec(true, null, null), marked)).isFalse();
+    assertThat(refusal(rules("").judge(user("own", "app", "")))).contains("was imported");
+    assertThat(
+            rules("")
+                .judge(user("own", "app", "credentials: {passwordSecretRef: {name: old}}"))
+                .grant())
+        .isNotNull();
+    assertThat(AccountRules.revoke(marked, Set.of("app"), Set.of()))
+        .map(change -> change.request().toString().strip())
+        .containsExactly("role: \"kvorum:imported:kvorum:user:app\"");
+    store.addRolesBuilder().setName("kvorum:user:later");
+    assertThat(AccountRules.markImported(StoredAccounts.of(store.build()), "id", true)).isEmpty();
   }
 }

@@ -141,7 +141,7 @@ final class BackupTrial {
   void outrun(String standby, EtcdServer etcd) {
     kubernetes.patch(standby, "{\"paused\": true}");
     awaitReason("storeclusters/" + standby, "Paused");
-    kubernetes.kubectl("delete", "job/" + standby + "-follow", "--cascade=foreground");
+    kubernetes.kubectl("delete", "pods", "-l=kvorum.io/agent-of=" + standby);
     try (var source = new StoreContents(etcd.endpoint())) {
       long last =
           Stream.of("1", "2", "3")

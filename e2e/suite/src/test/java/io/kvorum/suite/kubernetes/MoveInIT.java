@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,40 +61,42 @@ final class MoveInIT {
       }
       Kubernetes.mustSucceed(etcdctl(address, "user", "add", "late:second"));
       Kubernetes.mustSucceed(etcdctl(address, "user", "grant-role", "late", "root"));
-      killFollower();
+      kubernetes.signal(kubernetes.container(agents().getFirst()), "KILL");
       kubernetes.killOperator();
       kubernetes.signal(kubernetes.container("etcd-2"), "KILL");
       awaitCaughtUp(writer);
-      assertThat(trial.operate("blind", cutOver("fence: SourceIsLost")))
-          .startsWith("Failed SourceAvailable");
+      assertThat(trial.operate("blind", cutOver("fence: None"))).startsWith("Failed SourceNotLost");
       assertThat(trial.operate("typo", cutOver("fence: Alarm, serviceRef: {name: ectd}")))
-          .startsWith("Failed StepRefused")
+          .startsWith("Failed RequestRejected")
           .contains("ectd");
       assertThat(trial.operate("hasty", cutOver("fence: Alarm, maxPause: 1ms")))
-          .startsWith("Failed GivenBack")
-          .contains("more than 1 ms");
+          .startsWith("Failed RolledBack")
+          .contains(" 1 ms");
       awaitCaughtUp(writer);
       String lists = cacheInitializations(api);
 
-      // The kill may come too late to keep the standby from opening.
       String whole =
           cutOver(
               "fence: Alarm, maxPause: 1m, serviceRef: {name: etcd}, statefulSetRef: {name: etcd}");
-      long follower = Long.parseLong(kubernetes.container(followerPod()).id());
-      writer.atFence = () -> ProcessHandle.of(follower).ifPresent(ProcessHandle::destroyForcibly);
-      String end = trial.operate("killed", whole);
+      Program.Result check =
+          kubernetes.plugin("preflight", "new", "--service=etcd", "--statefulset=etcd").run(BOUND);
+      assertThat(check.output()).contains("would delete its volumes", "Service peers");
+      assertThat(check.exitCode()).isOne();
+      assertThat(trial.operate("lossy", whole))
+          .startsWith("Failed RequestRejected")
+          .contains("whenScaled");
+      kubernetes.kubectl(
+          "patch",
+          "statefulset/etcd",
+          "--patch={\"spec\": {\"persistentVolumeClaimRetentionPolicy\": {\"whenScaled\": \"Retain\"}}}");
+      String end = trial.operate("whole", whole);
       System.out.println(end + "; writes paused for " + writer.awaitProgress());
-      if (end.startsWith("Failed GivenBack")) {
-        awaitCaughtUp(writer);
-        end = trial.operate("whole", whole);
-        System.out.println(end + "; writes paused for " + writer.awaitProgress());
-      }
-      assertThat(end).startsWith("Succeeded").contains("the hashes are equal");
+      assertThat(end).startsWith("Succeeded").contains("the clients' pause");
+      assertThat(kubernetes.kubectl("get", "pvc", "-o=name")).contains("data-etcd-0");
+      assertThat(kubernetes.kubectl("get", "events", "--field-selector=reason=PreflightWarning"))
+          .contains("Service peers");
 
-      Kubernetes.await(
-          "etcd is off",
-          BOUND,
-          () -> !kubernetes.kubectl("get", "pods", "-o", "name").contains("etcd-"));
+      assertThat(kubernetes.kubectl("get", "pods", "-o=name")).doesNotContain("etcd-");
       var _ = writer.awaitProgress();
       List<String> acknowledged = List.copyOf(writer.acknowledged);
       assertThat(writer.stored()).containsAll(acknowledged);
@@ -104,9 +107,9 @@ final class MoveInIT {
           .contains("before", "after");
       assertThat(cacheInitializations(api)).isNotEmpty().isEqualTo(lists);
       Kubernetes.await(
-          "the Job has ended",
+          "the agents have ended",
           BOUND,
-          () -> !kubernetes.kubectl("get", "jobs", "-o", "name").contains("new-follow"));
+          () -> !kubernetes.kubectl("get", "pods", "-o", "name").contains("new-agent"));
       assertThat(lock.isAlive()).isTrue();
       assertThat(
               Kubernetes.mustSucceed(
@@ -119,7 +122,9 @@ final class MoveInIT {
   @Test
   void kvorumAsSource_staysFenced_althoughItsOperatorEndsOtherAlarms() throws Exception {
     trial.applyCluster("old", "paused: false");
+    kubernetes.apply("StoreUser", "app", "clusterRef: {name: old}, root: true");
     String address = trial.awaitEndpoint("old");
+    trial.awaitReason("storeusers/app", "AsExpected");
     try (var source = new StoreContents(address)) {
       var _ = source.fill();
       trial.applyCluster(
@@ -140,7 +145,86 @@ final class MoveInIT {
           "it names the fence",
           cluster -> cluster.toString().contains("a cut-over has fenced"));
       assertThatThrownBy(() -> source.put("late", "", 0)).hasMessageContaining("corrupt");
+
+      // The operator has swept the accounts by the time that it has made this user.
+      kubernetes.apply("StoreUser", "later", "clusterRef: {name: new}");
+      trial.awaitReason("storeusers/later", "AsExpected");
+      assertThat(
+              Kubernetes.mustSucceed(BackupTrial.etcdctl(trial.awaitEndpoint("new"), "user list")))
+          .contains("app");
     }
+  }
+
+  @Test
+  @Tag("nightly")
+  void lostAgents_leaveOneSideThatTakesWrites_andOneHolderOfALock() throws Exception {
+    Program.needs("etcd");
+    try (var etcd = new EtcdServer(folder);
+        Program holder = BackupTrial.etcdctl(etcd.endpoint(), "lock leader").start()) {
+      holder.awaitLine("leader/", BOUND);
+      trial.applyCluster(
+          "new", "bootstrap: {importFrom: {endpoints: ['http://%s']}}".formatted(etcd.endpoint()));
+      awaitCaughtUp();
+      kubernetes.patch(
+          "new",
+          "{\"job\": {\"podTemplate\": {\"spec\": {\"nodeSelector\": {\"fits\": \"none\"}}}}}");
+      trial.awaitReason("storeclusters/new", "AgentUnavailable");
+      assertThat(trial.operate("blind", cutOver("fence: None")))
+          .startsWith("Failed AgentUnavailable");
+      kubernetes.patch("new", "{\"job\": null}");
+      awaitCaughtUp();
+
+      List<Kubernetes.Container> both = agents().stream().map(kubernetes::container).toList();
+      assertThat(both).map(Kubernetes.Container::node).doesNotHaveDuplicates();
+      both.forEach(lost -> loseAtTheFence(lost, both, etcd));
+
+      assertThat(trial.operate("move", cutOver("fence: Alarm, maxPause: 1m")))
+          .startsWith("Succeeded")
+          .contains("lasts until");
+      kubernetes.kubectl("delete", "pods", "-l=kvorum.io/agent-of=new");
+      String target = trial.awaitEndpoint("new");
+      // This lease outlasts the lock's TTL of 10 seconds.
+      String timer =
+          Kubernetes.mustSucceed(BackupTrial.etcdctl(target, "lease grant 25")).split(" ", -1)[1];
+      Kubernetes.await(
+          "a later lease expires",
+          BOUND,
+          () ->
+              Kubernetes.mustSucceed(BackupTrial.etcdctl(target, "lease timetolive " + timer))
+                  .contains("expired"));
+      assertThat(Kubernetes.mustSucceed(BackupTrial.etcdctl(target, "get leader/ --prefix")))
+          .contains(holder.output().strip());
+      assertThat(agents()).hasSize(2);
+    }
+  }
+
+  /// The operator is frozen too, so only the other agent can lift the fence.
+  private void loseAtTheFence(
+      Kubernetes.Container lost, List<Kubernetes.Container> both, EtcdServer etcd) {
+    String name = "lose-" + lost.node();
+    Kubernetes.Container operator = Kubernetes.Container.of(kubernetes.podOfOperator());
+    try {
+      both.forEach(agent -> kubernetes.signal(agent, "STOP"));
+      kubernetes.apply("StoreOperation", name, cutOver("fence: Alarm, maxPause: 5s"));
+      trial.await(
+          "storeoperations/" + name,
+          "it has begun",
+          each -> each.toString().contains("comparing keys"));
+      kubernetes.signal(operator, "STOP");
+      both.forEach(agent -> kubernetes.signal(agent, "CONT"));
+      Kubernetes.await("the source is fenced", BOUND, () -> !takesWrites(etcd));
+      kubernetes.signal(lost, "STOP");
+      Kubernetes.await("the source takes writes", Duration.ofSeconds(25), () -> takesWrites(etcd));
+    } finally {
+      Stream.concat(both.stream(), Stream.of(operator))
+          .forEach(each -> kubernetes.signal(each, "CONT"));
+    }
+    assertThat(trial.awaitEnd(name)).startsWith("Failed RolledBack");
+    awaitCaughtUp();
+  }
+
+  private static boolean takesWrites(EtcdServer etcd) {
+    return BackupTrial.etcdctl(etcd.endpoint(), "put probe 1").run(BOUND).exitCode() == 0;
   }
 
   /// Three members of etcd with a password, which share the new cluster's CA. Returns their
@@ -158,13 +242,13 @@ final class MoveInIT {
     kubernetes.applyCluster(
         "new",
         """
-        storage: {size: 1Gi, retention: {whenDeleted: Delete}}, tls: {client: {source: Operator, extraIPAddresses: ['%s']}}, \
-        bootstrap: {importFrom: {endpoints: ['https://%1$s:2379'], passwordSecretRef: {name: etcd}, caSecretRef: {name: new-client-app, key: ca.crt}, \
+        storage: {size: 1Gi, retention: {whenDeleted: Delete}}, tls: {client: {source: Operator, extraIPAddresses: ['%s'], extraDNSNames: ['*.peers.%s.svc']}}, \
+        bootstrap: {importFrom: {endpoints: ['https://etcd-0.peers.%2$s.svc:2379', 'https://etcd-1.peers.%2$s.svc:2379', 'https://etcd-2.peers.%2$s.svc:2379'], passwordSecretRef: {name: etcd}, caSecretRef: {name: new-client-app, key: ca.crt}, \
         certSecretRef: {name: new-client-app, key: tls.crt}, keySecretRef: {name: new-client-app, key: tls.key}}}\
         """
-            .formatted(host));
+            .formatted(host, kubernetes.namespace()));
     assertThat(trial.awaitReason("storeclusters/new", "RestoreFailed"))
-        .contains("SourceUnavailable", host);
+        .contains("SourceUnavailable", "etcd-0.peers");
     kubernetes.apply(
         """
         apiVersion: apps/v1
@@ -246,21 +330,21 @@ final class MoveInIT {
         .collect(Collectors.joining("\n"));
   }
 
-  private String followerPod() {
-    Supplier<String> running =
+  private List<String> agents() {
+    Supplier<List<String>> running =
         () ->
-            kubernetes.kubectl(
-                "get",
-                "pods",
-                "-l=job-name=new-follow",
-                "--field-selector=status.phase=Running",
-                "-o=jsonpath={.items[*].metadata.name}");
-    Kubernetes.await("the follower runs", BOUND, () -> !running.get().isEmpty());
+            kubernetes
+                .kubectl(
+                    "get",
+                    "pods",
+                    "-l=kvorum.io/agent-of=new",
+                    "--field-selector=status.phase=Running",
+                    "-o=name")
+                .lines()
+                .map(name -> name.replace("pod/", ""))
+                .toList();
+    Kubernetes.await("two agents run", BOUND, () -> running.get().size() == 2);
     return running.get();
-  }
-
-  private void killFollower() {
-    kubernetes.signal(kubernetes.container(followerPod()), "KILL");
   }
 
   private void awaitCaughtUp(SteadyWriter writer) {
@@ -313,7 +397,7 @@ final class MoveInIT {
       }
     }
     trial.awaitReason("storeclusters/new", "SourceUnavailable");
-    assertThat(trial.operate("promote", cutOver("fence: SourceIsLost")))
+    assertThat(trial.operate("promote", cutOver("fence: None")))
         .startsWith("Succeeded")
         .contains("with all writes before");
     try (var promoted = new StoreContents(trial.awaitEndpoint("new"))) {

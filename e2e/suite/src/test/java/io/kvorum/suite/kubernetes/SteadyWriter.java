@@ -20,9 +20,6 @@ final class SteadyWriter implements AutoCloseable {
   private volatile boolean stopped;
   private volatile long longestPauseNanos;
 
-  /// Runs once, at the next write that a fence refuses.
-  volatile Runnable atFence = () -> {};
-
   SteadyWriter(Map<String, String> secret, String address) throws IOException {
     client = new UserClient(secret, address);
     thread = Thread.ofPlatform().start(this::write);
@@ -36,10 +33,6 @@ final class SteadyWriter implements AutoCloseable {
         acknowledged.add("/steady/" + i);
         longestPauseNanos = Math.max(longestPauseNanos, System.nanoTime() - last);
         last = System.nanoTime();
-      } else if (answer.contains("corrupt")) {
-        Runnable once = atFence;
-        atFence = () -> {};
-        once.run();
       }
       Pacing.pause(Duration.ofMillis(20));
     }

@@ -49,11 +49,9 @@ final class BusyStore implements AutoCloseable {
   private volatile boolean writing = true;
   private volatile boolean passingTime;
   private final AtomicLong written = new AtomicLong();
-  private long passing;
+  private long passing = PASSING_LEASE;
 
-  /// @param turn sets its leases apart from those of another one
-  BusyStore(String endpoint, int turn) {
-    passing = PASSING_LEASE << turn;
+  BusyStore(String endpoint) {
     channel = NettyChannelBuilder.forTarget(endpoint).usePlaintext().build();
   }
 

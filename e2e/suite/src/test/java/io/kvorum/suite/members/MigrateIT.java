@@ -4,126 +4,160 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Migrates a running etcd 3.4 with thousands of keys to Kvorum: under write load, with and without
-/// preserving revisions, and from a file. Also checks that a migration back is possible.
-@Timeout(600)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+/// `ctl migrate` with real etcd, as docs/run/migration.md says. The protocol's faults are simulated
+/// in `StandbySimulationTest`.
 @Tag("store")
 final class MigrateIT {
-
-  private static final Duration BOUND = Duration.ofMinutes(2);
+  private static final Duration BOUND = Duration.ofMinutes(4);
   private static final int CHANGES_WANTED = Effort.choose(100, 500);
+  private static final int SECONDS =
+      Integer.getInteger("suite.migrate.seconds", Effort.choose(0, 1_800));
+  private static final String EQUAL = "the standby equals its source";
 
-  private Path folder = Path.of("");
-  @AutoClose private @Nullable MemberCluster source;
-
-  @BeforeAll
-  void fill(@TempDir Path folder) throws Exception {
-    this.folder = folder;
-    source = new MemberCluster(Product.OLD_ETCD, dir("etcd"), 1).start();
-    try (var busy = new BusyStore(etcd().member(0).endpoint(), 0)) {
-      busy.fill();
-    }
-  }
-
-  private MemberCluster etcd() {
-    if (source == null) {
-      throw new IllegalStateException("no etcd");
-    }
-    return source;
-  }
+  @TempDir private Path folder;
 
   @Test
-  void manyKeys_comeAndGoWithTheirRevisions() throws Exception {
-    MemberCluster etcd = etcd();
-    try (ExecutorService thread = Executors.newSingleThreadExecutor();
-        var busy = new BusyStore(etcd.member(0).endpoint(), 1)) {
+  void oldEtcd_comesWithRevisionsLeasesAndUsers_andGoesBack() throws Exception {
+    try (var etcd = new MemberCluster(Product.OLD_ETCD, dir("etcd"), 1).start();
+        var kvorum = new MemberCluster(Product.KVORUM, dir("live"), 1);
+        ExecutorService thread = Executors.newSingleThreadExecutor();
+        var busy = new BusyStore(etcd.member(0).endpoint())) {
+      busy.fill();
       Future<?> writing = thread.submit(busy::write);
-      Path ours = folder.resolve("ours.db");
-      StoreContents.Read moved;
-      List<Long> revisions;
-      try (var kvorum = new MemberCluster(Product.KVORUM, dir("live"), 1)) {
+      try (Program first = follow(etcd, kvorum, "a");
+          Program second = follow(etcd, kvorum, "b")) {
         seed(etcd, kvorum);
-        kvorum.start();
-        follow(etcd, kvorum, busy, writing);
-        revisions = revisions(etcd);
-        moved = read(etcd, revisions);
-        assertThat(moved.keys().get(revisions.getLast())).hasSizeGreaterThan(BusyStore.KEYS / 2);
-        assertEqual(read(kvorum, revisions), moved);
-        assertThat(kvorum.succeed("snapshot", "save", ours.toString())).contains("saved");
+        first.awaitLine(EQUAL, BOUND);
+        assertThat(kvorum.etcdctl("put", "k", "v").errors()).contains("is a standby");
+        setUpUsers(etcd);
+        busy.letLeasesEnd();
+        long before = busy.written();
+        Await.until("more is written", BOUND, () -> busy.written() > before + CHANGES_WANTED);
+        busy.stop();
+        writing.get();
+        busy.awaitLeasesEnded();
+        rejected("the source answers", cutOver(kvorum, "--without-fence"));
+        rejected("more than 1 ms", cutOver(kvorum, "--max-pause=1ms"));
+        etcd.succeed("put", "given", "back");
+        succeed(cutOver(kvorum, "--max-pause=1m"));
+        second.awaitLine("DRAINING", BOUND);
       }
-      Path theirs = folder.resolve("theirs.db");
-      assertThat(etcd.succeed("snapshot", "save", theirs.toString())).contains("saved");
-      restored(Product.KVORUM, theirs, revisions, moved);
+      assertThat(etcd.etcdctl("put", "late", "").errors()).contains("corrupt");
+      List<Long> revisions = revisions(etcd);
+      StoreContents.Read moved = read(etcd, revisions);
+      assertThat(moved.keys().get(revisions.getLast())).hasSizeGreaterThan(BusyStore.KEYS / 2);
+      assertEqual(read(kvorum, revisions), moved);
+      Path ours = folder.resolve("ours.db");
+      kvorum.succeed("snapshot", "save", ours.toString());
       restored(Product.ETCD, ours, revisions, moved);
+      usersAreThere(kvorum);
     }
   }
 
+  /// `-Dsuite.migrate.seconds` sets how long agents and members are killed; the gate kills once.
+  @Test
+  void generatedWrites_giveEqualHistories_andAWipedSourceIsNotFollowed() throws Exception {
+    var random = new SplittableRandom(Long.getLong("seed", 1));
+    var agents = new ArrayList<Program>();
+    try (var etcd = new MemberCluster(Product.ETCD, dir("etcd"), 1).start();
+        var kvorum = new MemberCluster(Product.KVORUM, dir("live"), SECONDS == 0 ? 1 : 3);
+        var source = new GeneratedWrites(etcd.member(0).endpoint(), random.split())) {
+      source.writeBeyond(1);
+      seed(etcd, kvorum);
+      agents.add(follow(etcd, kvorum, "a"));
+      agents.add(follow(etcd, kvorum, "b"));
+      agents.getFirst().awaitLine(EQUAL, BOUND);
+      source.writeEachKind();
+      int kills = 0;
+      for (long end = System.nanoTime() + SECONDS * 1_000_000_000L;
+          kills == 0 || System.nanoTime() < end;
+          kills++) {
+        if (kills % 2 == 0) {
+          MemberProcess member = kvorum.member(random.nextInt(kvorum.members().size()));
+          member.program().kill();
+          member.start(kvorum.initialCluster(), "new");
+        } else {
+          agents.remove(random.nextInt(agents.size())).kill();
+          agents.add(follow(etcd, kvorum, "n" + kills));
+        }
+        for (int left = SECONDS == 0 ? 30 : random.nextInt(100, 500); left > 0; left--) {
+          source.writeAny();
+          Pacing.pause(Duration.ofMillis(100));
+        }
+      }
+      kvorum.members().forEach(MemberProcess::awaitHealthy);
+      long last = source.finish();
+      String history = source.history(last);
+      for (MemberProcess member : kvorum.members()) {
+        try (var standby = new GeneratedWrites(member.endpoint(), random)) {
+          assertThat(standby.history(last)).isEqualTo(history);
+        }
+      }
+      System.out.printf("%d kills, %d revisions, %s%n", kills, last, history);
+
+      // The agents must not see the new history before it is the longer one.
+      agents.forEach(agent -> agent.signal("STOP"));
+      etcd.member(0).program().kill();
+      Files.move(etcd.member(0).dataFolder(), folder.resolve("wiped"));
+      etcd.start();
+      source.writeBeyond(last);
+      agents.forEach(agent -> agent.signal("CONT"));
+      agents.getFirst().awaitLine("the source has another history", BOUND);
+      Program.Result status =
+          ctl("migrate", "status", "--endpoints=" + kvorum.endpoints()).run(BOUND);
+      assertThat(status.output() + status.errors())
+          .contains("at revision " + last + ";", "DIVERGED");
+    } finally {
+      agents.forEach(Program::close);
+    }
+  }
+
+  /// The source must be quiet if the standby has several members.
   private static void seed(MemberCluster from, MemberCluster to) {
-    MemberProcess member = to.member(0);
-    succeed(
-        ctl(
-            "migrate",
-            "--source-endpoints=" + from.endpoints(),
-            "--data-dir=" + member.dataFolder(),
-            "--name=" + member.name(),
-            "--initial-cluster=" + to.initialCluster(),
-            "--initial-cluster-token=suite",
-            "--initial-advertise-peer-urls=" + member.peerUrl()));
+    for (MemberProcess member : to.members()) {
+      succeed(
+          ctl(
+              "restore",
+              from.endpoints(),
+              "--from-store",
+              "--data-dir=" + member.dataFolder(),
+              "--name=" + member.name(),
+              "--initial-cluster=" + to.initialCluster(),
+              "--initial-cluster-token=suite",
+              "--initial-advertise-peer-urls=" + member.peerUrl()));
+    }
+    to.start();
   }
 
-  /// Follows, is killed, follows again, and switches when the writer has stopped.
-  private static void follow(
-      MemberCluster from, MemberCluster to, BusyStore busy, Future<?> writing) throws Exception {
-    Program.Launch follow =
-        ctl(
+  private Program follow(MemberCluster from, MemberCluster to, String node) {
+    return ctl(
             "migrate",
-            "--source-endpoints=" + from.endpoints(),
+            "follow",
+            from.endpoints(),
             "--endpoints=" + to.endpoints(),
-            "--keep-revisions",
-            "--follow");
-    try (Program first = follow.start()) {
-      first.awaitLine("the target has caught up to the source's revision", BOUND);
-      first.kill();
-    }
-    try (Program second = follow.start()) {
-      second.awaitLine("the target has caught up to the source's revision", BOUND);
-      switchOver(second, "INT", busy, writing);
-      assertThat(second.output())
-          .contains("verified: keys, values and leases of keys, create and mod revisions")
-          .contains("verified: HashKV, the hash of the history");
-    }
+            "--node=" + node,
+            "--work-dir=" + folder)
+        .start();
   }
 
-  /// Has more written and leases end, stops the writer, and asks for the switch by a signal.
-  private static void switchOver(Program follower, String signal, BusyStore busy, Future<?> writing)
-      throws Exception {
-    busy.letLeasesEnd();
-    long before = busy.written();
-    Await.until("more is written", BOUND, () -> busy.written() > before + CHANGES_WANTED);
-    busy.stop();
-    writing.get();
-    busy.awaitLeasesEnded();
-    follower.signal(signal);
-    assertThat(follower.awaitExit(BOUND)).as(follower.errors()).isZero();
+  private static Program.Launch cutOver(MemberCluster to, String flag) {
+    return ctl("migrate", "cut-over", "--endpoints=" + to.endpoints(), flag);
   }
 
   /// One in the middle of what was written meanwhile, and the last.
@@ -158,44 +192,6 @@ final class MigrateIT {
     }
   }
 
-  @Test
-  void aRunningStore_takesKeysLeasesUsersAndRoles() throws Exception {
-    MemberCluster etcd = etcd();
-    try (var kvorum = new MemberCluster(Product.KVORUM, dir("kvorum"), 1).start();
-        ExecutorService thread = Executors.newSingleThreadExecutor();
-        var busy = new BusyStore(etcd.member(0).endpoint(), 2)) {
-      setUpUsers(etcd);
-      Future<?> writing = thread.submit(busy::write);
-      String[] words = {
-        "migrate",
-        "--source-endpoints=" + etcd.endpoints(),
-        "--endpoints=" + kvorum.endpoints(),
-        "--with-auth"
-      };
-      try (Program first = ctl(words).start()) {
-        Await.until("a part is copied", BOUND, () -> count(kvorum) > 0);
-        first.kill();
-      }
-      try (Program second = ctl(words).with("--overwrite", "--follow").start()) {
-        second.awaitLine("copied: ", BOUND);
-        switchOver(second, "TERM", busy, writing);
-        assertThat(second.output())
-            .contains("verified: keys, values and leases of keys are equal")
-            .contains("migrated 2 roles and 2 users")
-            .contains("passwords cannot be read over the API");
-      }
-      assertThat(contents(kvorum)).isEqualTo(contents(etcd));
-      usersAreThere(kvorum);
-      refusals(etcd, kvorum);
-    }
-  }
-
-  private static long count(MemberCluster cluster) {
-    try (var contents = new StoreContents(cluster.member(0).endpoint())) {
-      return contents.count();
-    }
-  }
-
   private static void setUpUsers(MemberCluster cluster) {
     for (String line :
         List.of(
@@ -214,46 +210,15 @@ final class MigrateIT {
     assertThat(cluster.succeed("role", "get", "reader"))
         .isEqualTo("Role reader\nKV Read:\n\t[app/, app0) (prefix app/)\nKV Write:\n");
     assertThat(cluster.succeed("user", "get", "alice")).isEqualTo("User: alice\nRoles: reader\n");
-    for (String user : List.of("root", "alice")) {
-      Program.Result set = cluster.feed("new\n", "user", "passwd", user, "--interactive=false");
-      assertThat(set.exitCode()).as(set.errors()).isZero();
-    }
     cluster.succeed("auth", "enable");
-    cluster.succeed("put", "app/k", "v", "--user=root:new");
-    assertThat(cluster.succeed("get", "app/k", "--user=alice:new")).isEqualTo("app/k\nv\n");
-    assertThat(cluster.etcdctl("put", "app/k", "w", "--user=alice:new").errors())
+    cluster.succeed("put", "app/k", "v", "--user=root:secret");
+    assertThat(cluster.succeed("get", "app/k", "--user=alice:wonder")).isEqualTo("app/k\nv\n");
+    assertThat(cluster.etcdctl("put", "app/k", "w", "--user=alice:wonder").errors())
         .contains("permission denied");
   }
 
-  /// The keys in order, with their values and leases; and the leases.
-  private static int contents(MemberCluster cluster) {
-    try (var contents = new StoreContents(cluster.member(0).endpoint())) {
-      List<List<Object>> pairs =
-          contents.keys(0).stream()
-              .map(pair -> List.<Object>of(pair.getKey(), pair.getValue(), pair.getLease()))
-              .toList();
-      return List.of(pairs, contents.leases()).hashCode();
-    }
-  }
-
-  private static void refusals(MemberCluster etcd, MemberCluster kvorum) {
-    String from = "--source-endpoints=" + etcd.endpoints();
-    refused("needs --source-endpoints", "migrate");
-    refused("the same member", "migrate", from, "--endpoints=" + etcd.endpoints());
-    refused(
-        "already has ", "migrate", from, "--endpoints=" + kvorum.endpoints(), "--user=root:new");
-    refused(
-        "ahead of the source",
-        "migrate",
-        "--source-endpoints=" + kvorum.endpoints(),
-        "--source-user=root:new",
-        "--endpoints=" + etcd.endpoints(),
-        "--keep-revisions");
-    refused("combined with --prefix", "migrate", from, "--keep-revisions", "--prefix=k/");
-  }
-
-  private static void refused(String reason, String... words) {
-    Program.Result result = ctl(words).run(BOUND);
+  private static void rejected(String reason, Program.Launch launch) {
+    Program.Result result = launch.run(BOUND);
     assertThat(result.exitCode()).isNotZero();
     assertThat(result.errors()).contains("Error: ").contains(reason);
   }
@@ -262,10 +227,9 @@ final class MigrateIT {
     return Files.createDirectory(folder.resolve(name));
   }
 
-  private static String succeed(Program.Launch launch) {
+  private static void succeed(Program.Launch launch) {
     Program.Result result = launch.run(BOUND);
     assertThat(result.exitCode()).as(result.output() + result.errors()).isZero();
-    return result.output();
   }
 
   private static Program.Launch ctl(String... words) {

@@ -29,7 +29,7 @@ public final class ArchiveException extends RuntimeException {
     DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
     NO_DATA("NoData"),
     SOURCE_UNAVAILABLE("SourceUnavailable"),
-    SOURCE_REFUSED("SourceRefused"),
+    SOURCE_REJECTED("SourceRejected"),
     INVALID_ARGUMENT("InvalidArgument"),
     INTERNAL("Internal");
 

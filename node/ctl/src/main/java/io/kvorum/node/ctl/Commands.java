@@ -6,9 +6,8 @@ import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.command.Subcommand.Group;
 import io.kvorum.node.ctl.diff.DiffCommand;
 import io.kvorum.node.ctl.discovery.DiscoveryCommand;
-import io.kvorum.node.ctl.migrate.MigrateCommand;
+import io.kvorum.node.ctl.migrate.MigrateCommands;
 import io.kvorum.node.ctl.migrate.MirrorCommand;
-import io.kvorum.node.ctl.migrate.StandbyCommand;
 import io.kvorum.node.ctl.snapshot.SnapshotCommands;
 import io.kvorum.node.ctl.v3.AuthCommands;
 import io.kvorum.node.ctl.v3.CheckCommands;
@@ -48,7 +47,12 @@ final class Commands {
           new Group("Authentication", AuthCommands.ALL),
           new Group(
               "Migration",
-              List.of(MigrateCommand.MIGRATE, StandbyCommand.STANDBY, MirrorCommand.MAKE_MIRROR)),
+              List.of(
+                  MigrateCommands.FOLLOW,
+                  MigrateCommands.STATUS,
+                  MigrateCommands.CUT_OVER,
+                  MigrateCommands.FENCE,
+                  MirrorCommand.MAKE_MIRROR)),
           new Group("Load tests", List.of(CheckCommands.PERFORMANCE, CheckCommands.DATA_SCALE)),
           new Group(
               "Other",

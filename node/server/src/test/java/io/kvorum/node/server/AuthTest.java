@@ -50,6 +50,7 @@ import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
@@ -343,6 +344,7 @@ class AuthTest {
               LockGrpc.getServiceDescriptor(),
               ElectionGrpc.getServiceDescriptor(),
               ArchiveGrpc.getServiceDescriptor(),
+              StandbyGrpc.getServiceDescriptor(),
               TenancyGrpc.getServiceDescriptor())) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           String nobody = new AnyCall<>(node, "", method).end();

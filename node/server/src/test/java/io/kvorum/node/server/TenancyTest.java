@@ -38,6 +38,7 @@ import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.tenancy.AccountsRequest;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
@@ -143,6 +144,7 @@ final class TenancyTest {
               LockGrpc.getServiceDescriptor(),
               ElectionGrpc.getServiceDescriptor(),
               ArchiveGrpc.getServiceDescriptor(),
+              StandbyGrpc.getServiceDescriptor(),
               TenancyGrpc.getServiceDescriptor())) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           table.append(

@@ -19,6 +19,7 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.standby.StandbyHealthRules;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -244,5 +245,10 @@ final class ClusterHealth {
 
   MemberDetails details(ObservedMember member) {
     return details.getOrDefault(member.name(), MemberDetails.NONE);
+  }
+
+  /// What holds up the import or the users.
+  Optional<Finding> unfinished() {
+    return StandbyHealthRules.problem(situation()).or(() -> Optional.ofNullable(result().auth()));
   }
 }

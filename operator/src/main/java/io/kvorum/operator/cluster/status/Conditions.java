@@ -9,11 +9,13 @@ import io.kvorum.crds.Reason;
 import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.standby.StandbyHealthRules;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -124,7 +126,7 @@ final class Conditions {
         .or(() ->
             TlsRotationRules.progress(observed.certificates())
                 .map(what -> new Finding(Reason.CERTIFICATES_ROTATING, what)))
-        .or(() -> cluster.result().unfinished())
+        .or(cluster::unfinished)
         .or(this::unreadyPod)
         .or(stalls::expandingVolume)
         .or(() -> hasMetThisSpec() ? Optional.empty() : progressing());
@@ -236,13 +238,20 @@ final class Conditions {
               Reason.FORMING,
               "%d of %d members have joined as voters"
                   .formatted(cluster.healthyVoters(), settings.replicas())));
+    } else if (StandbyHealthRules.rejectsReads(cluster.situation())) {
+      list.add(
+          ConditionType.AVAILABLE,
+          false,
+          new Finding(
+              Reason.STANDBY,
+              "the standby rejects all clients until its cut-over: it was started with spec.auth, and its source has no authentication"));
     } else {
       Optional<Finding> refusal = stalls.writesRefused();
       list.add(
           ConditionType.AVAILABLE,
           refusal.isEmpty(),
           refusal.orElse(
-              cluster.result().standby() != null
+              cluster.situation().importStage() == DataOrigin.ImportStage.STANDBY
                   ? new Finding(
                       Reason.STANDBY,
                       "the cluster is serving reads; it takes no writes until its cut-over")

@@ -15,6 +15,7 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -41,8 +42,8 @@ final class StallDetector {
   }
 
   Optional<Finding> findStall() {
-    return space
-        .quotaTooSmall()
+    return StandbyHealthRules.splitBrain(cluster.situation())
+        .or(space::quotaTooSmall)
         .or(this::refusal)
         .or(this::volumesOfAnother)
         .or(this::missingVolume)
@@ -54,14 +55,9 @@ final class StallDetector {
         .or(this::longWithoutQuorum)
         .or(() ->
             cluster
-                .result()
                 .unfinished()
                 .filter(found ->
-                    !Set.of(
-                            Reason.CONFIGURING_AUTH,
-                            Reason.CATCHING_UP,
-                            Reason.SOURCE_COMPACTED,
-                            Reason.JOB_FAILED)
+                    !Set.of(Reason.CONFIGURING_AUTH, Reason.CATCHING_UP, Reason.SOURCE_COMPACTED)
                         .contains(found.reason())))
         .or(() -> expandingVolume().filter(_ -> hasLasted(ConditionType.READY, "True")));
   }
@@ -86,7 +82,7 @@ final class StallDetector {
                     new Finding(
                         first.step() instanceof Step.UpdateCertificates
                             ? Reason.INVALID_CERTIFICATES
-                            : Reason.STEP_REFUSED,
+                            : Reason.REQUEST_REJECTED,
                         first.step().reason() + ": " + first.why())));
   }
 

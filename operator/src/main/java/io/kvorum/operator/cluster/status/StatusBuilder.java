@@ -21,6 +21,7 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -130,7 +131,7 @@ public final class StatusBuilder {
             : new StoreClusterStatus.Replacement(
                 replaced.member(), seconds(replaced.at()), replaced.reason()),
         record.origin().latestData().orElse(null),
-        cluster.result().standby() == null ? null : cluster.result().standby().status());
+        StandbyHealthRules.status(observed.standby().seen(), observed.now()));
   }
 
   /// Bookkeeping steps are not shown.

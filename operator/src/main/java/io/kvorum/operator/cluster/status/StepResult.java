@@ -1,7 +1,6 @@
 package io.kvorum.operator.cluster.status;
 
 import io.kvorum.crds.Finding;
-import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
@@ -13,23 +12,11 @@ import org.jspecify.annotations.Nullable;
 /// @param accessDenied the store's message, if it refused the operator as not root
 /// @param auth why the store is not as `spec.auth` says
 public record StepResult(
-    Decision decision,
-    StepOutcome outcome,
-    @Nullable String accessDenied,
-    @Nullable Finding auth,
-    @Nullable Following standby) {
-
-  /// A standby's progress, and what keeps it from following.
-  public record Following(StoreClusterStatus.StandbyStatus status, @Nullable Finding problem) {}
-
-  /// What holds up the users or the import.
-  Optional<Finding> unfinished() {
-    return Optional.ofNullable(standby == null ? auth : standby.problem());
-  }
+    Decision decision, StepOutcome outcome, @Nullable String accessDenied, @Nullable Finding auth) {
 
   /// A step that met no resistance.
   public static StepResult of(Decision decision) {
-    return new StepResult(decision, new StepOutcome.Made(), null, null, null);
+    return new StepResult(decision, new StepOutcome.Made(), null, null);
   }
 
   Step step() {

@@ -5,10 +5,12 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StorageSpec;
+import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.standby.StandbyHealthRules;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -24,6 +26,7 @@ final class Warnings {
             cluster.alarm(),
             cluster.whyUnreachable().map(why -> new Finding(Reason.UNREACHABLE, why)),
             otherCluster(cluster),
+            StandbyHealthRules.draining(cluster.situation()),
             ignoredBootstrap(cluster),
             unusedVolumes(cluster),
             SuspensionRules.refusal(settings.desired(), cluster.observed())
@@ -67,7 +70,14 @@ final class Warnings {
         settings.restore() != null
             ? settings.restore().ifEmpty() == BootstrapSpec.IfEmpty.FAIL
                 && (used == null || !used.settings().startsWith(settings.bootstrapHash()))
-            : settings.importFrom() != null && used == null && cluster.result().standby() == null;
+            : settings.importFrom() != null
+                && used == null
+                && cluster
+                    .observed()
+                    .standby()
+                    .record()
+                    .filter(record -> Phases.takesWrites(record) && !record.hasRequest())
+                    .isPresent();
     return isIgnored && cluster.clusterRecord().bootstrapped()
         ? Optional.of(
             new Finding(

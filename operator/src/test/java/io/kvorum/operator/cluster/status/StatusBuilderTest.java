@@ -143,7 +143,7 @@ final class StatusBuilderTest {
         Demo.observed(
             ClusterRecord.NONE.formed("c1").allocate(2), members, list, CertificateState.NONE),
         details,
-        new StepResult(decision, new StepOutcome.Nothing(), accessDenied, null, null));
+        new StepResult(decision, new StepOutcome.Nothing(), accessDenied, null));
   }
 
   private static String condition(ConditionType type, StoreClusterStatus status) {

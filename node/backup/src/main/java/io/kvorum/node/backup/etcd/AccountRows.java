@@ -10,11 +10,11 @@ import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.proto.auth.UserAddOptions;
 
 /// How etcd writes users and roles: the name, and the `authpb` message.
-final class AccountRows {
+public final class AccountRows {
 
   private AccountRows() {}
 
-  static byte[] value(User user) {
+  public static byte[] value(User user) {
     return io.kvorum.node.proto.auth.User.newBuilder()
         .setName(ByteString.copyFromUtf8(user.name()))
         .setPassword(ByteString.copyFromUtf8(user.passwordHash()))
@@ -24,7 +24,7 @@ final class AccountRows {
         .toByteArray();
   }
 
-  static byte[] value(AuthRole role) {
+  public static byte[] value(AuthRole role) {
     var value =
         io.kvorum.node.proto.auth.Role.newBuilder().setName(ByteString.copyFromUtf8(role.name()));
     for (Permission permission : role.permissions()) {
@@ -68,7 +68,7 @@ final class AccountRows {
     }
   }
 
-  private static Permission permission(io.kvorum.node.proto.auth.Permission permission) {
+  public static Permission permission(io.kvorum.node.proto.auth.Permission permission) {
     Permission.Type type =
         switch (permission.getPermType()) {
           case READ -> Permission.Type.READ;

@@ -1,30 +1,26 @@
 package io.kvorum.node.backup.etcd;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.core.kv.apply.HistoryImport;
-import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.read.HistoryWalk;
+import io.kvorum.node.proto.standby.CopiedAccounts;
+import io.kvorum.node.proto.standby.CopiedPart;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the keys, accounts and leases of a backup.
 public final class BackupContents {
-
-  /// The TTL of a lease that keys name and no backup holds, because it began and ended between two.
-  /// The keys must still expire, and their holder needs time to return.
-  public static final long UNKNOWN_LEASE_SECONDS = 60;
 
   /// Bounds the keys that are in memory while they are counted.
   private static final long CHANGES_PER_PASS = 1_000_000;
@@ -116,14 +112,9 @@ public final class BackupContents {
   }
 
   public void addAccounts(HistoryImport target) {
-    byte[] enabled = row(EtcdBuckets.AUTH, EtcdBuckets.AUTH_ENABLED);
-    byte[] stored = row(EtcdBuckets.AUTH, EtcdBuckets.AUTH_REVISION);
-    if (stored != null && stored.length != Long.BYTES) {
-      throw new DamagedBackupException("an auth revision of %d bytes".formatted(stored.length));
-    }
-    long revision = stored == null ? 1 : Math.max(1, ByteBuffer.wrap(stored).getLong());
+    long revision = authRevision();
     target.addAccounts(
-        enabled != null && Arrays.equals(enabled, EtcdBuckets.ON),
+        isAuthEnabled(),
         revision,
         values(EtcdBuckets.AUTH_USERS).stream()
             .map(value -> AccountRows.user(value, revision))
@@ -131,11 +122,32 @@ public final class BackupContents {
         values(EtcdBuckets.AUTH_ROLES).stream().map(AccountRows::role).toList());
   }
 
-  /// The hash of each user's password; empty for a user without one.
-  public Map<String, String> passwordHashes() {
-    return values(EtcdBuckets.AUTH_USERS).stream()
-        .map(value -> AccountRows.user(value, 1))
-        .collect(Collectors.toMap(User::name, User::passwordHash));
+  /// The users and roles with their passwords, for a standby.
+  public CopiedAccounts accounts() throws InvalidProtocolBufferException {
+    var all = CopiedPart.newBuilder();
+    for (byte[] value : values(EtcdBuckets.AUTH_USERS)) {
+      all.addUsersBuilder().mergeFrom(value);
+    }
+    for (byte[] value : values(EtcdBuckets.AUTH_ROLES)) {
+      all.addRolesBuilder().mergeFrom(value);
+    }
+    return CopiedAccounts.newBuilder()
+        .setEnabled(isAuthEnabled())
+        .setRevision(authRevision())
+        .setLast(all)
+        .build();
+  }
+
+  private boolean isAuthEnabled() {
+    return Arrays.equals(row(EtcdBuckets.AUTH, EtcdBuckets.AUTH_ENABLED), EtcdBuckets.ON);
+  }
+
+  private long authRevision() {
+    byte[] stored = row(EtcdBuckets.AUTH, EtcdBuckets.AUTH_REVISION);
+    if (stored != null && stored.length != Long.BYTES) {
+      throw new DamagedBackupException("an auth revision of %d bytes".formatted(stored.length));
+    }
+    return stored == null ? 1 : Math.max(1, ByteBuffer.wrap(stored).getLong());
   }
 
   /// The scheduled and the finished compact revision; -1 if there is none.

@@ -88,7 +88,7 @@ public record ComposedBackup(
     }
     Map<byte[], byte[]> laterLeases = later.bucket(EtcdBuckets.LEASE);
     for (long id : unknown.values()) {
-      byte[] guess = EtcdRows.leaseValue(new Lease(id, BackupContents.UNKNOWN_LEASE_SECONDS, 0));
+      byte[] guess = EtcdRows.leaseValue(new Lease(id, Lease.UNKNOWN_TTL_SECONDS, 0));
       leases.put(EtcdRows.number(id), laterLeases.getOrDefault(EtcdRows.number(id), guess));
     }
     return totals;

@@ -84,6 +84,10 @@ public final class LeaseClock {
     }
   }
 
+  synchronized void extendTo(long nanos) {
+    deadlineNanos += Math.max(0, nanos - deadlineNanos);
+  }
+
   synchronized long deadlineNanos() {
     return deadlineNanos;
   }

@@ -12,7 +12,9 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -53,6 +55,9 @@ public final class Lessor {
   private static final int MAX_CHECKPOINTS_PER_COMMAND = 1_000;
   private static final long SLOT_NANOS = TICK_NANOS;
 
+  /// A pinned lease is extended by this much at a time.
+  private static final long PIN_NANOS = 2 * LeaseSettings.NANOS_PER_SECOND;
+
   private final LeaseSettings settings;
   private final Map<Long, LeaseClock> clocks = new ConcurrentHashMap<>();
   private final ConcurrentLinkedQueue<LeaseClock> unscheduled = new ConcurrentLinkedQueue<>();
@@ -69,7 +74,9 @@ public final class Lessor {
   private volatile boolean unsure;
 
   /// The leases of a standby end only when those of its source have.
-  private volatile boolean standby;
+  private volatile Standby.Mode mode;
+
+  private final Set<Long> pinned = ConcurrentHashMap.newKeySet();
 
   /// The term this member was elected in; 0 while it does not lead.
   private volatile long electedTerm;
@@ -83,7 +90,8 @@ public final class Lessor {
     this.settings = settings;
     this.lastTick = nowNanos;
     this.appliedTerm = view.appliedTerm();
-    standby = view.archive().standby().closed();
+    mode = view.standby().mode();
+    view.pinnedLeases().forEach(lease -> pinned.add(lease.id()));
     view.leases().forEach(lease -> granted(lease, nowNanos));
   }
 
@@ -104,31 +112,55 @@ public final class Lessor {
 
   /// A batch was applied.
   public void applied(Applied applied, long nowNanos) {
+    boolean opens = false;
     for (Outcome outcome : applied.outcomes()) {
       switch (outcome) {
         case Outcome.LeaseGranted(_, Lease lease) -> granted(lease, nowNanos);
-        case Outcome.StandbySet(_, Standby now) -> followStandby(now, nowNanos);
+        case Outcome.StandbyUpdated(_, _, Standby.Mode next, List<Lease> leases) -> {
+          leases.forEach(lease -> copied(lease, next, nowNanos));
+          opens |= next != mode;
+        }
         case Outcome.LeaseRevoked(_, long id, _) -> revoked(id);
         case Outcome.LeaseCheckpointed(_, List<Lease> leases) ->
             leases.forEach(this::checkpointApplied);
         default -> {}
       }
     }
+    if (opens) {
+      restored(applied.view(), nowNanos);
+    }
     reached(applied.view(), nowNanos);
   }
 
-  /// When a standby opens, all clocks restart.
-  private void followStandby(Standby now, long nowNanos) {
+  private void copied(Lease lease, Standby.Mode inMode, long now) {
+    if (inMode != Standby.Mode.CLOSED) {
+      pinned.remove(lease.id());
+    } else if (lease.ttlSeconds() > 0) {
+      granted(lease, now);
+    } else {
+      revoked(lease.id());
+    }
+  }
+
+  /// A lease that could not expire until now gets its full TTL: it may just have been renewed at
+  /// the source.
+  private void followStandby(ReadView view, long now) {
     synchronized (monitor) {
-      if (standby && !now.closed() && leadingTerm != 0) {
-        begin(nowNanos);
+      pinned.stream()
+          .map(clocks::get)
+          .filter(Objects::nonNull)
+          .forEach(clock -> clock.extendTo(now + LeaseSettings.nanos(clock.ttlSeconds())));
+      pinned.clear();
+      view.pinnedLeases().forEach(lease -> pinned.add(lease.id()));
+      if (isStandby() && leadingTerm != 0) {
+        begin(now);
       }
-      standby = now.closed();
+      mode = view.standby().mode();
     }
   }
 
   public boolean isStandby() {
-    return standby;
+    return mode == Standby.Mode.CLOSED;
   }
 
   private void reached(ReadView view, long now) {
@@ -174,7 +206,7 @@ public final class Lessor {
       }
     }
     gone.forEach(this::revoked);
-    followStandby(view.archive().standby(), nowNanos);
+    followStandby(view, nowNanos);
     reached(view, nowNanos);
   }
 
@@ -250,7 +282,7 @@ public final class Lessor {
     long late = nowNanos - lastTick - TICK_NANOS;
     lastTick = nowNanos;
     long term = leadingTerm;
-    if (term == 0 || standby) {
+    if (term == 0 || isStandby()) {
       unscheduled.clear();
       return new Tick.Idle();
     }
@@ -285,6 +317,10 @@ public final class Lessor {
   }
 
   private void lookAt(LeaseClock clock, long now, List<Remaining> checkpoints) {
+    if (pinned.contains(clock.id())) {
+      clock.extendTo(now + PIN_NANOS);
+      clock.checkpointAt(Long.MAX_VALUE);
+    }
     if (clock.maybeExpire(now)) {
       revoking.putIfAbsent(clock.id(), now);
       return;
@@ -314,8 +350,10 @@ public final class Lessor {
     return commands;
   }
 
-  private static long secondsLeft(LeaseClock clock, long now) {
-    return Math.max(0, (clock.deadlineNanos() - now) / LeaseSettings.NANOS_PER_SECOND);
+  private long secondsLeft(LeaseClock clock, long now) {
+    return isStandby()
+        ? clock.ttlSeconds()
+        : Math.max(0, (clock.deadlineNanos() - now) / LeaseSettings.NANOS_PER_SECOND);
   }
 
   // ---- For clients

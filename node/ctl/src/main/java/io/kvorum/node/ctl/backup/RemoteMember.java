@@ -68,7 +68,7 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
   public void saveSnapshot(Path file) {
     var _ = revision();
     try {
-      SnapshotDownload.save(client, file, LONG_CALL.toNanos());
+      SnapshotDownload.save(client.stream(), file, LONG_CALL.toNanos());
     } catch (CtlFailure e) {
       throw failure(client.endpoint().text(), e.type(), e.text());
     } catch (IOException e) {

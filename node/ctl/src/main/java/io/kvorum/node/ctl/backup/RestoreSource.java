@@ -19,6 +19,7 @@ import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.migrate.ImportSource;
+import io.kvorum.node.standby.StoreFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -341,14 +342,17 @@ sealed interface RestoreSource extends AutoCloseable {
     public Path fetch(ArchiveReport report) {
       Path file = run.work().newPath("source.db");
       run.progress("downloading a snapshot of " + uri());
-      try (var source = ImportSource.open(run.invocation())) {
-        source.requireImportable(run.flags().count("max-bytes"));
-        source.download(file);
-      } catch (CtlFailure e) {
+      try {
+        new ImportSource(run.invocation()).download(file, run.flags().count("max-bytes"));
+      } catch (StoreFailure e) {
         throw new ArchiveException(
-            ImportSource.isAway(e) ? Reason.SOURCE_UNAVAILABLE : Reason.SOURCE_REFUSED,
-            ImportSource.explain(uri(), e),
+            e.kind() == StoreFailure.Kind.REJECTED
+                ? Reason.SOURCE_REJECTED
+                : Reason.SOURCE_UNAVAILABLE,
+            e.text(),
             e);
+      } catch (CtlFailure e) {
+        throw new ArchiveException(Reason.SOURCE_REJECTED, e.text(), e);
       } catch (IOException e) {
         throw ArchiveException.of(file, e);
       }

@@ -101,6 +101,11 @@ public record CtlConfig(
     endpoints = List.copyOf(endpoints);
   }
 
+  public CtlConfig withLimits(Limits others) {
+    return new CtlConfig(
+        endpoints, writeOut, hex, debug, commandTimeout, timeouts, others, tls, credentials);
+  }
+
   /// A copy with another command timeout.
   public CtlConfig withCommandTimeout(Duration newCommandTimeout) {
     return new CtlConfig(

@@ -68,10 +68,6 @@ public record KeySpan(ByteString start, ByteString end) {
         : Optional.empty();
   }
 
-  public boolean isEverything() {
-    return equals(EVERYTHING);
-  }
-
   /// The part of this range after a key.
   public KeySpan startingAfter(ByteString key) {
     return new KeySpan(after(key), end);

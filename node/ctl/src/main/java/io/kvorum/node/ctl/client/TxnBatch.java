@@ -7,7 +7,6 @@ import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
-import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -51,13 +50,6 @@ public final class TxnBatch {
       operations.clear();
       bytes = 0;
     }
-  }
-
-  /// The operation that repeats a watch event.
-  public static RequestOp replay(Event change) {
-    return change.getType() == Event.EventType.DELETE
-        ? delete(change.getKv().getKey())
-        : put(change.getKv());
   }
 
   public static RequestOp put(KeyValue pair) {

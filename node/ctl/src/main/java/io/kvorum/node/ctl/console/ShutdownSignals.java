@@ -13,9 +13,6 @@ public final class ShutdownSignals {
   /// The process exits after this time even if the cleanup is stuck.
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
-  /// A timeout for cleanup that must finish, however long it takes.
-  public static final Duration UNBOUNDED = Duration.ofDays(365);
-
   private static final CompletableFuture<ExitStatus> ended = new CompletableFuture<>();
   private static @Nullable Runnable listener;
   private static Duration timeout = CLEANUP_TIMEOUT;

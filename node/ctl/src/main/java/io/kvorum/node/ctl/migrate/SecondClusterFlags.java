@@ -9,7 +9,6 @@ import io.kvorum.node.ctl.flags.FlagValues;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /// The flags for a second cluster, such as `--source-cacert` or `--dest-user`.
@@ -17,16 +16,7 @@ public final class SecondClusterFlags {
 
   private SecondClusterFlags() {}
 
-  /// The endpoint, TLS and user flags. `whose` names the cluster in their help.
-  static List<FlagSpec> flags(String prefix, String whose) {
-    var flags = new ArrayList<FlagSpec>();
-    flags.add(
-        FlagSpec.list(prefix + "endpoints", "", "members of " + whose + ": host:port or URL"));
-    flags.addAll(accessFlags(prefix, whose));
-    return flags;
-  }
-
-  /// Only the TLS and user flags.
+  /// The TLS and user flags. `whose` names the cluster in their help.
   public static List<FlagSpec> accessFlags(String prefix, String whose) {
     return List.of(
         FlagSpec.text(
@@ -41,11 +31,6 @@ public final class SecondClusterFlags {
         FlagSpec.text(prefix + "user", "", "name[:password] for " + whose),
         FlagSpec.text(prefix + "password", "", "password of that user"),
         FlagSpec.text(prefix + "password-file", "", "file with that password"));
-  }
-
-  static CtlConfig settings(Invocation invocation, String prefix) throws CtlFailure {
-    FlagValues flags = invocation.flags();
-    return settings(invocation, prefix, CtlConfig.endpoints(flags.list(prefix + "endpoints")));
   }
 
   static CtlConfig settings(Invocation invocation, String prefix, List<ClientEndpoint> endpoints)

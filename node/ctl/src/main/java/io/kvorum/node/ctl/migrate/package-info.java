@@ -1,4 +1,4 @@
-/// The commands that copy one running cluster to another: `migrate` and `make-mirror`.
+/// `migrate`, which connects the rules of `node/standby` to real stores, and `make-mirror`.
 @NullMarked
 package io.kvorum.node.ctl.migrate;
 

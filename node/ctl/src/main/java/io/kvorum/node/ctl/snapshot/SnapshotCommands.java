@@ -90,7 +90,9 @@ public final class SnapshotCommands {
     boolean bounded = invocation.flags().isSet("command-timeout");
     String version =
         SnapshotDownload.save(
-            client, Path.of(file), bounded ? invocation.settings().commandTimeout().toNanos() : 0);
+            client.stream(),
+            Path.of(file),
+            bounded ? invocation.settings().commandTimeout().toNanos() : 0);
     invocation.println("Snapshot saved at " + file);
     if (!version.isEmpty()) {
       invocation.println("Server version " + version);

@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.snapshot;
 
+import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
-import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -23,9 +23,9 @@ public final class SnapshotDownload {
   ///
   /// @param timeoutNanos 0 for no timeout
   /// @return the member's storage version; empty before etcd 3.6
-  public static String save(Client client, Path file, long timeoutNanos)
+  public static String save(Channel channel, Path file, long timeoutNanos)
       throws CtlFailure, IOException {
-    var stub = MaintenanceGrpc.newBlockingStub(client.stream()).withWaitForReady();
+    var stub = MaintenanceGrpc.newBlockingStub(channel).withWaitForReady();
     if (timeoutNanos > 0) {
       stub = stub.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
     }

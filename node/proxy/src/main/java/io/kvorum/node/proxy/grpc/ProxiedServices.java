@@ -14,6 +14,7 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,7 @@ final class ProxiedServices {
           LockGrpc.getServiceDescriptor(),
           ElectionGrpc.getServiceDescriptor(),
           ArchiveGrpc.getServiceDescriptor(),
+          StandbyGrpc.getServiceDescriptor(),
           TenancyGrpc.getServiceDescriptor(),
           HealthGrpc.getServiceDescriptor());
 

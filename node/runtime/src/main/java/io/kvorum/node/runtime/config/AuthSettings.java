@@ -10,7 +10,8 @@ import java.time.Duration;
 /// @param certificateNames whether the common name of a client certificate is a user name
 /// @param certificatesOptional whether clients may come without one
 /// @param awaited whether clients are refused until authentication is enabled or disabled
-/// @param backupPasswordFile empty if the admin port has no password
+/// @param backupPasswordFile empty if the admin port has no password for backups
+/// @param importPasswordFile empty if it has none for an import
 public record AuthSettings(
     TokenSpec tokens,
     Duration tokenTtl,
@@ -18,13 +19,14 @@ public record AuthSettings(
     boolean certificateNames,
     boolean certificatesOptional,
     boolean awaited,
-    String backupPasswordFile) {
+    String backupPasswordFile,
+    String importPasswordFile) {
 
   public static final AuthSettings DEFAULT =
       new AuthSettings(new TokenSpec.Simple(), Duration.ofMinutes(5), 10, false);
 
   public AuthSettings(
       TokenSpec tokens, Duration tokenTtl, int bcryptCost, boolean certificateNames) {
-    this(tokens, tokenTtl, bcryptCost, certificateNames, false, false, "");
+    this(tokens, tokenTtl, bcryptCost, certificateNames, false, false, "", "");
   }
 }

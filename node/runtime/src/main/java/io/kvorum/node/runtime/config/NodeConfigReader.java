@@ -117,7 +117,8 @@ public final class NodeConfigReader {
         settings.value(SecurityFlags.CLIENT_CERT_AUTH),
         settings.value(SecurityFlags.CLIENT_CERT_OPTIONAL),
         awaitsAuth(),
-        settings.value(SecurityFlags.BACKUP_PASSWORD_FILE));
+        settings.value(SecurityFlags.BACKUP_PASSWORD_FILE),
+        settings.value(SecurityFlags.IMPORT_PASSWORD_FILE));
   }
 
   private boolean awaitsAuth() {

@@ -48,6 +48,13 @@ final class SecurityFlags {
           TEXT,
           "",
           "File with a password that allows backups on the admin port. It may change while the member runs.");
+  static final Flag<String> IMPORT_PASSWORD_FILE =
+      works(
+          "import-password-file",
+          SECURITY,
+          TEXT,
+          "",
+          "File with a password that lets the agents of an import fill a standby on the admin port. It may change while the member runs.");
   static final Flag<String> TRUSTED_CA_FILE =
       works(
           "trusted-ca-file",
@@ -223,6 +230,7 @@ final class SecurityFlags {
           CLIENT_CERT_OPTIONAL,
           AWAIT_AUTH,
           BACKUP_PASSWORD_FILE,
+          IMPORT_PASSWORD_FILE,
           CLIENT_CRL_FILE,
           CLIENT_CERT_ALLOWED_HOSTNAME,
           TRUSTED_CA_FILE,

@@ -123,7 +123,9 @@ public final class Methods {
         Hold                  ROOT     no   FORWARD
         Holds                 ROOT     no   FORWARD
         Clock                 USER     no   FORWARD
-        Standby               ROOT     no   FORWARD
+      kvorum.Standby
+        Get                   ROOT     no   FORWARD
+        Update                ROOT     no   CLEAR
       kvorum.Tenancy
         Accounts              ROOT     no   FORWARD
         SetTenant             ROOT     no   CLEAR

@@ -1,8 +1,10 @@
 package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -40,10 +42,7 @@ public final class Admission {
   /// command is applied.
   public void propose(Command command, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
     // A store never becomes a standby, so one that is open here is open when this is applied.
-    if (isStandby()
-        && !(command instanceof Command.AlarmRequest)
-        && !(credentials.caller() instanceof ClientIdentity.Known(Identity caller)
-            && caller.isCluster())) {
+    if (standby.getAsBoolean() && !leavesCopyAlone(command, credentials)) {
       call.fail(ApiError.STANDBY);
       return;
     }
@@ -72,14 +71,29 @@ public final class Admission {
   private void submit(Command command, UnaryCall<?> call) {
     long id = ids.next();
     byte[] encoded = CommandCodec.encode(id, command);
-    if (encoded.length > maxRequestBytes) {
+    if (requestBytes(command, encoded) > maxRequestBytes) {
       call.fail(ApiError.REQUEST_TOO_LARGE);
     } else {
       backend.submit(Request.Proposal.of(id, encoded, call));
     }
   }
 
-  public boolean isStandby() {
-    return standby.getAsBoolean();
+  /// A standby takes many of the source's requests in one. It rejects a value that its own clients
+  /// could not write after the cut-over.
+  private static int requestBytes(Command command, byte[] encoded) {
+    return command instanceof Command.OnBehalf(_, StandbyCommand copy)
+        ? copy.changes().stream()
+            .mapToInt(kv -> kv.key().length() + kv.value().length())
+            .max()
+            .orElse(0)
+        : encoded.length;
+  }
+
+  private static boolean leavesCopyAlone(Command command, ClientIdentity.Credentials credentials) {
+    return command instanceof Command.AlarmRequest
+        || command instanceof ArchiveCommand
+        || (command instanceof Command.Compact
+            && credentials.caller() instanceof ClientIdentity.Known(Identity caller)
+            && caller.isCluster());
   }
 }

@@ -285,10 +285,8 @@ public final class KvService implements BindableService {
     }
   }
 
-  /// A standby must repeat any revision of its source, such as the end of a lease with many keys.
   private void propose(Command command, UnaryCall<?> call) {
-    Optional<Outcome.Failure> refusal =
-        CommandCheck.refusal(command, admission.isStandby() ? Integer.MAX_VALUE : maxTxnOperations);
+    Optional<Outcome.Failure> refusal = CommandCheck.refusal(command, maxTxnOperations);
     if (refusal.isPresent()) {
       call.fail(ApiErrors.of(refusal.get()));
       return;

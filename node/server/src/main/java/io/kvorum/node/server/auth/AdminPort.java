@@ -12,6 +12,8 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
+import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.logging.RefusalLog;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.tls.TlsReloader;
@@ -20,7 +22,6 @@ import java.security.MessageDigest;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -28,8 +29,8 @@ import javax.net.ssl.SSLSession;
 /// restore, can lock out whoever runs the cluster.
 ///
 /// A peer's certificate may do everything, as it could on the peer port. The backup password may do
-/// what a backup or an import needs. Nothing else is admitted, even while authentication is
-/// disabled.
+/// what a backup needs, and the import password may fill a standby. Nothing else is admitted, even
+/// while authentication is disabled.
 public final class AdminPort implements ServerInterceptor {
   static final Context.Key<Boolean> ADMITTED = Context.keyWithDefault("admitted", false);
 
@@ -42,37 +43,26 @@ public final class AdminPort implements ServerInterceptor {
           "etcdserverpb.Maintenance/Snapshot",
           "kvorum.Archive/Changes",
           "kvorum.Archive/Hold",
-          "kvorum.Archive/Holds",
-          "kvorum.Archive/Standby",
-          "etcdserverpb.Lease/LeaseKeepAlive");
-
-  /// What the follower of an import needs too. It is admitted only while the store is a standby.
-  private static final Pattern FOR_IMPORTS =
-      Pattern.compile("etcdserverpb\\.(KV/Txn|Watch/.*|Lease/.*|Auth/(?!Authenticate).*)");
+          "kvorum.Archive/Holds");
 
   private final BooleanSupplier standby;
+  private final Supplier<String> backupPassword;
+  private final Supplier<String> importPassword;
 
-  private final Supplier<String> password;
-
-  /// @param passwordFile empty if there is no password
-  public AdminPort(String passwordFile, BooleanSupplier standby) {
+  public AdminPort(AuthSettings settings, BooleanSupplier standby) {
     this.standby = standby;
-    password = TlsReloader.ofText(passwordFile);
-  }
-
-  /// Whether the current call has come through this port.
-  static boolean isCurrent() {
-    return ADMITTED.get();
+    backupPassword = TlsReloader.ofText(settings.backupPasswordFile());
+    importPassword = TlsReloader.ofText(settings.importPasswordFile());
   }
 
   @Override
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     String method = call.getMethodDescriptor().getFullMethodName();
+    String token = AuthInterceptor.token(headers);
     if (hasCertificate(call)
-        || ((FOR_BACKUPS.contains(method)
-                || (standby.getAsBoolean() && FOR_IMPORTS.matcher(method).matches()))
-            && isPassword(AuthInterceptor.token(headers)))) {
+        || (FOR_BACKUPS.contains(method) && matches(token, backupPassword))
+        || (matches(token, importPassword) && isForImports(method))) {
       return Contexts.interceptCall(
           Context.current().withValue(ADMITTED, true), call, headers, next);
     }
@@ -83,20 +73,26 @@ public final class AdminPort implements ServerInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
+  private boolean isForImports(String method) {
+    return method.startsWith(StandbyGrpc.SERVICE_NAME + "/")
+        || method.equals("etcdserverpb.Cluster/MemberList")
+        || (method.equals("etcdserverpb.KV/Range") && standby.getAsBoolean());
+  }
+
   /// The password is its own token, so that it works with every member.
   @SuppressWarnings("unchecked") // The method is Authenticate.
   private <Q, S> void logIn(Q request, StreamObserver<S> client) {
     String given = ((AuthenticateRequest) request).getPassword();
-    if (isPassword(given)) {
+    if (matches(given, backupPassword) || matches(given, importPassword)) {
       client.onNext((S) AuthenticateResponse.newBuilder().setToken(given).build());
       client.onCompleted();
     } else {
-      RefusalLog.LOGINS.record(null, "invalid backup password");
+      RefusalLog.LOGINS.record(null, "invalid password of the admin port");
       client.onError(ApiError.AUTH_FAILED.exception());
     }
   }
 
-  private boolean isPassword(String given) {
+  private static boolean matches(String given, Supplier<String> password) {
     return !given.isEmpty()
         && MessageDigest.isEqual(
             given.getBytes(StandardCharsets.UTF_8),

@@ -110,9 +110,6 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         change(client, header -> AuthUserAddResponse.newBuilder().setHeader(header).build());
     if (request.getOptions().getNoPassword()) {
       admission.propose(new AuthCommand.UserAdd(request.getName(), "", true), call);
-    } else if (AdminPort.isCurrent() && !request.getHashedPassword().isEmpty()) {
-      admission.propose(
-          new AuthCommand.UserAdd(request.getName(), request.getHashedPassword(), false), call);
     } else {
       hashed(
           request.getPassword(),
@@ -129,15 +126,10 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         change(
             client,
             header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
-    if (AdminPort.isCurrent() && !request.getHashedPassword().isEmpty()) {
-      admission.propose(
-          new AuthCommand.ChangePassword(request.getName(), request.getHashedPassword()), call);
-    } else {
-      hashed(
-          request.getPassword(),
-          call,
-          hash -> new AuthCommand.ChangePassword(request.getName(), hash));
-    }
+    hashed(
+        request.getPassword(),
+        call,
+        hash -> new AuthCommand.ChangePassword(request.getName(), hash));
   }
 
   /// Proposes a command with a password's hash. Unauthorized callers are rejected before the

@@ -1,14 +1,11 @@
 package io.kvorum.node.server.backup;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
@@ -22,8 +19,6 @@ import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
 import io.kvorum.node.proto.archive.HoldsResponse;
-import io.kvorum.node.proto.archive.StandbyRequest;
-import io.kvorum.node.proto.archive.StandbyState;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
@@ -141,44 +136,6 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
     }
     client.onNext(response.build());
     client.onCompleted();
-  }
-
-  @Override
-  public void standby(StandbyRequest request, StreamObserver<StandbyState> client) {
-    if (!request.hasNext()) {
-      try (ReadView view = backend.retainView()) {
-        client.onNext(state(view.archive().standby(), view.revision()));
-      }
-      client.onCompleted();
-      return;
-    }
-    StandbyState next = request.getNext();
-    admission.propose(
-        new ArchiveCommand.SetStandby(
-            new Standby(
-                next.getVersion() + 1,
-                next.getPhase() != StandbyState.Phase.OPEN,
-                Bytes.wrap(next.toByteArray()))),
-        new UnaryCall<>(backend, client) {
-          @Override
-          protected void succeeded(Answer answer) {
-            var set = (Outcome.StandbySet) ((Answer.Applied) answer).outcome();
-            respond(state(set.standby(), set.revision()));
-          }
-        });
-  }
-
-  private static StandbyState state(Standby standby, long revision) {
-    try {
-      StandbyState.Builder state = StandbyState.parseFrom(standby.note().array()).toBuilder();
-      return state
-          .setVersion(standby.version())
-          .setRevision(revision)
-          .setPhase(standby.closed() ? state.getPhase() : StandbyState.Phase.OPEN)
-          .build();
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the member has written this record itself", e);
-    }
   }
 
   private static void refuse(StreamObserver<?> client, String reason) {

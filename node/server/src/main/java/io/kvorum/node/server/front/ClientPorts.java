@@ -2,6 +2,7 @@ package io.kvorum.node.server.front;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.Url;
@@ -142,7 +143,7 @@ public final class ClientPorts implements ClientFront {
                 config.http().v2() ? v2 : null,
                 isRoot));
     for (Listener listener : Listener.of(config.listen().adminUrls())) {
-      var admin = new AdminPort(config.auth().backupPasswordFile(), status::isStandby);
+      var admin = new AdminPort(config.auth(), status::isStandby);
       ports.listenApart(
           listener,
           new Ports.Content(
@@ -152,8 +153,15 @@ public final class ClientPorts implements ClientFront {
               null),
           Objects.requireNonNull(adminTls));
     }
+    // Without authentication, any client could change or open a standby.
+    List<ServerServiceDefinition> offered =
+        services.stream()
+            .filter(service ->
+                config.listen().adminUrls().isEmpty()
+                    || !service.getServiceDescriptor().getName().equals(StandbyGrpc.SERVICE_NAME))
+            .toList();
     boolean apart = !config.listen().clientHttpUrls().isEmpty();
-    listen(config.listen().clientUrls(), new Ports.Content(services, apart ? null : pages));
+    listen(config.listen().clientUrls(), new Ports.Content(offered, apart ? null : pages));
     listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages));
     Stream.of(config.listen().clientUrls(), config.listen().clientHttpUrls())
         .flatMap(List::stream)

@@ -49,6 +49,10 @@ public final class LeaseRequests {
   /// Renews a lease for a client of this member. Returns the new TTL in seconds, or 0 if the lease
   /// does not exist.
   CompletableFuture<Long> renew(long id) {
+    // The source does not learn of it, and would give the client's lock to another.
+    if (lessor.isStandby()) {
+      return CompletableFuture.failedFuture(new CallFailedException(ApiError.STANDBY));
+    }
     return onLeader(() -> renewAsLeader(id), leader -> leaderCalls.renew(leader, id));
   }
 

@@ -312,7 +312,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   @Override
   public boolean isStandby() {
     try (ReadView view = retainView()) {
-      return view.archive().standby().closed();
+      return view.standby().closed();
     }
   }
 }

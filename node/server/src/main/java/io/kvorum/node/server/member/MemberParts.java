@@ -64,6 +64,7 @@ import io.kvorum.node.server.stage.LogStage;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.standby.StandbyService;
 import io.kvorum.node.server.v2.V2Api;
 import io.kvorum.node.server.watch.WatchHub;
 import io.kvorum.node.server.watch.WatchService;
@@ -420,6 +421,7 @@ final class MemberParts {
                             () -> stateHolder.current().store().defragment(), backend.counters())),
                     new StatusTrailers(Version.product(), backend)),
             new ArchiveService(backend, admission),
+            new StandbyService(backend, admission),
             new TenancyService(backend, admission),
             authentication.service(admission),
             new HealthStatusManager().getHealthService());

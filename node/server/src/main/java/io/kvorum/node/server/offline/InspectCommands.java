@@ -132,7 +132,7 @@ final class InspectCommands {
         .maybeMember(new MemberId(directory.identity().memberId()))
         .filter(MemberRecord::started)
         .ifPresent(self -> result.addProperty("name", self.attributes().name()));
-    if (view.archive().standby().closed()) {
+    if (view.standby().closed()) {
       result.addProperty("standby", true);
     }
     if (directory.isRemoved()) {

@@ -11,8 +11,8 @@ import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Standby;
-import io.kvorum.node.core.kv.store.ArchiveRows;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
@@ -153,7 +153,7 @@ final class Restore {
     filling.finish(leases, bumped, compactRevision);
     if (options.standby()) {
       KvStore.Batch batch = store.newBatch();
-      ArchiveRows.putStandby(batch, Standby.NEW);
+      StandbyRows.write(batch, Standby.NEW);
       store.write(batch);
     }
     return result;
@@ -178,7 +178,7 @@ final class Restore {
     var leases = new ArrayList<Lease>(saved.size());
     saved.forEach(lease -> leases.add(withGrace(lease)));
     long[] known = saved.stream().mapToLong(Lease::id).sorted().toArray();
-    long seconds = Math.max(options.leaseGraceSeconds(), BackupContents.UNKNOWN_LEASE_SECONDS);
+    long seconds = Math.max(options.leaseGraceSeconds(), Lease.UNKNOWN_TTL_SECONDS);
     for (long id : attached) {
       if (Arrays.binarySearch(known, id) < 0) {
         leases.add(new Lease(id, seconds, 0));

@@ -33,7 +33,8 @@ final class RestoreCommand {
       new Option(
           "bump-from", "0", "With --bump-revision: count from this revision if it is higher.");
   private static final Option STANDBY =
-      new Option("standby", "false", "Take writes only from `ctl standby`, until its cut-over.");
+      new Option(
+          "standby", "false", "Take writes only from `ctl migrate follow`, until its cut-over.");
   private static final Option MARK_COMPACTED =
       new Option("mark-compacted", "false", "With --bump-revision: compact all older revisions.");
   private static final Option LEASE_GRACE =

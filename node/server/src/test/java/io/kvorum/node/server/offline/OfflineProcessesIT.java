@@ -88,7 +88,7 @@ final class OfflineProcessesIT {
     }
   }
 
-  private static Program.Launch node(String... words) {
+  static Program.Launch node(String... words) {
     return Program.java(
             "-XX:TieredStopAtLevel=1",
             "--enable-native-access=ALL-UNNAMED",

@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.apply;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.ArchiveRows;
@@ -27,7 +26,6 @@ final class ArchiveChanges {
   private @Nullable List<Hold> holds;
 
   private @Nullable TimeNote newest;
-  private @Nullable Standby standby;
 
   ArchiveChanges(Workspace workspace) {
     this.workspace = workspace;
@@ -36,7 +34,6 @@ final class ArchiveChanges {
   Outcome apply(ArchiveCommand command, AppliedState state) {
     return switch (command) {
       case ArchiveCommand.NoteTime(TimeNote note) -> note(note, state);
-      case ArchiveCommand.SetStandby(Standby next) -> replace(next, state);
       case ArchiveCommand.PlaceHold(Hold hold) -> place(hold, state);
       case ArchiveCommand.ReleaseHold(String archive, long upTo) ->
           replaceHolds(
@@ -105,15 +102,5 @@ final class ArchiveChanges {
     holds = next.sorted(Comparator.comparing(Hold::archive)).toList();
     ArchiveRows.putHolds(workspace.batch(), holds);
     return new Outcome.HoldsChanged(state.revision());
-  }
-
-  private Outcome replace(Standby next, AppliedState state) {
-    Standby now = standby != null ? standby : ArchiveRows.standby(workspace.stored());
-    if (now.closed() && next.version() == now.version() + 1) {
-      now = next;
-      standby = next;
-      ArchiveRows.putStandby(workspace.batch(), next);
-    }
-    return new Outcome.StandbySet(state.revision(), now);
   }
 }

@@ -18,6 +18,7 @@ import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.store.AppliedState;
@@ -109,6 +110,8 @@ final class CommandApplier implements Access.Leases {
     Command command = decoded instanceof Command.OnBehalf(_, Command inner) ? inner : decoded;
     if (command instanceof V2Command v2) {
       change(v2, entry);
+    } else if (command instanceof StandbyCommand standby) {
+      update(standby, entry, unfinished.sub());
     } else if (command instanceof Command.DeleteRange delete) {
       write.delete(delete);
     } else if (command instanceof Command.Txn txn) {
@@ -119,7 +122,10 @@ final class CommandApplier implements Access.Leases {
       throw Invariant.unreachable("no such command is written in parts: " + command);
     }
     workspace.endEntry();
-    state = state.atRevision(write.revision()).applied(entry.index(), entry.term());
+    state =
+        state
+            .atRevision(Math.max(state.revision(), write.revision()))
+            .applied(entry.index(), entry.term());
   }
 
   private Outcome apply(Committed entry) {
@@ -178,6 +184,10 @@ final class CommandApplier implements Access.Leases {
       case Command.FeatureLevel(int level) -> raiseFeatureLevel(level);
       case Command.ChangeRecords(List<RecordChange> changes) -> change(changes);
       case ArchiveCommand change -> archive.apply(change, state);
+      case StandbyCommand standby -> {
+        workspace.commit(state);
+        yield update(standby, entry, 0);
+      }
       case AuthCommand auth -> changeAccounts(auth, entry.index());
       case V2Command v2 -> change(v2, entry);
       case Command.OnBehalf _ -> throw Invariant.unreachable("the identity was taken off");
@@ -211,6 +221,14 @@ final class CommandApplier implements Access.Leases {
   public boolean allAttached(long lease, Predicate<Bytes> predicate) {
     workspace.commitAttachments(state);
     return workspace.allAttached(lease, predicate);
+  }
+
+  private Outcome update(StandbyCommand command, Committed.CommandEntry entry, int written) {
+    var write = new StandbyWrite(workspace, state, accounts, entry);
+    Outcome outcome = write.run(command, written);
+    state = write.state();
+    accounts = write.accounts();
+    return outcome;
   }
 
   private Outcome changeAccounts(AuthCommand command, long index) {
@@ -257,6 +275,7 @@ final class CommandApplier implements Access.Leases {
               ArchiveCommand _,
               AuthCommand _ ->
               false;
+          case StandbyCommand standby -> !standby.changes().isEmpty();
           case V2Command _ -> true;
         };
     if (changesKeys && isRaised(Alarm.Type.CORRUPT)) {

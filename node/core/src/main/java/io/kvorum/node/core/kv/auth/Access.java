@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.V2Command;
 import java.util.HashSet;
@@ -190,7 +191,7 @@ public final class Access {
           Command.ChangeRecords _ ->
           null;
       case AuthCommand.Authenticate _ -> null;
-      case ArchiveCommand _, AuthCommand _, V2Command _ -> root();
+      case ArchiveCommand _, StandbyCommand _, AuthCommand _, V2Command _ -> root();
       case Command.OnBehalf(_, Command inner) -> command(inner, leases);
     };
   }

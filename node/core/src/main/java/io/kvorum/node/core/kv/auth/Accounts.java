@@ -3,6 +3,7 @@ package io.kvorum.node.core.kv.auth;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
+import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.Tenant;
@@ -12,6 +13,7 @@ import io.kvorum.node.core.kv.store.Rows;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -233,6 +235,39 @@ public final class Accounts {
       batch.put(Space.META, POLICY_ROW, encode(policy));
       return new Accounts(policy, users, roles);
     }
+  }
+
+  /// Replaces all users and roles with those that the commands add. A user whose password stays
+  /// keeps its tokens. The commands are not checked: they describe what another store holds.
+  public Accounts replace(
+      KvStore.Batch batch, boolean enabled, long revision, List<AuthCommand> commands) {
+    var next = new Policy(enabled, Math.max(revision, revision()), policy.disabledAt());
+    var rolesOf = new HashMap<String, List<String>>();
+    var permissionsOf = new HashMap<String, List<Permission>>();
+    for (AuthCommand command : commands) {
+      if (command instanceof AuthCommand.GrantRole(String user, String role)) {
+        rolesOf.computeIfAbsent(user, _ -> new ArrayList<>()).add(role);
+      } else if (command instanceof AuthCommand.GrantPermission(String role, Permission granted)) {
+        permissionsOf.computeIfAbsent(role, _ -> new ArrayList<>()).add(granted);
+      }
+    }
+    var edit = new Edit(this, batch);
+    users.values().forEach(user -> edit.removeUser(user.name()));
+    roles.values().forEach(role -> edit.removeRole(role.name()));
+    for (AuthCommand command : commands) {
+      if (command instanceof AuthCommand.UserAdd(String name, String hash, boolean passwordless)) {
+        long changedAt =
+            user(name)
+                .filter(old -> old.passwordHash().equals(hash))
+                .map(User::changedAt)
+                .orElse(next.revision());
+        edit.put(
+            new User(name, hash, passwordless, rolesOf.getOrDefault(name, List.of()), changedAt));
+      } else if (command instanceof AuthCommand.RoleAdd(String name)) {
+        edit.put(new AuthRole(name, permissionsOf.getOrDefault(name, List.of())));
+      }
+    }
+    return edit.with(next);
   }
 
   /// Writes another store's accounts and auth revision into a store that has none.

@@ -10,7 +10,7 @@ import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
-import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.model.V2Command;
 import java.util.List;
@@ -87,7 +87,7 @@ public final class CommandCodec {
     PLACE_HOLD,
     RELEASE_HOLD,
     SET_TENANT,
-    SET_STANDBY
+    UPDATE_STANDBY
   }
 
   private static final Kind[] KINDS = Kind.values();
@@ -160,12 +160,8 @@ public final class CommandCodec {
           writer.constant(Kind.PLACE_HOLD).text(archive).i64(firstRevision).i64(maxBytes);
       case ArchiveCommand.ReleaseHold(String archive, long upToRevision) ->
           writer.constant(Kind.RELEASE_HOLD).text(archive).i64(upToRevision);
-      case ArchiveCommand.SetStandby(Standby next) ->
-          writer
-              .constant(Kind.SET_STANDBY)
-              .i64(next.version())
-              .u8(next.closed() ? 1 : 0)
-              .bytes(next.note());
+      case StandbyCommand standby ->
+          StandbyCodec.write(writer.constant(Kind.UPDATE_STANDBY), standby);
       case AuthCommand auth -> AuthCommandCodec.write(writer, auth);
       case V2Command v2 -> V2CommandCodec.write(writer, v2);
     }
@@ -237,9 +233,7 @@ public final class CommandCodec {
       case PLACE_HOLD ->
           new ArchiveCommand.PlaceHold(new Hold(reader.text(), reader.i64(), reader.i64()));
       case RELEASE_HOLD -> new ArchiveCommand.ReleaseHold(reader.text(), reader.i64());
-      case SET_STANDBY ->
-          new ArchiveCommand.SetStandby(
-              new Standby(reader.i64(), reader.u8() == 1, reader.bytes()));
+      case UPDATE_STANDBY -> StandbyCodec.read(reader);
       case ON_BEHALF -> onBehalf(reader);
       case AUTH_ENABLE,
           AUTH_DISABLE,

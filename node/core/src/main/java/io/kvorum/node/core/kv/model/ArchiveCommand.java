@@ -1,6 +1,6 @@
 package io.kvorum.node.core.kv.model;
 
-/// A command that serves incremental backups or an import. None of them changes what clients read.
+/// A command that serves incremental backups. None of them changes what clients read.
 public sealed interface ArchiveCommand extends Command {
   /// Adds a note to the revision clock. The proposer has read the revision before the time.
   record NoteTime(TimeNote note) implements ArchiveCommand {}
@@ -10,7 +10,4 @@ public sealed interface ArchiveCommand extends Command {
 
   /// Ends an archive's hold, unless it has moved beyond `upToRevision` meanwhile.
   record ReleaseHold(String archive, long upToRevision) implements ArchiveCommand {}
-
-  /// Replaces the record of a closed store, if `next` has the version after its own.
-  record SetStandby(Standby next) implements ArchiveCommand {}
 }

@@ -20,6 +20,7 @@ public sealed interface Command
         Command.OnBehalf,
         ArchiveCommand,
         AuthCommand,
+        StandbyCommand,
         V2Command {
 
   /// Writes one key. `ignoreValue` and `ignoreLease` keep the current value or lease, so the key

@@ -35,6 +35,7 @@ public final class CommandCheck {
           Command.FeatureLevel _,
           Command.ChangeRecords _,
           ArchiveCommand _,
+          StandbyCommand _,
           AuthCommand _,
           V2Command _ ->
           Optional.empty();

@@ -9,6 +9,10 @@ public record Lease(long id, long ttlSeconds, long remainingSeconds, Bytes tenan
   /// The longest time to live that may be granted, as in etcd.
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
+  /// The TTL of a lease that keys name, but that a backup or a standby lacks. The keys must still
+  /// expire, and their holder needs time to return.
+  public static final long UNKNOWN_TTL_SECONDS = 60;
+
   public Lease(long id, long ttlSeconds, long remainingSeconds) {
     this(id, ttlSeconds, remainingSeconds, Bytes.EMPTY);
   }

@@ -74,8 +74,18 @@ public sealed interface Outcome {
   /// A hold was placed, moved or released.
   record HoldsChanged(long revision) implements Success {}
 
-  /// The record after an attempt to replace it.
-  record StandbySet(long revision, Standby standby) implements Success {}
+  /// The end of a [StandbyCommand].
+  ///
+  /// @param leases those that it has set, as in [StandbyCommand.SetLeases]
+  record StandbyUpdated(long revision, Result result, Standby.Mode mode, List<Lease> leases)
+      implements Success {
+    /// After a mismatch the store has the revisions before the one that does not fit.
+    public enum Result {
+      APPLIED,
+      CONFLICT,
+      MISMATCH
+    }
+  }
 
   /// Users or roles were changed, or were already as requested.
   record AccountsChanged(long revision) implements Success {}

@@ -17,6 +17,11 @@ public final class Quota {
     return switch (command) {
       case Command.Put put -> put(put);
       case Command.Txn txn -> txn(txn);
+      case StandbyCommand standby ->
+          standby.changes().stream()
+              .filter(change -> change.version() != 0)
+              .mapToLong(change -> put(Command.Put.of(change.key(), change.value())))
+              .sum();
       case Command.LeaseGrant _ -> LEASE_COST;
       case Command.DeleteRange _,
           Command.Compact _,

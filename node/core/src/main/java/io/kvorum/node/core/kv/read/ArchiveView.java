@@ -2,7 +2,6 @@ package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.ArchiveRows;
@@ -44,10 +43,6 @@ public final class ArchiveView {
   /// The replicated holds, sorted by archive.
   public List<Hold> holds() {
     return ArchiveRows.holds(reader);
-  }
-
-  public Standby standby() {
-    return ArchiveRows.standby(reader);
   }
 
   /// The holds that this member has not broken.

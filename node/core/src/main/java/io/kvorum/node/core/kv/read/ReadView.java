@@ -16,6 +16,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.store.AppliedState;
@@ -24,6 +25,7 @@ import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.kv.store.Tally;
 import io.kvorum.node.core.kv.store.TenantUsage;
 import io.kvorum.node.core.kv.v2.V2Store;
@@ -348,6 +350,15 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   /// The users and roles, and whether auth is enabled.
   public Accounts accounts() {
     return facts.accounts();
+  }
+
+  public Standby standby() {
+    return StandbyRows.read(snapshot);
+  }
+
+  /// See [Standby.Mode#DRAINING].
+  public List<Lease> pinnedLeases() {
+    return StandbyRows.pinned(snapshot);
   }
 
   public TenantUsage usage(Tenant tenant) {

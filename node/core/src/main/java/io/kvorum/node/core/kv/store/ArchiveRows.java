@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.store;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Hold;
-import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
@@ -16,12 +15,10 @@ import java.util.Optional;
 /// |---|---|---|
 /// | `L` | | the list of holds |
 /// | `N` | | revision and time of the newest note; compaction leaves it |
-/// | `S` | | the record of an import |
 /// | `T` | revision (8) | the time of a note |
 public final class ArchiveRows {
   private static final byte[] HOLDS = Rows.meta('L', Rows.NOTHING);
   private static final byte[] NEWEST_NOTE = Rows.meta('N', Rows.NOTHING);
-  private static final byte[] STANDBY = Rows.meta('S', Rows.NOTHING);
   private static final int INITIAL_BYTES = 32;
 
   private ArchiveRows() {}
@@ -45,24 +42,6 @@ public final class ArchiveRows {
       row.text(hold.archive()).i64(hold.firstRevision()).i64(hold.maxBytes());
     }
     batch.put(Space.META, HOLDS, row.toArray());
-  }
-
-  public static Standby standby(KvStore.Reader reader) {
-    return Optional.ofNullable(reader.get(Space.META, STANDBY))
-        .map(ByteReader::new)
-        .map(fields -> new Standby(fields.i64(), fields.u8() == 1, fields.bytes()))
-        .orElse(Standby.NONE);
-  }
-
-  public static void putStandby(KvStore.Batch batch, Standby standby) {
-    batch.put(
-        Space.META,
-        STANDBY,
-        new ByteWriter(INITIAL_BYTES)
-            .i64(standby.version())
-            .u8(standby.closed() ? 1 : 0)
-            .bytes(standby.note())
-            .toArray());
   }
 
   public static Optional<TimeNote> newestNote(KvStore.Reader reader) {
@@ -92,7 +71,7 @@ public final class ArchiveRows {
     return new TimeNote(new ByteReader(notes.key(), 1).i64(), new ByteReader(notes.value()).i64());
   }
 
-  private static byte[] number(long number) {
+  static byte[] number(long number) {
     return new ByteWriter(Long.BYTES).i64(number).toArray();
   }
 }

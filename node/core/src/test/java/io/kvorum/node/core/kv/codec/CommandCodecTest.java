@@ -12,10 +12,13 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.model.V2Command;
@@ -30,6 +33,11 @@ import org.junit.jupiter.api.Test;
 
 /// The bytes of commands stay what they are: logs of every age must be read.
 final class CommandCodecTest {
+  private static final StandbyCommand.Part PART =
+      new StandbyCommand.Part(
+          1,
+          List.of(new KeyValue(Bytes.utf8("k"), 2, 3, 4, 5, Bytes.utf8("v"))),
+          List.of(new AuthCommand.RoleAdd("r")));
 
   private static final List<Command> ALL =
       List.of(
@@ -89,7 +97,11 @@ final class CommandCodecTest {
           new ArchiveCommand.NoteTime(new TimeNote(300, 1_000)),
           new ArchiveCommand.PlaceHold(new Hold("a", 300, 4_096)),
           new ArchiveCommand.ReleaseHold("a", 300),
-          new ArchiveCommand.SetStandby(new Standby(3, true, Bytes.EMPTY)),
+          new StandbyCommand(3, new StandbyCommand.Replace(Standby.Mode.DRAINING, Bytes.utf8("n"))),
+          new StandbyCommand(3, new StandbyCommand.Stage(PART)),
+          new StandbyCommand(3, new StandbyCommand.Append(PART)),
+          new StandbyCommand(3, new StandbyCommand.SetAccounts(true, 4, PART)),
+          new StandbyCommand(3, new StandbyCommand.SetLeases(List.of(new Lease(7, 60, 0)))),
           new AuthCommand.SetTenant("r", new Tenant(Bytes.utf8("p"), 300)),
           new Command.OnBehalf(new Identity("u", 3, true), new Command.Compact(300)));
 

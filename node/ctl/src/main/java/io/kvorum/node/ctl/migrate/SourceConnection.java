@@ -1,0 +1,317 @@
+package io.kvorum.node.ctl.migrate;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.backup.etcd.BackupContents;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.client.CallFailure;
+import io.kvorum.node.client.EndpointClient;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.Login;
+import io.kvorum.node.ctl.client.KeySpan;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.snapshot.SnapshotDownload;
+import io.kvorum.node.proto.etcd.AlarmRequest;
+import io.kvorum.node.proto.etcd.AlarmType;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthRoleGetRequest;
+import io.kvorum.node.proto.etcd.AuthRoleListRequest;
+import io.kvorum.node.proto.etcd.AuthStatusRequest;
+import io.kvorum.node.proto.etcd.AuthStatusResponse;
+import io.kvorum.node.proto.etcd.AuthUserGetRequest;
+import io.kvorum.node.proto.etcd.AuthUserListRequest;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
+import io.kvorum.node.proto.etcd.LeaseStatus;
+import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
+import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
+import io.kvorum.node.proto.etcd.Member;
+import io.kvorum.node.proto.etcd.MemberListRequest;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.proto.etcd.StatusRequest;
+import io.kvorum.node.proto.etcd.StatusResponse;
+import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.standby.StoreFailure;
+import io.kvorum.node.standby.StoreFailure.Kind;
+import io.kvorum.node.standby.StoreFailure.Side;
+import io.kvorum.node.standby.Stores;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// One member of the source. gRPC reconnects by itself, but the watch ends with its connection. So
+/// an answer counts only if the watch still runs afterwards.
+final class SourceConnection implements Stores.Source {
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
+
+  private final EndpointClient client;
+  private final Supplier<Duration> timeout;
+  private final Path work;
+  private StatusResponse status = StatusResponse.getDefaultInstance();
+  private volatile @Nullable WatchSpool spool;
+
+  SourceConnection(EndpointClient client, Supplier<Duration> timeout, Path work) {
+    this.client = client;
+    this.timeout = timeout;
+    this.work = work;
+  }
+
+  /// Checks that the member has a leader, and returns the voters.
+  List<Member> open() throws StoreFailure {
+    var _ = header();
+    status = call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    return call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
+        .getMembersList()
+        .stream()
+        .filter(member -> !member.getIsLearner())
+        .toList();
+  }
+
+  /// The member's status when it was opened.
+  StatusResponse status() {
+    return status;
+  }
+
+  private ResponseHeader header() throws StoreFailure {
+    return range(RangeRequest.newBuilder().setKey(KeySpan.ZERO).setCountOnly(true).build())
+        .getHeader();
+  }
+
+  private <Q, R extends Message> R call(MethodDescriptor<Q, R> method, Q request)
+      throws StoreFailure {
+    try {
+      return checked(client.call(method, request, timeout.get()));
+    } catch (CallFailure e) {
+      throw failure(e);
+    }
+  }
+
+  private <R extends Message> R checked(R response) throws StoreFailure {
+    requireWatch();
+    var header =
+        (ResponseHeader)
+            response.getField(response.getDescriptorForType().findFieldByName("header"));
+    if (status.hasHeader()
+        && header.getClusterId() != 0
+        && header.getClusterId() != status.getHeader().getClusterId()) {
+      throw new StoreFailure(Side.SOURCE, Kind.UNAVAILABLE, "another cluster has answered");
+    }
+    return response;
+  }
+
+  private void requireWatch() throws StoreFailure {
+    WatchSpool watch = spool;
+    Status end = watch == null ? null : watch.end();
+    if (end != null) {
+      StoreFailure failure = failure(client.failure(end));
+      // The caller would take another kind for the answer to its own request.
+      throw failure.kind() == Kind.REJECTED
+          ? failure
+          : new StoreFailure(Side.SOURCE, Kind.UNAVAILABLE, String.valueOf(failure.getMessage()));
+    }
+  }
+
+  private static StoreFailure failure(CallFailure failure) {
+    return RemoteStores.failure(Side.SOURCE, failure);
+  }
+
+  @Override
+  public RangeResponse range(RangeRequest request) throws StoreFailure {
+    return call(KVGrpc.getRangeMethod(), request);
+  }
+
+  @Override
+  public SourceFacts facts() throws StoreFailure {
+    SourceFacts.Builder facts = SourceFacts.newBuilder().setVersion(status.getVersion());
+    call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
+        .getAlarmsList()
+        .forEach(alarm -> facts.addAlarms(alarm.getMemberID()));
+    ResponseHeader header = header();
+    return facts.setClusterId(header.getClusterId()).setRevision(header.getRevision()).build();
+  }
+
+  /// CORRUPT passes through the log, so every member rejects every later write, also on open
+  /// connections and after a restart. NOSPACE would let deletions pass.
+  static AlarmRequest fence(long id, boolean raised) {
+    return AlarmRequest.newBuilder()
+        .setAction(raised ? AlarmRequest.AlarmAction.ACTIVATE : AlarmRequest.AlarmAction.DEACTIVATE)
+        .setAlarm(AlarmType.CORRUPT)
+        .setMemberID(id)
+        .build();
+  }
+
+  @Override
+  public void setFence(long id, boolean raised) throws StoreFailure {
+    var _ = call(MaintenanceGrpc.getAlarmMethod(), fence(id, raised));
+  }
+
+  @Override
+  public void watch(long revision) throws StoreFailure {
+    requireWatch();
+    Optional.ofNullable(spool).ifPresent(WatchSpool::close);
+    try {
+      var next = new WatchSpool(work.resolve("changes-" + UUID.randomUUID()));
+      next.start(client.stream(), revision);
+      spool = next;
+    } catch (IOException e) {
+      throw local(e);
+    }
+  }
+
+  private StoreFailure local(Throwable cause) {
+    return new StoreFailure(
+        Side.SOURCE, Kind.UNAVAILABLE, "cannot copy its data to %s: %s".formatted(work, cause));
+  }
+
+  @Override
+  public Optional<WatchResponse> events() throws StoreFailure {
+    try {
+      requireWatch();
+      Optional<WatchResponse> response = Objects.requireNonNull(spool).poll();
+      return response.isEmpty() ? response : Optional.of(checked(response.get()));
+    } catch (IOException e) {
+      throw local(e);
+    }
+  }
+
+  @Override
+  public List<Long> leases() throws StoreFailure {
+    return call(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
+        .getLeasesList()
+        .stream()
+        .map(LeaseStatus::getID)
+        .toList();
+  }
+
+  @Override
+  public LeaseTimeToLiveResponse lease(long id) throws StoreFailure {
+    return call(
+        LeaseGrpc.getLeaseTimeToLiveMethod(),
+        LeaseTimeToLiveRequest.newBuilder().setID(id).build());
+  }
+
+  @Override
+  public Stores.AuthVersion authVersion() throws StoreFailure {
+    try {
+      AuthStatusResponse auth =
+          checked(
+              client.call(
+                  AuthGrpc.getAuthStatusMethod(),
+                  AuthStatusRequest.getDefaultInstance(),
+                  timeout.get()));
+      return new Stores.AuthVersion(auth.getEnabled(), auth.getAuthRevision(), true);
+    } catch (CallFailure e) {
+      if (e.type() != ErrorType.UNIMPLEMENTED) {
+        throw failure(e);
+      }
+    }
+    var listed = new ArrayList<List<Object>>();
+    for (String user :
+        call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
+            .getUsersList()) {
+      listed.add(
+          List.of(
+              user,
+              call(
+                      AuthGrpc.getUserGetMethod(),
+                      AuthUserGetRequest.newBuilder().setName(user).build())
+                  .getRolesList()));
+    }
+    for (String role :
+        call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
+            .getRolesList()) {
+      listed.add(
+          List.of(
+              role,
+              call(
+                      AuthGrpc.getRoleGetMethod(),
+                      AuthRoleGetRequest.newBuilder().setRole(role).build())
+                  .getPermList()));
+    }
+    long hash =
+        ByteBuffer.wrap(
+                BackupFile.sha256()
+                    .digest(ByteString.copyFromUtf8(listed.toString()).toByteArray()))
+            .getLong();
+    return new Stores.AuthVersion(isAuthEnabled(), hash, false);
+  }
+
+  /// etcd 3.4 has no AuthStatus, but a login tells.
+  private boolean isAuthEnabled() throws StoreFailure {
+    try {
+      var _ =
+          client
+              .as(Login.NONE)
+              .call(
+                  AuthGrpc.getAuthenticateMethod(),
+                  AuthenticateRequest.newBuilder().setName("kvorum-probe").build(),
+                  timeout.get());
+      return true;
+    } catch (CallFailure e) {
+      if (e.type() != ErrorType.AUTH_NOT_ENABLED && e.type() != ErrorType.LOGIN_FAILED) {
+        throw failure(e);
+      }
+      return e.type() == ErrorType.LOGIN_FAILED;
+    }
+  }
+
+  /// Only a snapshot has the passwords.
+  @Override
+  public Stores.Download downloadAccounts() {
+    var task =
+        new FutureTask<>(() -> {
+          Path file = work.resolve("accounts-" + UUID.randomUUID() + ".db");
+          download(file);
+          try (BackupFile backup = BackupFile.open(file)) {
+            return new BackupContents(BoltFile.open(backup)).accounts();
+          } finally {
+            Files.delete(file);
+          }
+        });
+    Thread.startVirtualThread(task);
+    return () -> {
+      if (task.state() == Future.State.FAILED) {
+        throw task.exceptionNow() instanceof StoreFailure failure
+            ? failure
+            : local(task.exceptionNow());
+      }
+      return task.isDone() ? Optional.of(task.resultNow()) : Optional.empty();
+    };
+  }
+
+  void download(Path file) throws StoreFailure, IOException {
+    try {
+      var _ = SnapshotDownload.save(client.stream(), file, SNAPSHOT_TIMEOUT.toNanos());
+    } catch (CtlFailure e) {
+      throw RemoteStores.failure(Side.SOURCE, e.type(), e.text());
+    }
+    requireWatch();
+  }
+
+  @Override
+  public void close() {
+    Optional.ofNullable(spool).ifPresent(WatchSpool::close);
+    client.close();
+  }
+}

@@ -1,0 +1,80 @@
+package io.kvorum.node.server.standby;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.node.backup.etcd.DamagedBackupException;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.proto.standby.GetStandbyRequest;
+import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.node.proto.standby.UpdateStandbyRequest;
+import io.kvorum.node.proto.standby.UpdateStandbyResponse;
+import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.UnaryCall;
+import java.util.Optional;
+
+/// The Standby service. Its callers have the role root, or have come through the admin port.
+public final class StandbyService extends StandbyGrpc.StandbyImplBase {
+  private final Backend backend;
+  private final Admission admission;
+
+  public StandbyService(Backend backend, Admission admission) {
+    this.backend = backend;
+    this.admission = admission;
+  }
+
+  @Override
+  public void get(GetStandbyRequest request, StreamObserver<StandbyState> client) {
+    backend.submit(
+        new Request.Read(
+            new UnaryCall<>(backend, client) {
+              @Override
+              protected void succeeded(Answer answer) {
+                respond(state(request.getWithLeases()));
+              }
+            }));
+  }
+
+  @Override
+  public void update(UpdateStandbyRequest request, StreamObserver<UpdateStandbyResponse> client) {
+    StandbyState state = state(false);
+    Optional<Command> command;
+    try {
+      command = StandbyMessages.command(state, request);
+    } catch (IllegalArgumentException | DamagedBackupException e) {
+      client.onError(
+          Status.INVALID_ARGUMENT
+              .withDescription("kvorum: " + e.getMessage())
+              .asRuntimeException());
+      return;
+    }
+    if (command.isEmpty()) {
+      client.onNext(UpdateStandbyResponse.newBuilder().setState(state).build());
+      client.onCompleted();
+      return;
+    }
+    admission.admit(
+        new Command.OnBehalf(Identity.CLUSTER, command.get()),
+        new UnaryCall<>(backend, client) {
+          @Override
+          protected void succeeded(Answer answer) {
+            respond(
+                UpdateStandbyResponse.newBuilder()
+                    .setResult(StandbyMessages.result(((Answer.Applied) answer).outcome()))
+                    .setState(state(false))
+                    .build());
+          }
+        });
+  }
+
+  private StandbyState state(boolean withLeases) {
+    try (ReadView view = backend.retainView()) {
+      return StandbyMessages.state(backend.clusterId(), view, withLeases);
+    }
+  }
+}

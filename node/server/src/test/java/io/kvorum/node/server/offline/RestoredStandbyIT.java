@@ -1,0 +1,213 @@
+package io.kvorum.node.server.offline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthUserAddRequest;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
+import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.StatusRequest;
+import io.kvorum.node.proto.mvcc.KeyValue;
+import io.kvorum.node.proto.standby.CopiedPart;
+import io.kvorum.node.proto.standby.CutOverRequest;
+import io.kvorum.node.proto.standby.GetStandbyRequest;
+import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.proto.standby.StandbyRecord;
+import io.kvorum.node.proto.standby.StandbyRecord.Phase;
+import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.node.proto.standby.UpdateStandbyRequest;
+import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Http;
+import io.kvorum.testkit.Loopback;
+import io.kvorum.testkit.Program;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Who may do what at the ports of a real standby.
+@Tag("store")
+final class RestoredStandbyIT {
+  private static final Duration BOUND = Duration.ofMinutes(3);
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final long LEASE = 7;
+
+  /// The answers to a client, to the backups' password and to the import password.
+  private static final String EXPECTED =
+      """
+      range: OK OK OK
+      put: FAILED_PRECONDITION PERMISSION_DENIED PERMISSION_DENIED
+      renew: FAILED_PRECONDITION PERMISSION_DENIED PERMISSION_DENIED
+      revoke: FAILED_PRECONDITION PERMISSION_DENIED PERMISSION_DENIED
+      add a user: FAILED_PRECONDITION PERMISSION_DENIED PERMISSION_DENIED
+      status: OK OK PERMISSION_DENIED
+      skip to FENCED: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
+      skip to COPIED: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
+      skip to SOURCE_LOST: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
+      skip to DRAINING: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
+      skip to OPEN: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
+      a small request for a large entry: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
+      an empty key: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
+      promote: UNIMPLEMENTED PERMISSION_DENIED OK
+      open: UNIMPLEMENTED PERMISSION_DENIED OK
+      range: OK OK PERMISSION_DENIED
+      put: OK PERMISSION_DENIED PERMISSION_DENIED
+      renew: OK PERMISSION_DENIED PERMISSION_DENIED
+      revoke: OK PERMISSION_DENIED PERMISSION_DENIED
+      add a user: OK PERMISSION_DENIED PERMISSION_DENIED
+      status: OK OK PERMISSION_DENIED
+      """;
+
+  @TempDir Path directory;
+  private final String address = Loopback.next(2379, 2380, 2382);
+  private final StringBuilder answers = new StringBuilder();
+  private List<Channel> callers = List.of();
+
+  @Test
+  void eachCaller_hasOnlyItsOwnRights() throws Exception {
+    var certificates = new Certificates(directory);
+    certificates.issue("peer", "IP:" + address);
+    ManagedChannel client = NettyChannelBuilder.forAddress(address, 2379).usePlaintext().build();
+    ManagedChannel admin =
+        NettyChannelBuilder.forAddress(address, 2382)
+            .sslContext(
+                GrpcSslContexts.forClient()
+                    .trustManager(new File(certificates.file("ca.crt")))
+                    .build())
+            .build();
+    callers = List.of(client, withPassword(admin, "backup"), withPassword(admin, "import"));
+    try (Program member = startStandby(certificates)) {
+      member.awaitWhileAlive(
+          "health", BOUND, () -> Http.get("http://" + address + ":2379/health").status() == 200);
+      ordinaryCalls();
+      illegalUpdates();
+      StandbyRecord.Builder record =
+          StandbyRecord.newBuilder().setRequest(CutOverRequest.newBuilder().setWithoutProbe(true));
+      update("promote", request().setRecord(record.setPhase(Phase.SOURCE_LOST)));
+      update("open", request().setRecord(record.setPhase(Phase.OPEN)));
+      ordinaryCalls();
+    } finally {
+      client.shutdownNow();
+      admin.shutdownNow();
+    }
+    assertThat(answers.toString()).isEqualTo(EXPECTED);
+  }
+
+  private Program startStandby(Certificates certificates) throws Exception {
+    var history = new MemberHistory();
+    history.add(new Command.LeaseGrant(LEASE, 600));
+    String data = "--data-dir=" + directory.resolve("data");
+    OfflineRun.of(
+            "restore-snapshot",
+            history.save(directory.resolve("source.db")),
+            data,
+            "--standby=true")
+        .success();
+    return OfflineProcessesIT.node(
+            data,
+            "--listen-client-urls=http://" + address + ":2379",
+            "--advertise-client-urls=http://" + address + ":2379",
+            "--listen-peer-urls=https://" + address + ":2380",
+            "--listen-admin-urls=https://" + address + ":2382",
+            "--peer-cert-file=" + certificates.file("peer.crt"),
+            "--peer-key-file=" + certificates.file("peer.key"),
+            "--peer-trusted-ca-file=" + certificates.file("ca.crt"),
+            "--backup-password-file=" + Files.writeString(directory.resolve("backup"), "backup"),
+            "--import-password-file=" + Files.writeString(directory.resolve("import"), "import"))
+        .start();
+  }
+
+  private static Channel withPassword(Channel admin, String password) {
+    var headers = new Metadata();
+    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), password);
+    return ClientInterceptors.intercept(admin, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  private void ordinaryCalls() {
+    call("range", KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(KEY).build());
+    call("put", KVGrpc.getPutMethod(), PutRequest.newBuilder().setKey(KEY).build());
+    call(
+        "renew",
+        LeaseGrpc.getLeaseKeepAliveMethod(),
+        LeaseKeepAliveRequest.newBuilder().setID(LEASE).build());
+    call(
+        "revoke",
+        LeaseGrpc.getLeaseRevokeMethod(),
+        LeaseRevokeRequest.newBuilder().setID(LEASE).build());
+    call(
+        "add a user",
+        AuthGrpc.getUserAddMethod(),
+        AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());
+    call("status", MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+  }
+
+  private void illegalUpdates() {
+    for (Phase phase :
+        List.of(Phase.FENCED, Phase.COPIED, Phase.SOURCE_LOST, Phase.DRAINING, Phase.OPEN)) {
+      update("skip to " + phase, request().setRecord(StandbyRecord.newBuilder().setPhase(phase)));
+    }
+    // The entry repeats the name for each permission.
+    CopiedPart.Builder roles = CopiedPart.newBuilder();
+    roles
+        .addRolesBuilder()
+        .setName(ByteString.copyFromUtf8("r".repeat(10_000)))
+        .addAllKeyPermission(Collections.nCopies(1_000, Permission.getDefaultInstance()));
+    update("a small request for a large entry", request().setStage(roles));
+    KeyValue nameless =
+        KeyValue.newBuilder().setCreateRevision(2).setModRevision(2).setVersion(1).build();
+    update("an empty key", request().setAppend(CopiedPart.newBuilder().addChanges(nameless)));
+  }
+
+  private UpdateStandbyRequest.Builder request() {
+    StandbyState state =
+        StandbyGrpc.newBlockingStub(callers.getLast())
+            .withDeadlineAfter(BOUND)
+            .get(GetStandbyRequest.getDefaultInstance());
+    return UpdateStandbyRequest.newBuilder()
+        .setClusterId(state.getClusterId())
+        .setVersion(state.getVersion());
+  }
+
+  private void update(String name, UpdateStandbyRequest.Builder request) {
+    call(name, StandbyGrpc.getUpdateMethod(), request.build());
+  }
+
+  private <Q, R> void call(String name, MethodDescriptor<Q, R> method, Q request) {
+    answers.append(name).append(':');
+    for (Channel caller : callers) {
+      try {
+        var _ =
+            ClientCalls.blockingUnaryCall(
+                caller, method, CallOptions.DEFAULT.withDeadlineAfter(BOUND), request);
+        answers.append(" OK");
+      } catch (StatusRuntimeException e) {
+        answers.append(' ').append(e.getStatus().getCode());
+      }
+    }
+    answers.append('\n');
+  }
+}

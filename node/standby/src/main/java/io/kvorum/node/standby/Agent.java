@@ -1,0 +1,349 @@
+package io.kvorum.node.standby;
+
+import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.StandbyRecord;
+import io.kvorum.node.proto.standby.StandbyRecord.Phase;
+import io.kvorum.node.proto.standby.StandbyRecord.Problem;
+import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.node.proto.standby.UpdateStandbyRequest;
+import io.kvorum.node.proto.standby.UpdateStandbyResponse;
+import io.kvorum.node.standby.AgentState.Action;
+import io.kvorum.node.standby.AgentState.Finding;
+import io.kvorum.node.standby.AgentState.Streak;
+import io.kvorum.node.standby.KeyComparison.Divergence;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// One agent of a live migration. It does what [AgentRules] says, one action at a time, and notes
+/// the answers. One thread calls it.
+public final class Agent {
+  /// The size of a request to the standby, unless one value is larger.
+  public static final int PART_BYTES = 256 << 10;
+
+  private static final Action[] ACTIONS = Action.values();
+
+  private final Stores stores;
+  private final int partBytes;
+  private final AgentState state;
+
+  /// When each pinned lease can have run out at the source.
+  private final Map<Long, Long> leaseDeadlines = new HashMap<>();
+
+  private Stores.@Nullable Source source;
+  private @Nullable ChangeQueue queue;
+  private @Nullable Copier copier;
+  private int nextAction;
+
+  /// @param id random, and not 0
+  /// @param node names what can fail together with this process
+  public Agent(Stores stores, long id, String node, int partBytes) {
+    this.stores = stores;
+    this.partBytes = partBytes;
+    state = new AgentState(id, node);
+  }
+
+  /// From now on it rolls back any fence, and resigns.
+  public void stop() {
+    state.isStopping = true;
+  }
+
+  /// Whether the cluster is open, or the agent has stopped and leaves no fence.
+  public boolean isDone() {
+    return AgentRules.isDone(state);
+  }
+
+  /// The standby as it was last seen.
+  public StandbyState standby() {
+    return state.standby;
+  }
+
+  /// Performs one action. Returns false if none is due; the caller then waits a few milliseconds.
+  public boolean step() {
+    for (int tried = 0; tried < ACTIONS.length; tried++) {
+      Action action = ACTIONS[nextAction];
+      nextAction = (nextAction + 1) % ACTIONS.length;
+      if (AgentRules.isDue(action, state, stores.now())) {
+        stores.setTimeout(AgentRules.timeout(action, state));
+        attempt(action);
+        state.endedAt.put(action, stores.now());
+        state.failures.keySet().removeIf(old -> state.since(old, stores.now()) > AgentRules.FORGET);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void attempt(Action action) {
+    try {
+      perform(action);
+      // A download that has begun may still fail.
+      if (action != Action.ACCOUNTS || copier().copy.hasAccounts) {
+        state.failures.remove(action);
+      }
+    } catch (Divergence e) {
+      state.verdict =
+          new Finding(
+              Problem.DIVERGED,
+              "the source has another history: %s; import it again, or promote the standby"
+                  .formatted(e.getMessage()));
+    } catch (StoreFailure e) {
+      failed(action, e);
+    }
+  }
+
+  private void perform(Action action) throws StoreFailure, Divergence {
+    long revision = state.standby.getRevision();
+    switch (action) {
+      case READ -> observe(stores.target().get(false));
+      case CONNECT -> {
+        source = stores.connect(state.record().getSource().getClusterId());
+        poll();
+      }
+      case POLL -> poll();
+      case LIFT -> lift(AgentRules.fenceToLift(state, stores.now()).orElseThrow());
+      case WRITE -> write(AgentRules.nextRecord(state, stores.now()));
+      case RAISE -> raise();
+      case WATCH -> watch(revision);
+      case COMPARE -> copier().compare(revision);
+      case APPEND -> copier().append(Objects.requireNonNull(queue), revision);
+      case LEASES -> copier().copyLeases();
+      case ACCOUNTS -> copier().copyAccounts(state.standby, partBytes);
+      case COMPACT -> copier().copyCompaction(state.standby);
+      case RELEASE -> release();
+    }
+  }
+
+  private void failed(Action action, StoreFailure failure) {
+    if (failure.side() == StoreFailure.Side.SOURCE) {
+      disconnect();
+    } else {
+      state.isCurrent = false;
+    }
+    if (failure.kind() == StoreFailure.Kind.CONFLICT) {
+      return;
+    }
+    if (action == Action.READ) {
+      // The follower could not report either.
+      state.versionAt = stores.now();
+    }
+    Streak before = state.failures.get(action);
+    if (before == null || before.last().kind() != failure.kind()) {
+      stores.log(failure.text());
+      state.failures.put(action, new Streak(failure, 1, stores.now()));
+    } else {
+      state.failures.put(action, new Streak(failure, before.count() + 1, before.since()));
+    }
+  }
+
+  private void disconnect() {
+    if (source != null) {
+      source.close();
+    }
+    source = null;
+    state.source = null;
+    queue = null;
+    setCopier(null);
+  }
+
+  private void setCopier(@Nullable Copier next) {
+    copier = next;
+    state.copy = next == null ? null : next.copy;
+    state.isWatching = false;
+  }
+
+  private Stores.Source source() {
+    return Objects.requireNonNull(source);
+  }
+
+  private Copier copier() {
+    return Objects.requireNonNull(copier);
+  }
+
+  private void observe(StandbyState next) {
+    long now = stores.now();
+    StandbyState before = state.standby;
+    StandbyRecord old = before.getRecord();
+    StandbyRecord record = next.getRecord();
+    state.standby = next;
+    state.isCurrent = true;
+    state.versionAt = next.getVersion() == before.getVersion() ? state.versionAt : now;
+    state.fenceAt = record.getFence() == old.getFence() ? state.fenceAt : now;
+    // By hand, a new import may have the ID of the old one.
+    if (next.getClusterId() != before.getClusterId() || next.getVersion() < before.getVersion()) {
+      state.verdict = null;
+    }
+    // Another follower has gone on. What was compacted for this one does not matter any more.
+    if (!state.isFollower() && next.getRevision() > before.getRevision()) {
+      state.verdict = null;
+    }
+    if (!state.isFollower()) {
+      setCopier(null);
+    }
+    if (state.source != null && identityProblem(state.source).isPresent()) {
+      disconnect();
+    }
+    boolean isNewPhase =
+        record.getPhase() != old.getPhase() || !record.getRequest().equals(old.getRequest());
+    if (isNewPhase) {
+      state.phaseAt = now;
+      state.failures.clear();
+      stores.log("phase %s %s".formatted(record.getPhase(), record.getResult()).strip());
+    }
+    if (!record.getMessage().equals(old.getMessage())) {
+      stores.log(
+          record.getMessage().isEmpty() ? "the standby equals its source" : record.getMessage());
+    }
+    if (copier != null) {
+      if (isNewPhase && record.getPhase() == Phase.PREPARING) {
+        copier.prepare();
+      } else if (!Phases.mayBeFenced(record)) {
+        copier.copy.lastRevision = 0;
+      }
+      copier.reached(next.getRevision());
+    }
+  }
+
+  private void poll() throws StoreFailure, Divergence {
+    long at = stores.now();
+    long unixMillis = stores.unixMillis();
+    SourceFacts facts = source().facts();
+    Optional<StoreFailure> problem = identityProblem(facts);
+    if (problem.isPresent()) {
+      throw problem.get();
+    }
+    state.source = facts;
+    state.polledAt = at;
+    state.failures.remove(Action.CONNECT);
+    // The standby's revision was read before the source's.
+    if (facts.getRevision() < state.standby.getRevision() && !AgentRules.isOver(state)) {
+      throw new Divergence(
+          "its revision %d is behind the standby's %d"
+              .formatted(facts.getRevision(), state.standby.getRevision()));
+    }
+    if (copier != null) {
+      copier.polled(facts.getRevision(), at, unixMillis);
+    }
+  }
+
+  private Optional<StoreFailure> identityProblem(SourceFacts facts) {
+    long known = state.record().getSource().getClusterId();
+    if (facts.getClusterId() == state.standby.getClusterId()) {
+      return Optional.of(
+          new StoreFailure(
+              StoreFailure.Side.SOURCE,
+              StoreFailure.Kind.UNAVAILABLE,
+              "its endpoints lead to the standby itself"));
+    }
+    return known == 0 || known == facts.getClusterId()
+        ? Optional.empty()
+        : Optional.of(
+            new StoreFailure(
+                StoreFailure.Side.SOURCE,
+                StoreFailure.Kind.WRONG_CLUSTER,
+                "its cluster ID is %x, not %x; correct the endpoints, or import it again"
+                    .formatted(facts.getClusterId(), known)));
+  }
+
+  private void send(UpdateStandbyRequest.Builder update) throws StoreFailure, Divergence {
+    StandbyState before = state.standby;
+    UpdateStandbyResponse response =
+        stores
+            .target()
+            .update(
+                update.setClusterId(before.getClusterId()).setVersion(before.getVersion()).build());
+    if (response.getResult() == UpdateStandbyResponse.Result.MISMATCH) {
+      state.isCurrent = false;
+      throw new Divergence(
+          "its changes after revision %d do not fit the standby's keys"
+              .formatted(response.getState().getRevision()));
+    }
+    // The answer may show a later update too. Then the action must not go on as if it did not.
+    StandbyRecord expected = update.hasRecord() ? update.getRecord() : before.getRecord();
+    if (response.getResult() != UpdateStandbyResponse.Result.APPLIED
+        || !response.getState().getRecord().equals(expected)) {
+      throw new StoreFailure(
+          StoreFailure.Side.TARGET, StoreFailure.Kind.CONFLICT, "it has changed");
+    }
+    observe(response.getState());
+  }
+
+  private void write(StandbyRecord record) throws StoreFailure, Divergence {
+    if (record.getPhase() == Phase.COPIED) {
+      state.offered = record.getFence();
+    }
+    send(UpdateStandbyRequest.newBuilder().setRecord(record));
+    if (state.isFollower() && source != null && copier == null) {
+      setCopier(new Copier(stores, source, this::send));
+    }
+  }
+
+  private void raise() throws StoreFailure, Divergence {
+    state.raised = state.record().getFence();
+    state.raisedUnixMillis = stores.unixMillis();
+    source().setFence(state.raised, true);
+    poll();
+    copier().fenced(Objects.requireNonNull(state.source).getRevision());
+  }
+
+  private void lift(long fence) throws StoreFailure, Divergence {
+    source().setFence(fence, false);
+    state.lifted = fence == state.record().getFence() ? fence : state.lifted;
+    poll();
+  }
+
+  /// Every agent watches, also before the standby exists. etcd's writes wait while it serves a
+  /// watch that starts far behind.
+  private void watch(long revision) throws StoreFailure, Divergence {
+    if (copier == null || AgentRules.isOver(state)) {
+      if (queue == null) {
+        queue =
+            new ChangeQueue(
+                source(), Objects.requireNonNull(state.source).getRevision(), partBytes);
+      }
+      queue.fill(revision);
+    } else if (queue != null && queue.continues(revision)) {
+      state.isWatching = true;
+    } else if (KeyComparison.isCompacted(source(), revision)) {
+      copier().requireCommonOrigin(revision);
+      state.verdict =
+          new Finding(
+              Problem.SOURCE_COMPACTED,
+              "the source has compacted revision %d, so it must be imported again"
+                  .formatted(revision));
+    } else {
+      // Not from the next revision: older releases drop the deletions of their compact revision.
+      queue = new ChangeQueue(source(), revision, partBytes);
+      state.isWatching = true;
+    }
+  }
+
+  /// Releases the pinned leases that nobody can renew at the source any more.
+  private void release() throws StoreFailure, Divergence {
+    Map<Long, Long> pinned = stores.target().get(true).getLeasesMap();
+    state.isDrained = pinned.isEmpty();
+    long end = stores.now() + Copier.SHARE_MILLIS;
+    var released = new LinkedHashMap<Long, Long>();
+    for (Map.Entry<Long, Long> lease : pinned.entrySet()) {
+      if (source == null
+          ? AgentRules.hasOutlivedSource(state, lease.getValue())
+          : stores.now() < end && hasExpired(lease.getKey())) {
+        released.put(lease.getKey(), 0L);
+      }
+    }
+    Copier.sendLeases(this::send, released);
+  }
+
+  private boolean hasExpired(long lease) throws StoreFailure {
+    if (stores.now() < leaseDeadlines.getOrDefault(lease, AgentState.NEVER)) {
+      return false;
+    }
+    // 0 is the last second of a living lease.
+    long seconds = source().lease(lease).getTTL();
+    leaseDeadlines.put(lease, stores.now() + 1_000 * (seconds + 1));
+    return seconds < 0;
+  }
+}

@@ -1,0 +1,251 @@
+package io.kvorum.node.standby;
+
+import io.kvorum.node.proto.mvcc.KeyValue;
+import io.kvorum.node.proto.standby.CopiedAccounts;
+import io.kvorum.node.proto.standby.CopiedLeases;
+import io.kvorum.node.proto.standby.CopiedPart;
+import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.node.proto.standby.UpdateStandbyRequest;
+import io.kvorum.node.standby.KeyComparison.Divergence;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The follower's work on one connection: it compares, and copies changes, leases, users and
+/// compactions. Each method does a bounded share.
+final class Copier {
+  /// A new connection appends nothing until all keys are compared, or this time is over. A large
+  /// store would otherwise fall behind the source's compactions.
+  private static final long HOLD_MILLIS = 10_000;
+
+  /// Bounds one request.
+  private static final int MAX_LEASES = 5_000;
+
+  static final long SHARE_MILLIS = 200;
+
+  /// Sends an update for the standby's current version.
+  interface Sender {
+    /// It also fails if the version has changed.
+    void send(UpdateStandbyRequest.Builder update) throws StoreFailure, Divergence;
+  }
+
+  /// The source had this revision at this time.
+  private record Mark(long revision, long at, long unixMillis) {}
+
+  private record PendingAccounts(Stores.AuthVersion version, Stores.Download download) {}
+
+  final AgentState.Copy copy = new AgentState.Copy();
+  private final Stores stores;
+  private final Stores.Source source;
+  private final Sender sender;
+
+  /// The TTLs that the source has told.
+  private final Map<Long, Long> ttls = new HashMap<>();
+
+  private KeyComparison comparison;
+  private long comparedMillis;
+  private @Nullable Mark mark;
+  private Stores.@Nullable AuthVersion copiedAccounts;
+  private @Nullable PendingAccounts pendingAccounts;
+
+  Copier(Stores stores, Stores.Source source, Sender sender) {
+    this.stores = stores;
+    this.source = source;
+    this.sender = sender;
+    comparison = new KeyComparison(source, stores.target());
+  }
+
+  /// A cut-over begins, and trusts nothing that was compared before.
+  void prepare() {
+    comparison = new KeyComparison(source, stores.target());
+    ttls.clear();
+    copiedAccounts = null;
+    copy.hasKeys = false;
+    copy.isClose = false;
+    fenced(0);
+  }
+
+  void fenced(long lastRevision) {
+    copy.lastRevision = lastRevision;
+    copy.hasLeases = false;
+    copy.hasAccounts = false;
+  }
+
+  /// The source had this revision at or after these times.
+  void polled(long revision, long at, long unixMillis) {
+    copy.isClose &= mark == null;
+    mark = mark == null ? new Mark(revision, at, unixMillis) : mark;
+  }
+
+  void reached(long revision) {
+    if (mark != null && revision >= mark.revision()) {
+      copy.completeUnixMillis = mark.unixMillis();
+      copy.isClose = stores.now() - mark.at() <= 2 * AgentRules.HEARTBEAT;
+      mark = null;
+    }
+  }
+
+  void compare(long revision) throws StoreFailure, Divergence {
+    if (copy.hasKeys) {
+      comparison = new KeyComparison(source, stores.target());
+      copy.hasKeys = false;
+    }
+    long began = stores.now();
+    try {
+      comparison.comparePage(revision);
+    } catch (StoreFailure e) {
+      if (e.kind() != StoreFailure.Kind.COMPACTED || e.side() != StoreFailure.Side.SOURCE) {
+        throw e;
+      }
+      // The watch may still have what leads to a revision that can be compared.
+      if (!copy.mayAppend) {
+        requireCommonOrigin(revision);
+        copy.mayAppend = true;
+      }
+    }
+    comparedMillis += Math.min(stores.now() - began, SHARE_MILLIS);
+    copy.hasKeys = comparison.isDone();
+    copy.isVerified |= copy.hasKeys;
+    copy.mayAppend |= copy.hasKeys || comparedMillis >= HOLD_MILLIS;
+  }
+
+  void requireCommonOrigin(long revision) throws StoreFailure, Divergence {
+    if (!comparison.hasCommonOrigin(revision)) {
+      throw new Divergence(
+          "it has compacted the standby's revision %d, and its keys show no common past"
+              .formatted(revision));
+    }
+  }
+
+  void append(ChangeQueue queue, long revision) throws StoreFailure, Divergence {
+    queue.fill(revision);
+    ChangeQueue.Batch batch = queue.next().orElse(null);
+    copy.hasBacklog = batch != null && queue.isFull();
+    copy.isStaging = queue.isStaging();
+    if (batch == null) {
+      return;
+    }
+    // A source that was restored from a backup has most keys in common, but not the last change.
+    KeyValue last = queue.lastDropped().orElse(null);
+    if (!copy.isVerified && last != null && last.getModRevision() == revision) {
+      comparison.compareChange(last);
+    }
+    if (batch.isLast()) {
+      sender.send(UpdateStandbyRequest.newBuilder().setAppend(batch.part()));
+    } else {
+      sender.send(UpdateStandbyRequest.newBuilder().setStage(batch.part()));
+      queue.staged(batch.part());
+      copy.isStaging = true;
+    }
+  }
+
+  /// The order among the changes does not matter: the standby ends no lease that has keys.
+  void copyLeases() throws StoreFailure, Divergence {
+    copy.hasLeases = false;
+    long began = stores.now();
+    Map<Long, Long> present = stores.target().get(true).getLeasesMap();
+    var living = new LinkedHashSet<>(source.leases());
+    ttls.keySet().retainAll(living);
+    // Long lists must not take most of the time.
+    long end = stores.now() + Math.max(SHARE_MILLIS, stores.now() - began);
+    var changes = new LinkedHashMap<Long, Long>();
+    for (long id : living) {
+      if (!ttls.containsKey(id) && stores.now() < end) {
+        ttls.put(id, source.lease(id).getGrantedTTL());
+      }
+      long ttl = ttls.getOrDefault(id, 0L);
+      if (ttl > 0 && ttl != present.getOrDefault(id, 0L)) {
+        changes.put(id, ttl);
+      }
+    }
+    present.keySet().stream().filter(id -> !living.contains(id)).forEach(id -> changes.put(id, 0L));
+    sendLeases(sender, changes);
+    copy.hasLeases = ttls.size() == living.size();
+    // A lease without a TTL was ending, and may be granted again.
+    if (copy.hasLeases) {
+      ttls.values().removeIf(ttl -> ttl <= 0);
+    }
+  }
+
+  static void sendLeases(Sender sender, Map<Long, Long> ttls) throws StoreFailure, Divergence {
+    var part = CopiedLeases.newBuilder();
+    int left = ttls.size();
+    for (Map.Entry<Long, Long> ttl : ttls.entrySet()) {
+      part.putTtls(ttl.getKey(), ttl.getValue());
+      if (--left % MAX_LEASES == 0) {
+        sender.send(UpdateStandbyRequest.newBuilder().setLeases(part));
+        part.clear();
+      }
+    }
+  }
+
+  void copyAccounts(StandbyState standby, int partBytes) throws StoreFailure, Divergence {
+    if (pendingAccounts == null) {
+      Stores.AuthVersion version = source.authVersion();
+      copy.hasAccounts =
+          version.equals(
+              Objects.requireNonNullElse(
+                  copiedAccounts,
+                  new Stores.AuthVersion(
+                      standby.getAuthEnabled(), standby.getAuthRevision(), true)));
+      pendingAccounts =
+          copy.hasAccounts ? null : new PendingAccounts(version, source.downloadAccounts());
+      return;
+    }
+    PendingAccounts pending = pendingAccounts;
+    CopiedAccounts accounts = pending.download().result().orElse(null);
+    if (accounts != null) {
+      sendAccounts(accounts, partBytes);
+      copiedAccounts = pending.version();
+      pendingAccounts = null;
+      // Behind the fence the version is read once more. Before it, that could download for ever.
+      copy.hasAccounts = copy.lastRevision == 0;
+    }
+  }
+
+  private void sendAccounts(CopiedAccounts accounts, int partBytes)
+      throws StoreFailure, Divergence {
+    List<CopiedPart> each =
+        Stream.concat(
+                accounts.getLast().getUsersList().stream()
+                    .map(user -> CopiedPart.newBuilder().addUsers(user).build()),
+                accounts.getLast().getRolesList().stream()
+                    .map(role -> CopiedPart.newBuilder().addRoles(role).build()))
+            .toList();
+    var part = CopiedPart.newBuilder();
+    int bytes = 0;
+    for (CopiedPart account : each) {
+      if (bytes > partBytes) {
+        sender.send(UpdateStandbyRequest.newBuilder().setStage(part));
+        part = CopiedPart.newBuilder().setIndex(part.getIndex() + 1);
+        bytes = 0;
+      }
+      part.mergeFrom(account);
+      bytes += account.getSerializedSize();
+    }
+    sender.send(UpdateStandbyRequest.newBuilder().setAccounts(accounts.toBuilder().setLast(part)));
+  }
+
+  /// No call of etcd tells its compact revision cheaply, so this searches for it.
+  void copyCompaction(StandbyState standby) throws StoreFailure, Divergence {
+    long compacted = Math.max(1, standby.getCompactRevision());
+    long kept = standby.getRevision();
+    if (compacted >= kept || !KeyComparison.isCompacted(source, compacted)) {
+      return;
+    }
+    while (kept - compacted > 1) {
+      long middle = (compacted + kept) >>> 1;
+      if (KeyComparison.isCompacted(source, middle)) {
+        compacted = middle;
+      } else {
+        kept = middle;
+      }
+    }
+    sender.send(UpdateStandbyRequest.newBuilder().setCompactRevision(kept));
+  }
+}

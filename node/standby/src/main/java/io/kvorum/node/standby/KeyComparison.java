@@ -1,0 +1,130 @@
+package io.kvorum.node.standby;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.mvcc.KeyValue;
+import java.util.List;
+
+/// Compares all keys of both sides, page by page. Each page is read at the standby's revision of
+/// the moment, so no compaction can end the comparison.
+///
+/// The standby's page gives the bounds of the source's. etcd's writes would wait for HashKV, and
+/// for each page of an open range, because it counts all the keys that are left.
+final class KeyComparison {
+  /// The lowest key, and as a range's end "all keys".
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  private static final int MAX_PAGE_KEYS = 512;
+  private static final int PAGE_BYTES = 256 << 10;
+  private static final int SAMPLE_KEYS = 32;
+
+  private final Stores.Keys source;
+  private final Stores.Keys target;
+  private ByteString from = ZERO;
+  private int limit = 1;
+  private boolean isDone;
+
+  /// The two sides have different histories.
+  static final class Divergence extends Exception {
+    private static final long serialVersionUID = 1;
+
+    Divergence(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  KeyComparison(Stores.Keys source, Stores.Keys target) {
+    this.source = source;
+    this.target = target;
+  }
+
+  boolean isDone() {
+    return isDone;
+  }
+
+  void comparePage(long revision) throws StoreFailure, Divergence {
+    RangeRequest.Builder range = key(from, revision).setRangeEnd(ZERO).setLimit(limit);
+    try {
+      RangeResponse page = target.range(range.build());
+      if (page.getMore()) {
+        range.setRangeEnd(page.getKvsList().getLast().getKey().concat(ZERO));
+      }
+      requireEqual(page, source.range(range.setLimit(page.getKvsCount() + 1L).build()), revision);
+      from = range.getRangeEnd();
+      isDone = !page.getMore();
+      limit =
+          Math.clamp(
+              (long) limit * PAGE_BYTES / (page.getSerializedSize() + 1),
+              1,
+              Math.min(MAX_PAGE_KEYS, 4 * limit));
+    } catch (StoreFailure e) {
+      boolean canShrink = limit > 1;
+      limit = 1;
+      if (e.kind() != StoreFailure.Kind.TOO_LARGE || !canShrink) {
+        throw e;
+      }
+    }
+  }
+
+  /// Checks that the standby has this change of the source.
+  void compareChange(KeyValue change) throws StoreFailure, Divergence {
+    RangeRequest range = key(change.getKey(), change.getModRevision()).build();
+    RangeResponse expected =
+        RangeResponse.newBuilder()
+            .addAllKvs(change.getVersion() == 0 ? List.of() : List.of(change))
+            .build();
+    requireEqual(target.range(range), expected, change.getModRevision());
+  }
+
+  /// Whether a source that has compacted the standby's revision shows the same origin: some of its
+  /// first keys are older than that, and the standby has them.
+  boolean hasCommonOrigin(long revision) throws StoreFailure, Divergence {
+    boolean found = false;
+    RangeRequest sample =
+        key(ZERO, 0).setRangeEnd(ZERO).setLimit(SAMPLE_KEYS).setKeysOnly(true).build();
+    for (KeyValue theirs : source.range(sample).getKvsList()) {
+      if (theirs.getCreateRevision() <= revision) {
+        List<KeyValue> ours = target.range(key(theirs.getKey(), revision).build()).getKvsList();
+        List<KeyValue> now = source.range(key(theirs.getKey(), 0).build()).getKvsList();
+        boolean isUnchanged = !now.isEmpty() && now.getFirst().getModRevision() <= revision;
+        if (ours.isEmpty()
+            || ours.getFirst().getCreateRevision() != theirs.getCreateRevision()
+            || (isUnchanged && !ours.equals(now))) {
+          throw difference(revision);
+        }
+        found |= isUnchanged;
+      }
+    }
+    return found;
+  }
+
+  /// Whether the store has compacted this revision.
+  static boolean isCompacted(Stores.Keys store, long revision) throws StoreFailure {
+    try {
+      var _ = store.range(key(ZERO, revision).setCountOnly(true).build());
+      return false;
+    } catch (StoreFailure e) {
+      if (e.kind() != StoreFailure.Kind.COMPACTED) {
+        throw e;
+      }
+      return true;
+    }
+  }
+
+  private static RangeRequest.Builder key(ByteString key, long revision) {
+    return RangeRequest.newBuilder().setKey(key).setRevision(revision);
+  }
+
+  private static void requireEqual(RangeResponse ours, RangeResponse theirs, long revision)
+      throws Divergence {
+    if (!ours.getKvsList().equals(theirs.getKvsList())) {
+      throw difference(revision);
+    }
+  }
+
+  /// It names no key: more people can read a status than the store.
+  private static Divergence difference(long revision) {
+    return new Divergence("its keys at revision %d differ from the standby's".formatted(revision));
+  }
+}

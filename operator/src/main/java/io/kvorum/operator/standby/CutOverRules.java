@@ -1,0 +1,363 @@
+package io.kvorum.operator.standby;
+
+import io.kvorum.crds.CutOverRisk;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.OperationType;
+import io.kvorum.crds.Reason;
+import io.kvorum.node.proto.standby.CutOverRequest;
+import io.kvorum.node.proto.standby.StandbyRecord;
+import io.kvorum.node.proto.standby.StandbyRecord.Phase;
+import io.kvorum.node.proto.standby.StandbyRecord.Problem;
+import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.node.standby.CoordinatorRules;
+import io.kvorum.node.standby.CoordinatorRules.Next;
+import io.kvorum.node.standby.CoordinatorRules.Seen;
+import io.kvorum.node.standby.Phases;
+import io.kvorum.operator.model.DataOrigin.ImportStage;
+import io.kvorum.operator.model.ObservedStandby.Agent;
+import io.kvorum.operator.model.ObservedStandby.CutOver;
+import io.kvorum.operator.model.ObservedStandby.Source;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.OperationRequest.Progress;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.Step;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the StoreOperations of the type CutOver. [CoordinatorRules] decides about the record. These
+/// rules add the preflight check before it, and the redirection of the clients after it.
+///
+/// They remember nothing: the record names its operation, and the source's objects show what is
+/// left to do. A record whose operation is gone is rolled back.
+final class CutOverRules {
+  /// How long an operation waits for agents that are starting.
+  private static final Duration AGENT_LIMIT = Duration.ofMinutes(2);
+
+  /// What one operation reports, and its step if it has one.
+  private record Verdict(Progress progress, @Nullable Step step) {}
+
+  private final Situation s;
+  private final CutOver cutOver;
+
+  private CutOverRules(Situation s, CutOver cutOver) {
+    this.s = s;
+    this.cutOver = cutOver;
+  }
+
+  static boolean isUnderWay(StandbyRecord record) {
+    return record.getPhase() != Phase.FOLLOWING && !Phases.takesWrites(record);
+  }
+
+  /// The steps of the request that the record names.
+  static Stream<Step> urgent(Situation s) {
+    return s.standby().record().stream()
+        .flatMap(record ->
+            s.standby().cutOvers().stream()
+                .filter(each -> each.owns(record))
+                .findFirst()
+                .map(each -> Stream.ofNullable(new CutOverRules(s, each).verdict().step()))
+                .orElseGet(() -> rollBack(s, "its StoreOperation was deleted")));
+  }
+
+  /// An operation begins only when all statuses are saved. So its warnings precede the fence, and
+  /// the end of the former request is not overwritten.
+  static Stream<Step> next(Situation s) {
+    var statuses = new ArrayList<Step>();
+    var steps = new ArrayList<Step>();
+    for (CutOver each : s.standby().cutOvers()) {
+      Verdict verdict = new CutOverRules(s, each).verdict();
+      if (!verdict.progress().equals(each.request().progress())) {
+        statuses.add(new Step.UpdateOperationStatus(each.request(), verdict.progress()));
+      } else if (verdict.step() != null) {
+        steps.add(verdict.step());
+      }
+    }
+    return statuses.isEmpty() ? steps.stream() : statuses.stream();
+  }
+
+  static Stream<Step> rollBack(Situation s, String why) {
+    return Optional.ofNullable(s.standby().seen()).stream()
+        .map(Seen::state)
+        .filter(state -> !Phases.rollBack(state.getRecord(), why).equals(state.getRecord()))
+        .map(state ->
+            new Step.UpdateStandby(
+                state,
+                Phases.rollBack(state.getRecord(), why),
+                "the cut-over is rolled back: " + why));
+  }
+
+  private Verdict verdict() {
+    Seen seen = s.standby().seen();
+    if (seen == null) {
+      return withoutRecord();
+    }
+    StandbyRecord record = seen.state().getRecord();
+    Next next = CoordinatorRules.next(seen, request(record));
+    if (!cutOver.owns(record)) {
+      return admit(seen.state(), next);
+    }
+    Optional<Step> cancel = interruption().flatMap(why -> rollBack(s, why.message()).findFirst());
+    if (cancel.isPresent()) {
+      return running(cancel.get());
+    }
+    return switch (next) {
+      case Next.Wait(String message) -> waiting(message);
+      case Next.Failed failed -> failed(failed, record);
+      case Next.Succeeded _ -> withSource(source -> finish(seen.state(), source));
+      case Next.Write(StandbyRecord wanted, String message) -> {
+        var update = new Step.UpdateStandby(seen.state(), wanted, message);
+        yield Phases.takesWrites(wanted)
+            ? withSource(source -> open(update, source))
+            : running(update);
+      }
+    };
+  }
+
+  private Verdict withoutRecord() {
+    if (cutOver.request().runs()) {
+      return waiting(
+          "the standby's record cannot be read; a fence stays until the cluster has a quorum again");
+    }
+    if (s.importStage() == ImportStage.OPEN && s.origin().recovery() == null) {
+      return failed(Reason.NOT_A_STANDBY, "the cluster is not a standby");
+    }
+    return interruption()
+        .map(why -> failed(why.reason(), why.message()))
+        .orElseGet(() -> waiting("waiting until the standby has a leader"));
+  }
+
+  private CutOverRequest request(StandbyRecord record) {
+    boolean sourceAnswers = !agents().isEmpty() && StandbyHealthRules.isFollowing(s, record);
+    return CutOverRequest.newBuilder()
+        .setId(cutOver.request().uid())
+        .setWithoutFence(!cutOver.fences())
+        .setWithoutProbe(needsNoAgent() && !sourceAnswers)
+        .setMaxPauseMillis(cutOver.maxPause().toMillis())
+        .setWitness(
+            agents().stream().map(Agent::node).distinct().count() > 1
+                ? CutOverRequest.Witness.OTHER_NODE
+                : CutOverRequest.Witness.OTHER_PROCESS)
+        .build();
+  }
+
+  private List<Agent> agents() {
+    return AgentPodRules.usable(s).stream().filter(Agent::runs).toList();
+  }
+
+  private boolean needsNoAgent() {
+    return !cutOver.fences() && cutOver.spec().accepts(CutOverRisk.SPLIT_BRAIN);
+  }
+
+  private Optional<Finding> interruption() {
+    if (s.desired().paused()) {
+      return Optional.of(new Finding(Reason.PAUSED, "spec.paused is true"));
+    }
+    if (s.desired().replicas() == 0) {
+      return Optional.of(new Finding(Reason.HIBERNATED, "spec.replicas is 0"));
+    }
+    return Optional.of(
+            new Finding(
+                Reason.IMPORT_REMOVED,
+                "the cluster has no spec.bootstrap.importFrom, so no agent can reach the source"))
+        .filter(_ ->
+            s.importStage() == ImportStage.STANDBY && !s.standby().imports() && !needsNoAgent());
+  }
+
+  private Verdict admit(StandbyState state, Next next) {
+    StandbyRecord record = state.getRecord();
+    Optional<Finding> interruption = interruption();
+    if (interruption.isPresent()) {
+      return failed(interruption.get().reason(), interruption.get().message());
+    }
+    if (s.origin().recovery() != null
+        || s.observed().requests().stream()
+            .anyMatch(each -> each.type() == OperationType.RESTORE)) {
+      return waiting("waiting until the cluster is restored");
+    }
+    if (next instanceof Next.Write(StandbyRecord wanted, String message)) {
+      return withSource(source ->
+          rejected(source)
+              .or(this::awaitAgents)
+              .or(this::awaitMembers)
+              .orElseGet(
+                  () -> begin(source, message, new Step.UpdateStandby(state, wanted, message))));
+    }
+    // An earlier cut-over may have left the Service and the StatefulSet as they were.
+    if (Phases.takesWrites(record)
+        && record.hasRequest()
+        && (cutOver.spec().serviceRef() != null || cutOver.spec().statefulSetRef() != null)) {
+      return withSource(source ->
+          cutOver.request().runs()
+              ? finish(state, source)
+              : rejected(source).orElseGet(() -> begin(source, "redirecting the clients", null)));
+    }
+    return next instanceof Next.Failed failed ? failed(failed, record) : waiting(next.message());
+  }
+
+  private Optional<Verdict> rejected(Source source) {
+    return rejection(source).map(why -> failed(Reason.REQUEST_REJECTED, why));
+  }
+
+  private Optional<String> rejection(Source source) {
+    if (!s.observed().alarms().isEmpty() && (cutOver.fences() || source.redirect() != null)) {
+      return Optional.of(
+          "this cluster has an alarm, so the source's clients could not write here; see its status");
+    }
+    return Optional.of(source.preflight().rejections())
+        .filter(all -> !all.isEmpty())
+        .map(all -> "the preflight check has failed. " + String.join(" ", all));
+  }
+
+  private Optional<Verdict> awaitAgents() {
+    if (needsNoAgent() || agents().size() >= (cutOver.fences() ? AgentPodRules.AGENTS : 1)) {
+      return Optional.empty();
+    }
+    Instant started = cutOver.request().startedAt();
+    boolean isOverdue = started != null && s.observed().now().isAfter(started.plus(AGENT_LIMIT));
+    String need =
+        cutOver.fences()
+            ? "a fence needs two agents; "
+            : "nobody can ask the source; if it is shut down, add SplitBrain to cutOver.accept; ";
+    return Optional.of(
+        AgentPodRules.obstacle(s)
+            .or(() ->
+                Optional.of("too few agents run").filter(_ -> isOverdue || !s.standby().imports()))
+            .map(why -> failed(Reason.AGENT_UNAVAILABLE, need + why))
+            .orElseGet(() -> waiting("waiting for the agents to start")));
+  }
+
+  /// With a voter down, one more loss would leave the source fenced.
+  private Optional<Verdict> awaitMembers() {
+    boolean isSettled =
+        s.observed().supports().hasFinalizer()
+            && s.operation().isEmpty()
+            && s.healthyVoters() >= Math.max(s.size(), s.voters().size());
+    return isSettled || !cutOver.fences()
+        ? Optional.empty()
+        : Optional.of(waiting("waiting until all members are healthy, and none is being changed"));
+  }
+
+  private static Verdict begin(Source source, String message, @Nullable Step step) {
+    return new Verdict(
+        new Progress(
+            OperationRequest.Phase.RUNNING,
+            Reason.RUNNING,
+            message,
+            "",
+            "",
+            source.preflight().warnings()),
+        step);
+  }
+
+  private Verdict open(Step.UpdateStandby update, Source source) {
+    boolean isLate =
+        cutOver.fences() && sinceFence(s, update.record()).compareTo(cutOver.maxPause()) > 0;
+    return running(
+        rejection(source)
+            .or(() ->
+                Optional.of(
+                        "the source was fenced for more than %d ms"
+                            .formatted(cutOver.maxPause().toMillis()))
+                    .filter(_ -> isLate))
+            .flatMap(why -> rollBack(s, why).findFirst())
+            .orElseGet(() -> new Step.OpenStandby(update, source.redirect())));
+  }
+
+  private Verdict finish(StandbyState state, Source source) {
+    StandbyRecord record = state.getRecord();
+    Step redirect = source.redirect();
+    if (redirect != null) {
+      return s.objection(redirect)
+          .map(why ->
+              new Verdict(
+                  progress(
+                      OperationRequest.Phase.RUNNING,
+                      Reason.REQUEST_REJECTED,
+                      "the cluster takes writes, but the clients are not redirected: " + why),
+                  redirect))
+          .orElseGet(() -> running(redirect));
+    }
+    if (!source.pods().isEmpty()) {
+      return waiting(
+          "the cluster takes writes; waiting for the source's Pods to stop: %s; check their nodes if that lasts"
+              .formatted(String.join(", ", source.pods())));
+    }
+    // The end of DRAINING would also end the report of a split brain.
+    if (source.stopped()
+        && record.getPhase() == Phase.DRAINING
+        && record.getProblem() != Problem.SOURCE_UNFENCED) {
+      return running(
+          new Step.UpdateStandby(
+              state, CoordinatorRules.sourceStopped(record), "the source has stopped"));
+    }
+    return new Verdict(
+        progress(
+            OperationRequest.Phase.SUCCEEDED,
+            Reason.SUCCEEDED,
+            "the cluster takes writes; " + record.getResult() + pause(record, source)),
+        null);
+  }
+
+  private String pause(StandbyRecord record, Source source) {
+    if (!cutOver.fences() || record.getFencedUnixMillis() == 0) {
+      return "";
+    }
+    return source.stopped() && cutOver.spec().serviceRef() != null
+        ? "; the clients' pause, from the fence until the source had stopped, was at most %d ms"
+            .formatted(sinceFence(s, record).toMillis())
+        : "; the pause of the source's clients began at %s, and lasts until they connect to this cluster"
+            .formatted(Instant.ofEpochMilli(record.getFencedUnixMillis()));
+  }
+
+  static Duration sinceFence(Situation s, StandbyRecord record) {
+    return Duration.between(Instant.ofEpochMilli(record.getFencedUnixMillis()), s.observed().now());
+  }
+
+  private Verdict withSource(Function<Source, Verdict> rule) {
+    return switch (cutOver.source()) {
+      case ReadResult.Known<Source>(Source source) -> rule.apply(source);
+      case ReadResult.Unknown<Source>(String why) ->
+          waiting("cannot read the source's objects: " + why);
+    };
+  }
+
+  private Verdict running(Step step) {
+    return new Verdict(
+        progress(OperationRequest.Phase.RUNNING, Reason.RUNNING, step.reason()), step);
+  }
+
+  private Verdict waiting(String message) {
+    return new Verdict(
+        cutOver.request().runs()
+            ? progress(OperationRequest.Phase.RUNNING, Reason.RUNNING, message)
+            : progress(OperationRequest.Phase.WAITING, Reason.QUEUED, message),
+        null);
+  }
+
+  private Verdict failed(Next.Failed failed, StandbyRecord record) {
+    Reason reason =
+        switch (failed.failure()) {
+          case NOT_A_STANDBY -> Reason.NOT_A_STANDBY;
+          case SUPERSEDED -> Reason.SUPERSEDED;
+          case NOT_FOLLOWING -> StandbyHealthRules.finding(record).reason();
+          case ROLLED_BACK -> Reason.ROLLED_BACK;
+          case SOURCE_NOT_LOST -> Reason.SOURCE_NOT_LOST;
+        };
+    return failed(reason, failed.message());
+  }
+
+  private Verdict failed(Reason reason, String message) {
+    return new Verdict(progress(OperationRequest.Phase.FAILED, reason, message), null);
+  }
+
+  private Progress progress(OperationRequest.Phase phase, Reason reason, String message) {
+    return cutOver.request().progress().to(phase, reason, message);
+  }
+}

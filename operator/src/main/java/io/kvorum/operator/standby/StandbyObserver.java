@@ -1,0 +1,235 @@
+package io.kvorum.operator.standby;
+
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.Defaults;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreOperationSpec;
+import io.kvorum.node.proto.standby.StandbyRecord.Phase;
+import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.node.standby.CoordinatorRules.Seen;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.kubernetes.SavedStatus;
+import io.kvorum.operator.members.PodMapper;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.NodeView;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedStandby;
+import io.kvorum.operator.model.ObservedStandby.Agent;
+import io.kvorum.operator.model.ObservedStandby.CutOver;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.MemberArguments;
+import io.kvorum.operator.objects.ObjectCache;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Observes the import of one cluster. The agents and the source's objects are in no cache.
+public final class StandbyObserver {
+  /// The preflight check reads no more ConfigMaps than this. The source's come first.
+  private static final int MAX_CONFIG_MAPS = 32;
+
+  /// What the cluster's observer has found.
+  ///
+  /// @param authorities changes when the CAs do; empty if they are unknown
+  /// @param cutOvers the unfinished ones among `operations`
+  public record Cluster(
+      ClusterRecord record,
+      List<ObservedMember> members,
+      Map<String, NodeView> nodes,
+      String authorities,
+      List<StoreOperation> operations,
+      List<OperationRequest> cutOvers) {}
+
+  /// The objects of one cut-over, and why Kubernetes would not let it change them.
+  private record Found(SourceObjects objects, @Nullable String denial) {}
+
+  private final KubernetesClient client;
+  private final ObjectCache caches;
+  private final Clock clock;
+
+  /// The record as it was last read.
+  private @Nullable Seen last;
+
+  private List<Agent> agents = List.of();
+
+  public StandbyObserver(KubernetesClient client, ObjectCache caches, Clock clock) {
+    this.client = client;
+    this.caches = caches;
+    this.clock = clock;
+  }
+
+  /// Reads the record last, because the follower changes it every second.
+  public ObservedStandby observe(
+      ClusterSettings settings, Cluster cluster, Supplier<Optional<StandbyState>> store) {
+    boolean imports = settings.importFrom() != null;
+    if (imports || cluster.record().origin().importStage() != null || !agents.isEmpty()) {
+      agents = agents(settings, cluster);
+    }
+    List<ReadResult<Found>> found =
+        cluster.cutOvers().stream().map(each -> find(settings, spec(cluster, each), each)).toList();
+    Seen seen = read(cluster.record().clusterId(), store);
+    var cutOvers = new ArrayList<CutOver>();
+    for (int i = 0; i < found.size(); i++) {
+      OperationRequest request = cluster.cutOvers().get(i);
+      StoreOperationSpec.CutOver spec = spec(cluster, request);
+      ReadResult<ObservedStandby.Source> source =
+          switch (found.get(i)) {
+            case ReadResult.Unknown<Found>(String why) -> new ReadResult.Unknown<>(why);
+            case ReadResult.Known<Found>(Found each) ->
+                new ReadResult.Known<>(
+                    new PreflightRules(settings, spec, each.objects())
+                        .check(target(cluster, seen), each.denial()));
+          };
+      cutOvers.add(new CutOver(request, spec, source));
+    }
+    return new ObservedStandby(
+        imports,
+        seen,
+        caches.list(Pod.class, settings.naming()).stream().anyMatch(MemberArguments::awaitsAuth),
+        agents,
+        cutOvers,
+        reimports(cluster));
+  }
+
+  private List<Agent> agents(ClusterSettings settings, Cluster cluster) {
+    return client
+        .pods()
+        .inNamespace(settings.naming().namespace())
+        .withLabel(Labels.AGENT_OF, settings.naming().cluster())
+        .list()
+        .getItems()
+        .stream()
+        .filter(pod -> !pod.isMarkedForDeletion())
+        .sorted(Comparator.comparing(PodMapper::created))
+        .map(pod -> AgentPods.agent(settings, pod, cluster, clock.instant()))
+        .toList();
+  }
+
+  /// OPEN is final, so it is read once for each cluster ID.
+  private @Nullable Seen read(@Nullable String clusterId, Supplier<Optional<StandbyState>> store) {
+    if (clusterId == null) {
+      return null;
+    }
+    if (last != null
+        && last.state().getRecord().getPhase() == Phase.OPEN
+        && last.state().getClusterId() == Long.parseUnsignedLong(clusterId, 16)) {
+      return last;
+    }
+    long asked = clock.millis();
+    Optional<StandbyState> state = store.get();
+    if (state.isEmpty()) {
+      return null;
+    }
+    last = Seen.of(last, state.get(), asked);
+    return last;
+  }
+
+  private static StoreOperationSpec.CutOver spec(Cluster cluster, OperationRequest request) {
+    return cluster.operations().stream()
+        .filter(each -> request.name().equals(each.getMetadata().getName()))
+        .findFirst()
+        .map(each -> Defaults.apply(each.getSpec(), StoreOperationSpec.class).cutOver())
+        .orElseThrow();
+  }
+
+  private PreflightRules.Target target(Cluster cluster, @Nullable Seen seen) {
+    return new PreflightRules.Target(
+        StandbyHealthRules.status(seen, clock.instant()),
+        cluster.members().stream()
+            .filter(member -> member.record().phase().votes())
+            .map(ObservedMember::node)
+            .toList(),
+        agents.stream().filter(Agent::runs).map(Agent::node).toList());
+  }
+
+  /// Once the request is in the record, clients may be waiting. Then only the source's Pods are
+  /// read.
+  private ReadResult<Found> find(
+      ClusterSettings settings, StoreOperationSpec.CutOver spec, OperationRequest request) {
+    boolean hasBegun =
+        last != null && last.state().getRecord().getRequest().getId().equals(request.uid());
+    String namespace = settings.naming().namespace();
+    try {
+      StatefulSet set =
+          spec.statefulSetRef() == null
+              ? null
+              : client
+                  .apps()
+                  .statefulSets()
+                  .inNamespace(namespace)
+                  .withName(spec.statefulSetRef().name())
+                  .get();
+      var named =
+          new SourceObjects(
+              namespace,
+              set,
+              client.services().inNamespace(namespace).list().getItems(),
+              List.of(),
+              Map.of());
+      Optional<Map<String, String>> selector =
+          hasBegun
+              ? Optional.ofNullable(set)
+                  .map(each -> each.getSpec().getSelector().getMatchLabels())
+                  .or(() ->
+                      named.service(spec.serviceRef()).map(each -> each.getSpec().getSelector()))
+              : Optional.of(Map.of());
+      List<Pod> pods =
+          selector
+              .map(labels ->
+                  client.pods().inNamespace(namespace).withLabels(labels).list().getItems())
+              .orElse(List.of());
+      return new ReadResult.Known<>(
+          new Found(
+              new SourceObjects(
+                  namespace,
+                  set,
+                  named.services(),
+                  pods,
+                  configMaps(namespace, Stream.concat(named.template().stream(), pods.stream()))),
+              hasBegun || !caches.mayCreatePods(namespace)
+                  ? null
+                  : new StandbySteps(client, settings).denial(spec).orElse(null)));
+    } catch (KubernetesClientException e) {
+      return new ReadResult.Unknown<>(ApiRejection.message(e));
+    }
+  }
+
+  private Map<String, Map<String, String>> configMaps(String namespace, Stream<Pod> pods) {
+    return pods.map(Pod::getSpec)
+        .flatMap(pod ->
+            pod.getContainers().stream().flatMap(each -> SourceObjects.configMapsOf(pod, each)))
+        .distinct()
+        .limit(MAX_CONFIG_MAPS)
+        .flatMap(name ->
+            Stream.ofNullable(client.configMaps().inNamespace(namespace).withName(name).get()))
+        .collect(Collectors.toMap(SourceObjects::name, ConfigMap::getData));
+  }
+
+  private static List<ObservedStandby.Reimport> reimports(Cluster cluster) {
+    return cluster.operations().stream()
+        .filter(each ->
+            !each.isMarkedForDeletion()
+                && each.getSpec().restore() != null
+                && Boolean.TRUE.equals(each.getSpec().restore().reimport()))
+        .map(each ->
+            new ObservedStandby.Reimport(
+                each.getMetadata().getName(),
+                each.getMetadata().getUid(),
+                SavedStatus.of(each).completionTime()))
+        .toList();
+  }
+}
