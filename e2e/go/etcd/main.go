@@ -24,7 +24,11 @@ func main() {
 	case "etcdutl":
 		runEtcdutl()
 	case "goclient":
-		runClient()
+		if len(os.Args) > 1 && os.Args[1] == "steady" {
+			runSteady(os.Args[2:])
+		} else {
+			runClient()
+		}
 	default:
 		log.Fatalf("call this program as etcd, etcdctl, etcdutl or goclient, not as %s", name)
 	}
