@@ -7,6 +7,7 @@ import io.kvorum.node.proto.archive.ArchiveProto;
 import io.kvorum.node.proto.election.ElectionProto;
 import io.kvorum.node.proto.etcd.EtcdProto;
 import io.kvorum.node.proto.lock.LockProto;
+import io.kvorum.node.proto.standby.StandbyProto;
 import io.kvorum.node.proto.tenancy.TenancyProto;
 import io.kvorum.node.runtime.rpc.Methods.Callers;
 import io.kvorum.node.runtime.rpc.Methods.Method;
@@ -25,6 +26,7 @@ final class MethodsTest {
                 LockProto.getDescriptor(),
                 ElectionProto.getDescriptor(),
                 ArchiveProto.getDescriptor(),
+                StandbyProto.getDescriptor(),
                 TenancyProto.getDescriptor(),
                 HealthProto.getDescriptor())
             .flatMap(file -> file.getServices().stream())
