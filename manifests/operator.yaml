@@ -24,6 +24,15 @@ spec:
         app.kubernetes.io/version: "0.1.0"
     spec:
       serviceAccountName: kvorum-operator
+      tolerations:
+      - effect: NoExecute
+        key: node.kubernetes.io/not-ready
+        operator: Exists
+        tolerationSeconds: 10
+      - effect: NoExecute
+        key: node.kubernetes.io/unreachable
+        operator: Exists
+        tolerationSeconds: 10
       securityContext:
         runAsNonRoot: true
         seccompProfile:

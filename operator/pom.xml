@@ -83,6 +83,22 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>node-archive</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <!-- The simulation runs only its pure rules. -->
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-jdk14</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>testkit</artifactId>
       <scope>test</scope>
     </dependency>

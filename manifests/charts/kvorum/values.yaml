@@ -126,8 +126,10 @@ securityContext:
     drop: [ALL]
 # -- Node selector of the operator's Pod.
 nodeSelector: {}
-# -- Tolerations of the operator's Pod.
-tolerations: []
+# -- Tolerations of the operator's Pod. With these it leaves a lost node after 10 seconds, not after five minutes.
+tolerations:
+  - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
+  - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
 # -- The affinity of the operator's Pod.
 affinity: {}
 # -- Topology spread constraints of the operator's Pods.

@@ -25,10 +25,10 @@
 - apiGroups: [apps]
   resources: [statefulsets/scale]
   verbs: [patch]
-# StoreUsers. Patch is needed for the finalizer of keysWhenDeleted: Delete.
+# StoreUsers. Get confirms what the cache says, before a user is changed or revoked.
 - apiGroups: [kvorum.io]
   resources: [storeusers]
-  verbs: [list, watch, patch]
+  verbs: [get, list, watch]
 - apiGroups: [kvorum.io]
   resources: [storeclusters/status, storeoperations/status, storeusers/status]
   verbs: [update]

@@ -233,6 +233,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
+                          pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -240,6 +241,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
+                          pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -286,7 +288,7 @@ spec:
               whenDeleted:
                 default: Retain
                 description: What becomes of the backup's data when this object is
-                  deleted. Delete also removes the deltas that need it.
+                  deleted. Delete keeps it if any later delta needs it.
                 enum:
                 - Retain
                 - Delete
@@ -351,6 +353,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              fork:
+                description: Which other timelines in the destination may be the newest,
+                  and how to choose.
+                type: string
               fullBackupReason:
                 description: Why a full backup was made in place of a delta.
                 type: string
@@ -393,6 +399,10 @@ spec:
               time:
                 description: Time at which the store had that revision.
                 format: date-time
+                type: string
+              timeline:
+                description: 'The history that the backup belongs to: the cluster''s
+                  ID and a number.'
                 type: string
               type:
                 description: What was saved. None means that nothing had changed.

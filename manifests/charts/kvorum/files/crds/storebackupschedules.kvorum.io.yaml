@@ -105,7 +105,7 @@ spec:
                     type: string
                 type: object
               destination:
-                description: Where the backups are kept. Each cluster ID gets a folder
+                description: Where the backups are kept. Each timeline gets a directory
                   there.
                 properties:
                   s3:
@@ -205,9 +205,9 @@ spec:
                 - Adopt
                 type: string
               firstBackup:
-                default: Scheduled
-                description: Immediate makes the first backup without waiting for
-                  the schedule.
+                default: Immediate
+                description: Scheduled lets the first backup wait for the schedule,
+                  unless the cluster was restored or imported.
                 enum:
                 - Scheduled
                 - Immediate
@@ -288,6 +288,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
+                          pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -295,6 +296,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
+                          pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -391,6 +393,31 @@ spec:
                 maxLength: 128
                 pattern: ^[0-9*,/-]+( +[0-9A-Za-z*,/-]+){4}$
                 type: string
+              supersede:
+                description: Gives up other timelines in the destination for this
+                  cluster's. The condition Ready names the values.
+                properties:
+                  by:
+                    description: This cluster's timeline. With any other the field
+                      has no effect, so a drill can use the same manifest.
+                    maxLength: 23
+                    pattern: ^[0-9a-f]{1,16}-[1-9][0-9]{0,5}$
+                    type: string
+                  timelines:
+                    description: The timelines to give up, each as TIMELINE/SEQUENCE/REVISION
+                      of its last backup. Restores pass them over, and retention deletes
+                      their backups. A later backup voids the entry.
+                    items:
+                      pattern: ^[0-9a-f]{1,16}-[1-9][0-9]{0,5}(/[0-9]{1,19}){2}$
+                      type: string
+                    maxItems: 64
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - by
+                - timelines
+                type: object
               timeZone:
                 default: UTC
                 description: Time zone of both schedules, such as Europe/Berlin.
@@ -421,8 +448,8 @@ spec:
                 type: object
               whenDeleted:
                 default: Retain
-                description: What becomes of the backups of status.clusterID when
-                  the schedule is deleted.
+                description: What becomes of the backups of status.lastBackup.timeline
+                  when the schedule is deleted.
                 enum:
                 - Retain
                 - Delete
@@ -484,6 +511,10 @@ spec:
                   time:
                     description: Time at which the store had that revision.
                     format: date-time
+                    type: string
+                  timeline:
+                    description: 'The history that the backup belongs to: the cluster''s
+                      ID and a number.'
                     type: string
                   uri:
                     description: Where the backup is.

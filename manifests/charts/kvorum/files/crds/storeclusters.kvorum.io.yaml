@@ -42,6 +42,9 @@ spec:
       name: Message
       priority: 1
       type: string
+    - jsonPath: .status.observedTime
+      name: Observed
+      type: date
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -130,12 +133,11 @@ spec:
                       a StoreOperation of type CutOver.
                     properties:
                       caSecretRef:
-                        description: CA certificates of the source. Set its key too,
-                          such as ca.crt.
+                        description: CA certificates of the source. The default key
+                          is ca.crt.
                         properties:
                           key:
-                            default: password
-                            description: Key that holds the password.
+                            description: Key that holds the PEM file.
                             maxLength: 253
                             pattern: ^[-._A-Za-z0-9]+$
                             type: string
@@ -148,11 +150,11 @@ spec:
                         - name
                         type: object
                       certSecretRef:
-                        description: Client certificate for the source.
+                        description: Client certificate for the source. The default
+                          key is tls.crt.
                         properties:
                           key:
-                            default: password
-                            description: Key that holds the password.
+                            description: Key that holds the PEM file.
                             maxLength: 253
                             pattern: ^[-._A-Za-z0-9]+$
                             type: string
@@ -254,6 +256,7 @@ spec:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                                   x-kubernetes-int-or-string: true
                                 type: object
                               requests:
@@ -261,6 +264,7 @@ spec:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                                   x-kubernetes-int-or-string: true
                                 type: object
                             type: object
@@ -287,11 +291,11 @@ spec:
                             type: object
                         type: object
                       keySecretRef:
-                        description: Private key of the client certificate.
+                        description: Private key of the client certificate. The default
+                          key is tls.key.
                         properties:
                           key:
-                            default: password
-                            description: Key that holds the password.
+                            description: Key that holds the PEM file.
                             maxLength: 253
                             pattern: ^[-._A-Za-z0-9]+$
                             type: string
@@ -348,6 +352,7 @@ spec:
                           time:
                             description: The time to restore, such as 2026-12-24T18:00:00Z.
                             format: date-time
+                            pattern: ^[-0-9]{10}T[:0-9]{8}(\.[0-9]{1,9})?(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                             type: string
                         type: object
                         x-kubernetes-validations:
@@ -374,10 +379,11 @@ spec:
                         minimum: 0.0
                         type: integer
                       clusterID:
-                        description: 'ID of the cluster whose backups to use. Default:
-                          the one that has succeeded all others in the destination.'
-                        maxLength: 16
-                        pattern: ^[0-9a-f]{1,16}$
+                        description: 'ID or timeline of the cluster whose backups
+                          to use. Default: the one that has succeeded all others in
+                          the destination.'
+                        maxLength: 23
+                        pattern: ^[0-9a-f]{1,16}(-[1-9][0-9]{0,5})?$
                         type: string
                       destination:
                         description: Where the backups are. No object of the old cluster
@@ -485,7 +491,8 @@ spec:
                         default: Fail
                         description: StartEmpty starts an empty cluster if the destination
                           was read and holds no backup. So one manifest is right on
-                          the first day and after a disaster.
+                          the first day and after a disaster. It has no effect with
+                          clusterID.
                         enum:
                         - Fail
                         - StartEmpty
@@ -571,6 +578,7 @@ spec:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                                   x-kubernetes-int-or-string: true
                                 type: object
                               requests:
@@ -578,6 +586,7 @@ spec:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                                   x-kubernetes-int-or-string: true
                                 type: object
                             type: object
@@ -611,10 +620,10 @@ spec:
                       rule: has(self.destination) || !(has(self.clusterID) || has(self.file))
                     - message: a file is restored as it is, without clusterID or at
                       rule: '!has(self.file) || !(has(self.clusterID) || has(self.at))'
-                    - message: 'ifEmpty: StartEmpty needs destination, without clusterID,
-                        file or at'
-                      rule: self.ifEmpty == 'Fail' || (has(self.destination) && !has(self.clusterID)
-                        && !has(self.file) && !has(self.at))
+                    - message: 'ifEmpty: StartEmpty needs destination, without file
+                        or at'
+                      rule: self.ifEmpty == 'Fail' || (has(self.destination) && !has(self.file)
+                        && !has(self.at))
                 type: object
                 x-kubernetes-validations:
                 - message: set only one of restore and importFrom
@@ -706,12 +715,13 @@ spec:
                     default: 1572864
                     description: Maximum size of a client request in bytes.
                     format: int64
-                    minimum: 1.0
+                    minimum: 1024.0
                     type: integer
                   maxTxnOps:
                     default: 128
                     description: Maximum number of operations in a transaction.
                     format: int32
+                    maximum: 2.147483647E9
                     minimum: 1.0
                     type: integer
                   quotaBackendBytes:
@@ -963,6 +973,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
+                          pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
                       requests:
@@ -970,6 +981,7 @@ spec:
                           anyOf:
                           - type: integer
                           - type: string
+                          pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                           x-kubernetes-int-or-string: true
                         type: object
                     type: object
@@ -1122,6 +1134,7 @@ spec:
                       anyOf:
                       - type: integer
                       - type: string
+                      pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                       x-kubernetes-int-or-string: true
                     type: object
                   requests:
@@ -1129,6 +1142,7 @@ spec:
                       anyOf:
                       - type: integer
                       - type: string
+                      pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                       x-kubernetes-int-or-string: true
                     type: object
                 type: object
@@ -1708,6 +1722,11 @@ spec:
                   is -1 until the operator has seen the object.
                 format: int64
                 type: integer
+              observedTime:
+                description: When the operator last confirmed this status. It does
+                  so once a minute.
+                format: date-time
+                type: string
               readyReplicas:
                 description: Number of voting members that respond and have a leader.
                 format: int32
@@ -1722,8 +1741,9 @@ spec:
                   the cluster with.
                 properties:
                   ancestors:
-                    description: IDs of the clusters that this one continues, newest
-                      first. Its backups note them.
+                    description: 'What this cluster continues, newest first: its former
+                      IDs, and each restored backup as TIMELINE/SEQUENCE/REVISION/NEW-REVISION.
+                      Its backups note them.'
                     items:
                       type: string
                     type: array
@@ -1785,9 +1805,19 @@ spec:
                   sourceAuthEnabled:
                     description: Whether the source has authentication enabled.
                     type: boolean
+                  sourceTenants:
+                    description: Tenants of the source, as NAMESPACE:PREFIX.
+                    items:
+                      type: string
+                    type: array
+                    x-kubernetes-list-type: atomic
                   sourceVersion:
                     description: Version of the source; empty until it has answered.
                     type: string
+                  sourceVoters:
+                    description: Number of voting members of the source.
+                    format: int32
+                    type: integer
                   time:
                     description: The standby has every write that the source acknowledged
                       before this time.

@@ -124,6 +124,7 @@ spec:
                 description: Number in the member's name. A cluster never uses a number
                   twice.
                 format: int32
+                maximum: 2.147483647E9
                 minimum: 1.0
                 type: integer
                 x-kubernetes-validations:

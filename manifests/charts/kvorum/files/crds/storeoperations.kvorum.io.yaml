@@ -78,6 +78,8 @@ spec:
                       - ClientEncryption
                       - SmallerLimits
                       - Authentication
+                      - UnknownShape
+                      - SingleNode
                       type: string
                     maxItems: 32
                     type: array
@@ -230,6 +232,7 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
+                              pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                               x-kubernetes-int-or-string: true
                             type: object
                           requests:
@@ -237,6 +240,7 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
+                              pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                               x-kubernetes-int-or-string: true
                             type: object
                         type: object
@@ -403,6 +407,7 @@ spec:
                       time:
                         description: The time to restore, such as 2026-12-24T18:00:00Z.
                         format: date-time
+                        pattern: ^[-0-9]{10}T[:0-9]{8}(\.[0-9]{1,9})?(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$
                         type: string
                     type: object
                     x-kubernetes-validations:
@@ -426,11 +431,11 @@ spec:
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     type: string
                   clusterID:
-                    description: 'ID of the cluster whose backups to use, such as
-                      the one before the last restore. Default: this cluster''s, or
-                      the newest in destination.'
-                    maxLength: 16
-                    pattern: ^[0-9a-f]{1,16}$
+                    description: 'ID or timeline of the cluster whose backups to use,
+                      such as the one before the last restore. Default: this cluster''s,
+                      or the newest in destination.'
+                    maxLength: 23
+                    pattern: ^[0-9a-f]{1,16}(-[1-9][0-9]{0,5})?$
                     type: string
                   confirmClusterID:
                     description: The StoreCluster's status.clusterID. It confirms
@@ -608,6 +613,7 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
+                              pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                               x-kubernetes-int-or-string: true
                             type: object
                           requests:
@@ -615,6 +621,7 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
+                              pattern: ^([0-9]{1,19}|[0-9]{0,19}\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$
                               x-kubernetes-int-or-string: true
                             type: object
                         type: object

@@ -104,7 +104,9 @@ spec:
                     default: 0
                     description: Raise it to get new credentials. They have a user
                       of their own, named USERNAME~ROTATION, so that the old ones
-                      can go on working.
+                      can go on working. A certificate is valid for any later StoreUser
+                      with the same username and rotation. To revoke one, raise this
+                      and set overlap to 0s. Never use that rotation again.
                     format: int32
                     maximum: 9.9999999E7
                     minimum: 0.0
@@ -135,14 +137,6 @@ spec:
                 enum:
                 - Refuse
                 - Adopt
-                type: string
-              keysWhenDeleted:
-                default: Retain
-                description: What happens to the keys that the user may write when
-                  this object is deleted. The user itself is always deleted.
-                enum:
-                - Retain
-                - Delete
                 type: string
               permissions:
                 description: 'The keys that the user may read or write. Default: a
@@ -235,8 +229,6 @@ spec:
                 && (!has(self.secretName) || self.secretName == oldSelf.secretName)
             - message: root has all permissions; remove either field
               rule: '!self.root || !has(self.permissions)'
-            - message: 'keysWhenDeleted: Delete would delete all keys of the cluster'
-              rule: '!self.root || self.keysWhenDeleted == ''Retain'''
           status:
             default:
               observedGeneration: -1
@@ -290,6 +282,16 @@ spec:
                   is -1 until the operator has seen the object.
                 format: int64
                 type: integer
+              previousExpirationTime:
+                description: When the operator revokes those.
+                format: date-time
+                type: string
+              previousUsernames:
+                description: Users of earlier rotations whose credentials still work.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               quotaBytes:
                 description: The tenant's quota, if it has one.
                 format: int64

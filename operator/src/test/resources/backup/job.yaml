@@ -31,7 +31,10 @@ template:
       - "--user=kvorum-backup"
       - "--id=UID"
       - "--work-dir=/var/lib/kvorum-work"
+      - "--writer=CLUSTER-UID"
       - "--hold-bytes=0"
+      - "--site=here/test/demo"
+      - "--witnesses="
       - "--result-file=/dev/termination-log"
       command:
       - "ctl"

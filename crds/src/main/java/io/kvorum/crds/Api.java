@@ -18,6 +18,9 @@ public final class Api {
   static final String OBJECT_NAME = "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$";
   static final String NAMESPACE = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
   static final String CLUSTER_ID = "^[0-9a-f]{1,16}$";
+  static final String TIMELINE = "^[0-9a-f]{1,16}-[1-9][0-9]{0,5}$";
+  static final String TIMELINE_END = "^[0-9a-f]{1,16}-[1-9][0-9]{0,5}(/[0-9]{1,19}){2}$";
+  static final String CLUSTER_ID_OR_TIMELINE = "^[0-9a-f]{1,16}(-[1-9][0-9]{0,5})?$";
   static final String TIME_ZONE = "^[A-Za-z][A-Za-z0-9_+/-]*$";
 
   /// A relative path. No segment starts with a dot, so it cannot leave its folder.

@@ -24,11 +24,11 @@ public record AuthSpec(
         @Nullable SecretKeyRef rootPasswordSecretRef,
     @Size(max = 1000)
         @JsonPropertyDescription("Other namespaces that may have StoreUsers of this cluster.")
-        @Nullable List<Allotment> tenants) {
+        @Nullable List<Tenant> tenants) {
 
   /// What one namespace gets.
   @ApiType
-  public record Allotment(
+  public record Tenant(
       @Required
           @Size(max = 63)
           @Pattern(Api.NAMESPACE)

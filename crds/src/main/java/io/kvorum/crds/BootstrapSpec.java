@@ -46,14 +46,27 @@ public record BootstrapSpec(
               "User of the source that the password is of. It needs the role root.")
           String username,
       @JsonPropertyDescription("The user's password.") @Nullable SecretKeyRef passwordSecretRef,
-      @JsonPropertyDescription("CA certificates of the source. Set its key too, such as ca.crt.")
-          @Nullable SecretKeyRef caSecretRef,
-      @JsonPropertyDescription("Client certificate for the source.")
-          @Nullable SecretKeyRef certSecretRef,
-      @JsonPropertyDescription("Private key of the client certificate.")
-          @Nullable SecretKeyRef keySecretRef,
+      @JsonPropertyDescription("CA certificates of the source. The default key is ca.crt.")
+          @Nullable PemRef caSecretRef,
+      @JsonPropertyDescription("Client certificate for the source. The default key is tls.crt.")
+          @Nullable PemRef certSecretRef,
+      @JsonPropertyDescription("Private key of the client certificate. The default key is tls.key.")
+          @Nullable PemRef keySecretRef,
       @JsonPropertyDescription("Customizes the Job that copies, and the agents that follow.")
           @Nullable JobSpec job) {}
+
+  /// A PEM file in a Secret of the same namespace.
+  @ApiType
+  public record PemRef(
+      @Required
+          @Size(max = 253)
+          @Pattern(Api.OBJECT_NAME)
+          @JsonPropertyDescription("Name of the Secret.")
+          String name,
+      @Size(max = 253)
+          @Pattern("^[-._A-Za-z0-9]+$")
+          @JsonPropertyDescription("Key that holds the PEM file.")
+          @Nullable String key) {}
 
   /// The backup, and the point in it.
   @ApiType
@@ -68,17 +81,17 @@ public record BootstrapSpec(
       message = "a file is restored as it is, without clusterID or at")
   @ValidationRule(
       value =
-          "self.ifEmpty == 'Fail' || (has(self.destination) && !has(self.clusterID) && !has(self.file) && !has(self.at))",
-      message = "ifEmpty: StartEmpty needs destination, without clusterID, file or at")
+          "self.ifEmpty == 'Fail' || (has(self.destination) && !has(self.file) && !has(self.at))",
+      message = "ifEmpty: StartEmpty needs destination, without file or at")
   public record Restore(
       @JsonPropertyDescription("A StoreBackup in the same namespace.")
           @Nullable ObjectRef backupRef,
       @JsonPropertyDescription("Where the backups are. No object of the old cluster is needed.")
           @Nullable BackupDestination destination,
-      @Size(max = 16)
-          @Pattern(Api.CLUSTER_ID)
+      @Size(max = 23)
+          @Pattern(Api.CLUSTER_ID_OR_TIMELINE)
           @JsonPropertyDescription(
-              "ID of the cluster whose backups to use. Default: the one that has succeeded all others in the destination.")
+              "ID or timeline of the cluster whose backups to use. Default: the one that has succeeded all others in the destination.")
           @Nullable String clusterID,
       @Size(min = 1, max = 512)
           @Pattern(Api.PATH)
@@ -90,7 +103,7 @@ public record BootstrapSpec(
           @Nullable At at,
       @Default("Fail")
           @JsonPropertyDescription(
-              "StartEmpty starts an empty cluster if the destination was read and holds no backup. So one manifest is right on the first day and after a disaster.")
+              "StartEmpty starts an empty cluster if the destination was read and holds no backup. So one manifest is right on the first day and after a disaster. It has no effect with clusterID.")
           IfEmpty ifEmpty,
       @Default("0")
           @Min(0)

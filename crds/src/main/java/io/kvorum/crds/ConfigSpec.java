@@ -35,7 +35,7 @@ public record ConfigSpec(
             "How long a follower waits for a heartbeat before it starts an election. It must be at least five times heartbeatInterval and at most 50s.")
         String electionTimeout,
     @Default("1572864")
-        @Min(1)
+        @Min(1024)
         @JsonPropertyDescription("Maximum size of a client request in bytes.")
         Long maxRequestBytes,
     @Default("128")

@@ -11,5 +11,13 @@ public enum CutOverRisk implements ApiName {
   LIVENESS_PROBE,
   CLIENT_ENCRYPTION,
   SMALLER_LIMITS,
-  AUTHENTICATION
+  AUTHENTICATION,
+  UNKNOWN_SHAPE,
+  SINGLE_NODE;
+
+  /// The plugin's parser takes this spelling.
+  @Override
+  public String toString() {
+    return text();
+  }
 }

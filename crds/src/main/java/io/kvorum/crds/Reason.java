@@ -73,6 +73,7 @@ public enum Reason implements ApiName {
   NODE_LOST,
   TERMINATING,
   UNSCHEDULABLE,
+  VOLUME_UNBOUND,
   IMAGE_PULL_FAILED,
   CONTAINER_CONFIG_ERROR,
   CANNOT_START,
@@ -92,6 +93,7 @@ public enum Reason implements ApiName {
   CLUSTER_ID_MISMATCH,
 
   RESTORED_WITH_WARNING,
+  UNDECLARED_USERS,
   BOOTSTRAP_IGNORED,
 
   // A standby.
@@ -151,6 +153,7 @@ public enum Reason implements ApiName {
   VERIFICATION_DISABLED,
   NO_DELTAS,
   NO_GAP,
+  FORKED,
   GAP,
 
   // Jobs.

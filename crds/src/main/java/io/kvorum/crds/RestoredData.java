@@ -19,7 +19,7 @@ public record RestoredData(
     @Required @JsonPropertyDescription("How long the restore took.") String restoreDuration,
     @JsonPropertyDescription("Why the data may not be what was expected.") @Nullable String warning,
     @JsonPropertyDescription(
-            "IDs of the clusters that this one continues, newest first. Its backups note them.")
+            "What this cluster continues, newest first: its former IDs, and each restored backup as TIMELINE/SEQUENCE/REVISION/NEW-REVISION. Its backups note them.")
         @Nullable List<String> ancestors) {
 
   private static final int MAX_ANCESTORS = 16;

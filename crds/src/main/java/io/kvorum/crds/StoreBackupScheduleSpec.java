@@ -10,6 +10,7 @@ import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Quantity;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// When to save a cluster, where, and for how long.
@@ -20,7 +21,8 @@ public record StoreBackupScheduleSpec(
         @JsonPropertyDescription("The StoreCluster to back up. It must be in the same namespace.")
         ObjectRef clusterRef,
     @Required
-        @JsonPropertyDescription("Where the backups are kept. Each cluster ID gets a folder there.")
+        @JsonPropertyDescription(
+            "Where the backups are kept. Each timeline gets a directory there.")
         BackupDestination destination,
     @JsonPropertyDescription("Customizes the Jobs, on top of the StoreCluster's spec.job.")
         @Nullable JobSpec job,
@@ -38,9 +40,9 @@ public record StoreBackupScheduleSpec(
     @Default("false")
         @JsonPropertyDescription("If true, no backup starts. One that is running finishes.")
         Boolean paused,
-    @Default("Scheduled")
+    @Default("Immediate")
         @JsonPropertyDescription(
-            "Immediate makes the first backup without waiting for the schedule.")
+            "Scheduled lets the first backup wait for the schedule, unless the cluster was restored or imported.")
         FirstBackup firstBackup,
     @Default("{}") @JsonPropertyDescription("Saves the changes between full backups.")
         Deltas deltas,
@@ -59,9 +61,12 @@ public record StoreBackupScheduleSpec(
         @JsonPropertyDescription(
             "Adopt continues the backups that a schedule with another name has made in the destination.")
         ExistingBackups existingBackups,
+    @JsonPropertyDescription(
+            "Gives up other timelines in the destination for this cluster's. The condition Ready names the values.")
+        @Nullable Supersede supersede,
     @Default("Retain")
         @JsonPropertyDescription(
-            "What becomes of the backups of status.clusterID when the schedule is deleted.")
+            "What becomes of the backups of status.lastBackup.timeline when the schedule is deleted.")
         DataPolicy whenDeleted) {
   private static final String CRON = "^[0-9*,/-]+( +[0-9A-Za-z*,/-]+){4}$";
 
@@ -82,6 +87,21 @@ public record StoreBackupScheduleSpec(
     ENABLED,
     DISABLED
   }
+
+  /// A person's choice between timelines.
+  @ApiType
+  public record Supersede(
+      @Required
+          @Size(min = 1, max = 64)
+          @JsonPropertyDescription(
+              "The timelines to give up, each as TIMELINE/SEQUENCE/REVISION of its last backup. Restores pass them over, and retention deletes their backups. A later backup voids the entry.")
+          List<@Pattern(Api.TIMELINE_END) String> timelines,
+      @Required
+          @Size(max = 23)
+          @Pattern(Api.TIMELINE)
+          @JsonPropertyDescription(
+              "This cluster's timeline. With any other the field has no effect, so a drill can use the same manifest.")
+          String by) {}
 
   /// How often changes are saved.
   @ApiType

@@ -34,5 +34,8 @@ public record StoreBackupScheduleStatus(
   public record Point(
       @JsonPropertyDescription("Revision of the store.") @Nullable Long revision,
       @JsonPropertyDescription("Time at which the store had that revision.") @Nullable Instant time,
-      @JsonPropertyDescription("Where the backup is.") @Nullable String uri) {}
+      @JsonPropertyDescription("Where the backup is.") @Nullable String uri,
+      @JsonPropertyDescription(
+              "The history that the backup belongs to: the cluster's ID and a number.")
+          @Nullable String timeline) {}
 }

@@ -33,7 +33,7 @@ public record StoreBackupSpec(
         BackupType type,
     @Default("Retain")
         @JsonPropertyDescription(
-            "What becomes of the backup's data when this object is deleted. Delete also removes the deltas that need it.")
+            "What becomes of the backup's data when this object is deleted. Delete keeps it if any later delta needs it.")
         DataPolicy whenDeleted,
     @Min(0)
         @Max(Integer.MAX_VALUE)

@@ -43,11 +43,17 @@ public record StoreBackupStatus(
         @Nullable BackupProof verified,
     @JsonPropertyDescription(
             "What went wrong after the backup was saved, such as a failed deletion of old ones.")
-        @Nullable String warning) {
+        @Nullable String warning,
+    @JsonPropertyDescription(
+            "The history that the backup belongs to: the cluster's ID and a number.")
+        @Nullable String timeline,
+    @JsonPropertyDescription(
+            "Which other timelines in the destination may be the newest, and how to choose.")
+        @Nullable String fork) {
   public static final StoreBackupStatus EMPTY =
       new StoreBackupStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null);
+          null, null, null, null, null);
 
   /// What a backup holds.
   public enum Saved implements ApiName {
@@ -80,6 +86,8 @@ public record StoreBackupStatus(
         oldestRevision,
         oldestTime,
         verified,
-        warning);
+        warning,
+        timeline,
+        fork);
   }
 }

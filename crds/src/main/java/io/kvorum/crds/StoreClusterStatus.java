@@ -18,6 +18,9 @@ public record StoreClusterStatus(
     @JsonPropertyDescription(
             "Generation of the spec that this status describes. It is -1 until the operator has seen the object.")
         @Nullable Long observedGeneration,
+    @JsonPropertyDescription(
+            "When the operator last confirmed this status. It does so once a minute.")
+        @Nullable Instant observedTime,
     @JsonPropertyDescription("The cluster's state in one word.") @Nullable Health health,
     @JsonPropertyDescription(
             "Ready, Reconciling, Stalled, Available, Degraded, Spread, SpaceAvailable, CertificatesReady and DataLossPossible.")
@@ -59,7 +62,7 @@ public record StoreClusterStatus(
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null);
+          null, null, null, null);
 
   /// Whether the operator saw a quorum.
   public boolean hasQuorum() {
@@ -102,8 +105,11 @@ public record StoreClusterStatus(
           String sourceVersion,
       @Required @JsonPropertyDescription("Whether the source has authentication enabled.")
           boolean sourceAuthEnabled,
+      @JsonPropertyDescription("Tenants of the source, as NAMESPACE:PREFIX.")
+          @Nullable List<String> sourceTenants,
       @Required
           @JsonPropertyDescription(
               "Number of the source's alarms, without the fence of this standby.")
-          int sourceAlarms) {}
+          int sourceAlarms,
+      @JsonPropertyDescription("Number of voting members of the source.") int sourceVoters) {}
 }

@@ -127,10 +127,10 @@ public record StoreOperationSpec(
       @JsonPropertyDescription(
               "Where the backups are. Default: the destination of the cluster's StoreBackupSchedule.")
           @Nullable BackupDestination destination,
-      @Size(max = 16)
-          @Pattern(Api.CLUSTER_ID)
+      @Size(max = 23)
+          @Pattern(Api.CLUSTER_ID_OR_TIMELINE)
           @JsonPropertyDescription(
-              "ID of the cluster whose backups to use, such as the one before the last restore. Default: this cluster's, or the newest in destination.")
+              "ID or timeline of the cluster whose backups to use, such as the one before the last restore. Default: this cluster's, or the newest in destination.")
           @Nullable String clusterID,
       @JsonPropertyDescription(
               "The state to restore. Default: that of backupRef, or the newest backup.")

@@ -22,9 +22,6 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "!self.root || !has(self.permissions)",
     message = "root has all permissions; remove either field")
-@ValidationRule(
-    value = "!self.root || self.keysWhenDeleted == 'Retain'",
-    message = "keysWhenDeleted: Delete would delete all keys of the cluster")
 public record StoreUserSpec(
     @Required @JsonPropertyDescription("The StoreCluster. It cannot be changed.")
         ClusterRef clusterRef,
@@ -51,11 +48,7 @@ public record StoreUserSpec(
     @Default("Refuse")
         @JsonPropertyDescription(
             "What to do if the store has a user of this name that the operator did not make. Adopt replaces its password and roles.")
-        ExistingUser existingUser,
-    @Default("Retain")
-        @JsonPropertyDescription(
-            "What happens to the keys that the user may write when this object is deleted. The user itself is always deleted.")
-        DataPolicy keysWhenDeleted) {
+        ExistingUser existingUser) {
 
   /// What a user may do with keys.
   public enum KeyAccess implements ApiName {
@@ -129,7 +122,7 @@ public record StoreUserSpec(
               value = "self >= oldSelf",
               message = "cannot be lowered; that would make old certificates valid again")
           @JsonPropertyDescription(
-              "Raise it to get new credentials. They have a user of their own, named USERNAME~ROTATION, so that the old ones can go on working.")
+              "Raise it to get new credentials. They have a user of their own, named USERNAME~ROTATION, so that the old ones can go on working. A certificate is valid for any later StoreUser with the same username and rotation. To revoke one, raise this and set overlap to 0s. Never use that rotation again.")
           Integer rotation,
       @Default("24h")
           @Pattern(Api.DURATION)

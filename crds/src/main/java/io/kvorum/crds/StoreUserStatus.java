@@ -3,6 +3,7 @@ package io.kvorum.crds;
 import com.fasterxml.jackson.annotation.JsonClassDescription;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.kubernetes.api.model.Condition;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,11 +19,15 @@ public record StoreUserStatus(
         @Nullable List<Condition> conditions,
     @JsonPropertyDescription("Name of the user in the store.") @Nullable String username,
     @JsonPropertyDescription("Name of the Secret for applications.") @Nullable String secretName,
+    @JsonPropertyDescription("Users of earlier rotations whose credentials still work.")
+        @Nullable List<String> previousUsernames,
+    @JsonPropertyDescription("When the operator revokes those.")
+        @Nullable Instant previousExpirationTime,
     @JsonPropertyDescription("Number of keys under a tenant's prefix.") @Nullable Long keys,
     @JsonPropertyDescription(
             "Bytes that those keys count against the quota. History is not counted.")
         @Nullable Long bytes,
     @JsonPropertyDescription("The tenant's quota, if it has one.") @Nullable Long quotaBytes) {
   public static final StoreUserStatus EMPTY =
-      new StoreUserStatus(null, null, null, null, null, null, null);
+      new StoreUserStatus(null, null, null, null, null, null, null, null, null);
 }

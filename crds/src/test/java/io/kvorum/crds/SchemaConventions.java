@@ -27,6 +27,14 @@ final class SchemaConventions {
   /// A positive quantity without an exponent.
   private static final String QUANTITY = "^([1-9][0-9]{0,14}(\\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$";
 
+  /// A quantity of CPU or memory.
+  private static final String RESOURCE =
+      "^([0-9]{1,19}|[0-9]{0,19}\\.[0-9]{1,9})([KMGTPE]i|[numkMGTP]|[eE][0-9]{1,2})?$";
+
+  /// The part of the format `date-time` that Java reads.
+  private static final String TIME =
+      "^[-0-9]{10}T[:0-9]{8}(\\.[0-9]{1,9})?(Z|[+-](0[0-9]|1[0-4]):[0-5][0-9])$";
+
   /// The key of each list whose entries have one.
   private static final Map<String, String> LIST_KEYS =
       Map.of("conditions", "type", "warnings", "reason", "members", "name", "pullSecrets", "name");
@@ -84,6 +92,7 @@ final class SchemaConventions {
       field.setPattern(QUANTITY);
       field.setMinimum(1.0);
     }
+    admitOnlyReadable(name, field);
 
     // The API server validates a default before it applies the defaults within it.
     if (field.getDefault() instanceof ObjectNode all && all.isEmpty()) {
@@ -94,6 +103,21 @@ final class SchemaConventions {
               all.set(key, inner.getDefault());
             }
           });
+    }
+  }
+
+  /// One object that the operator cannot read would stop the watch of all others.
+  private static void admitOnlyReadable(String name, JSONSchemaProps field) {
+    if (name.equals("limits") || name.equals("requests")) {
+      field.getAdditionalProperties().getSchema().setPattern(RESOURCE);
+    }
+    if (name.equals("at")) {
+      Objects.requireNonNull(field.getProperties().get("time")).setPattern(TIME);
+    }
+    if ("int32".equals(field.getFormat())
+        && field.getMinimum() != null
+        && field.getMaximum() == null) {
+      field.setMaximum((double) Integer.MAX_VALUE);
     }
   }
 

@@ -9,8 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 
-/// Serves `/livez` (the informers are healthy), `/readyz` (the operator has started) and
-/// `/metrics`.
+/// Serves `/livez` (no restart is needed), `/readyz` (the operator has started) and `/metrics`.
 public final class HealthServer implements AutoCloseable {
 
   private static final int BACKLOG = 16;

@@ -8,6 +8,7 @@ import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +24,7 @@ public final class LeaderElection {
 
   static final String LEASE = "kvorum-operator";
 
-  private static final Duration LEASE_DURATION = Duration.ofSeconds(15);
+  static final Duration LEASE_DURATION = Duration.ofSeconds(15);
   private static final Duration RENEW_DEADLINE = Duration.ofSeconds(10);
   private static final Duration RETRY_PERIOD = Duration.ofSeconds(2);
 
@@ -86,5 +87,13 @@ public final class LeaderElection {
     } catch (KubernetesClientException e) {
       LOG.warn("could not release the Lease, so it will expire: {}", e.getMessage());
     }
+  }
+
+  /// The Lease outlives the operator, and no other Kubernetes has its UID.
+  Optional<String> leaseUid() {
+    return Optional.of(LEASE)
+        .filter(_ -> options.electLeader())
+        .map(name -> client.leases().inNamespace(options.leaseNamespace()).withName(name).get())
+        .map(lease -> lease.getMetadata().getUid());
   }
 }

@@ -6,8 +6,10 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.OperatorException;
+import io.javaoperatorsdk.operator.api.config.ConfigurationService;
 import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
+import io.javaoperatorsdk.operator.api.monitoring.AggregatedMetrics;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.operator.backup.BackupClusters;
@@ -20,9 +22,11 @@ import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.OpenShift;
+import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
-import io.kvorum.operator.users.UserReconciler;
 import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
@@ -91,7 +95,12 @@ public final class Main {
   private static void run(OperatorOptions options) throws IOException, StartupChecks.Missing {
     org.slf4j.bridge.SLF4JBridgeHandler.removeHandlersForRootLogger();
     org.slf4j.bridge.SLF4JBridgeHandler.install();
-    KubernetesClient client = client();
+    var guard =
+        new WriteGuard(
+            client(),
+            options.electLeader() ? LeaderElection.LEASE_DURATION : null,
+            System::nanoTime);
+    KubernetesClient client = guard.client();
     var prerequisites = new StartupChecks(client, options);
     prerequisites.check();
     boolean watchesNodes = prerequisites.mayWatchNodes();
@@ -105,12 +114,25 @@ public final class Main {
     var revisions = new SeenRevisions();
     var reconciler =
         new ClusterReconciler(
-            client, revisions, options.reconcilerConfig(policy, watchesNodes), metrics);
-    Operator operator = operator(client, reconciler, leadership, options, metrics);
+            client,
+            () -> new AdminClient(revisions, guard::check),
+            options.reconcilerConfig(policy, watchesNodes),
+            metrics);
+    Operator operator = operator(guard, reconciler, leadership, options, metrics);
     registerBackups(
-        operator, client, new BackupClusters(client, policy, revisions), options, metrics);
+        operator,
+        client,
+        new BackupClusters(client, policy, revisions, leadership::leaseUid),
+        options,
+        metrics);
     var started = new AtomicBoolean();
-    var health = new HealthServer(options, () -> !started.get() || isAlive(operator), started::get);
+    var health =
+        new HealthServer(
+            options,
+            () ->
+                !started.get()
+                    || (isAlive(operator) && !reconciler.hangs() && !prerequisites.mayWatchMore()),
+            started::get);
     health.serve(metrics);
     operator.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(operator, leadership), "stop"));
@@ -148,16 +170,43 @@ public final class Main {
 
   /// Builds the operator without starting it.
   static Operator operator(
-      KubernetesClient client,
+      WriteGuard guard,
       ClusterReconciler reconciler,
       LeaderElection leadership,
       OperatorOptions options,
       OperatorMetrics metrics) {
+    KubernetesClient client = guard.newInformerClient();
+    var hooks = new AggregatedMetrics(List.of(metrics, new Recreations()));
     var operator =
-        new Operator(overrider -> configure(overrider.withMetrics(metrics), client, leadership));
+        new Operator(overrider -> configure(overrider.withMetrics(hooks), client, leadership)) {
+          @Override
+          public void stop() {
+            guard.close();
+            super.stop();
+          }
+
+          // Passes begin before `start` ends. It holds this lock, so their writes wait for it.
+          synchronized boolean awaitStart() {
+            return getRuntimeInfo().isStarted();
+          }
+        };
+    // The start ends when all caches are synced. A watch that reconnects only makes one lag, and
+    // must not stop the repairs of all clusters.
+    guard.openWhile(operator::awaitStart);
     operator.register(reconciler, overrider -> configure(overrider, options));
-    operator.register(new OperationReconciler(client), overrider -> configure(overrider, options));
-    operator.register(new UserReconciler(client), overrider -> configure(overrider, options));
+    operator.register(
+        new OperationReconciler(guard.client()), overrider -> configure(overrider, options));
+    // The SDK takes a controller's executor from the service that has made its configuration.
+    var users =
+        ControllerConfigurationOverrider.override(
+            ConfigurationService.newOverriddenConfigurationService(overrider ->
+                    overrider
+                        .withKubernetesClient(client)
+                        .withMetrics(metrics)
+                        .withExecutorService(Executors.newVirtualThreadPerTaskExecutor()))
+                .getConfigurationFor(reconciler.users()));
+    configure(users, options);
+    operator.register(reconciler.users(), users.build());
     return operator;
   }
 
@@ -182,6 +231,7 @@ public final class Main {
   private static void configure(
       ControllerConfigurationOverrider<?> overrider, OperatorOptions options) {
     overrider
+        .withInformerListLimit(Stubs.PAGE_SIZE)
         .withRateLimiter(new LinearRateLimiter(RATE_PERIOD, PASSES_PER_PERIOD))
         .withRetry(
             new GenericRetry()

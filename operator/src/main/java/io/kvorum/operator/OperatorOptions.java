@@ -191,6 +191,11 @@ public final class OperatorOptions {
     return names;
   }
 
+  /// Another namespace must remain, because none means all.
+  void skip(String namespace) {
+    namespaces = namespaces().stream().filter(name -> !name.equals(namespace)).toList();
+  }
+
   boolean electLeader() {
     return electLeader;
   }
@@ -215,7 +220,8 @@ public final class OperatorOptions {
   }
 
   public ClusterReconciler.Config reconcilerConfig(PodPolicy policy, boolean watchesNodes) {
-    return new ClusterReconciler.Config(identity(), policy, watchesNodes);
+    return new ClusterReconciler.Config(
+        identity(), policy, watchesNodes, ClusterReconciler.STALE_AFTER);
   }
 
   public PodPolicy podPolicy(boolean openShift) {

@@ -18,10 +18,14 @@ import io.kvorum.operator.cluster.Informers;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import java.net.ConnectException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Checks that the Kubernetes API is reachable, the CRDs are installed, and the operator may watch,
 /// hold the Lease and write a status. Other missing permissions are reported in a cluster's status.
@@ -36,10 +40,12 @@ public final class StartupChecks {
     }
   }
 
+  private static final Logger LOG = LoggerFactory.getLogger(StartupChecks.class);
   private static final String EVERYWHERE = "";
 
   private final KubernetesClient client;
   private final OperatorOptions options;
+  private final Map<String, List<ResourceAttributes>> skipped = new HashMap<>();
 
   public StartupChecks(KubernetesClient client, OperatorOptions options) {
     this.client = client;
@@ -67,7 +73,29 @@ public final class StartupChecks {
   private void checkWatching(List<Class<? extends HasMetadata>> types) throws Missing {
     checkDefinitions(types);
     for (String namespace : namespaces()) {
-      checkRights(namespace, toWatch(types));
+      try {
+        checkRights(namespace, toWatch(types));
+      } catch (Missing e) {
+        // A deleted namespace takes its Role with it. The others still need their repairs.
+        if (namespaces().size() == 1) {
+          throw e;
+        }
+        LOG.warn("a namespace is skipped: {}", e.getMessage());
+        options.skip(namespace);
+        skipped.put(namespace, toWatch(types));
+      }
+    }
+  }
+
+  /// Whether a restart would watch a namespace that this start has skipped.
+  boolean mayWatchMore() {
+    try {
+      return skipped.entrySet().stream()
+          .anyMatch(each ->
+              each.getValue().stream()
+                  .allMatch(right -> isGranted(right.edit().withNamespace(each.getKey()).build())));
+    } catch (KubernetesClientException _) {
+      return false;
     }
   }
 

@@ -13,12 +13,24 @@ import io.fabric8.mockwebserver.MockWebServer;
 import io.fabric8.mockwebserver.http.MockResponse;
 import io.fabric8.mockwebserver.http.RecordedRequest;
 import io.javaoperatorsdk.operator.Operator;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Health;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.ClusterReconciler;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.kubernetes.WriteGuard;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ObservedState.BootstrapState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
 import io.kvorum.testkit.Await;
 import java.io.ByteArrayInputStream;
@@ -31,13 +43,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The whole operator, with its caches, against an API server that fails.
 final class ClusterReconcilerTest {
@@ -53,6 +70,14 @@ final class ClusterReconcilerTest {
           new Context(), new MockWebServer(), new HashMap<>(), new Api(), false);
 
   private final OperatorMetrics metrics = new OperatorMetrics(InstantSource.system());
+
+  private Duration staleAfter = ClusterReconciler.STALE_AFTER;
+
+  /// Sees each request first, and may hold it up.
+  private volatile Consumer<RecordedRequest> onRequest = _ -> {};
+
+  /// If not empty, the caches get this list of StoreClusters and no news.
+  private volatile String staleList = "";
 
   record Mishap(String request, MockResponse answer) {}
 
@@ -71,6 +96,7 @@ final class ClusterReconcilerTest {
 
     @Override
     public MockResponse dispatch(RecordedRequest request) {
+      onRequest.accept(request);
       String line = request.getMethod() + " " + request.getPath();
       for (Mishap mishap : List.copyOf(mishaps)) {
         if (line.matches(mishap.request()) && mishaps.remove(mishap)) {
@@ -78,7 +104,13 @@ final class ClusterReconcilerTest {
         }
       }
       if (line.contains("watch=true")) {
-        return line.matches(WATCH) ? news() : endedWatch();
+        return line.matches(WATCH) && staleList.isEmpty() ? news() : endedWatch();
+      }
+      if (!staleList.isEmpty() && line.contains("/storeclusters?")) {
+        return endedWatch().setBody(staleList);
+      }
+      if (!staleList.isEmpty() && line.matches(STATUS)) {
+        return failure(409);
       }
       return line.startsWith("PATCH") ? failure(422) : super.dispatch(request);
     }
@@ -154,37 +186,230 @@ final class ClusterReconcilerTest {
                 .create());
   }
 
-  private void awaitStalled(String storage, String words, Consumer<KubernetesClient> before) {
+  /// The SDK empties its caches before it waits for the passes that still run.
+  @Test
+  void stop_letsNoRunningPassWrite() {
     server.init();
     try (KubernetesClient client = server.createClient()) {
-      client.getConfiguration().setRequestRetryBackoffLimit(0);
       client.getConfiguration().setOnlyHttpWatches(true);
-      client.getConfiguration().setWatchReconnectInterval(200);
-      before.accept(client);
+      ClusterSettings settings =
+          ClusterSettings.of(
+              client.resource(Demo.cluster("paused: true")).create(), PodPolicy.DEFAULT);
+      client.resource(Demo.member(settings)).create();
+      var reached = new CompletableFuture<Boolean>();
+      var released = new CompletableFuture<Boolean>();
+      var writes = new ConcurrentLinkedQueue<String>();
+      onRequest =
+          request -> {
+            if (request.getPath().contains("/secrets/")) {
+              reached.complete(true);
+              released.join();
+            } else if (!request.getMethod().equals("GET")
+                && !request.getPath().contains("dryRun")) {
+              writes.add(request.getPath() + " " + request.getUtf8Body());
+            }
+          };
       Operator operator = start(client, metrics);
-      try {
-        var cluster =
-            client
-                .resources(StoreCluster.class)
-                .load(
-                    new ByteArrayInputStream(
-                        """
-                        apiVersion: kvorum.io/v1beta1
-                        kind: StoreCluster
-                        metadata: {name: demo, namespace: default}
-                        spec: {version: "1", storage: %s}
-                        """
-                            .formatted(storage)
-                            .getBytes(StandardCharsets.UTF_8)));
-        cluster.create();
+      ExecutorService passes =
+          operator.getConfigurationService().getExecutorServiceManager().reconcileExecutorService();
+      Await.until("a pass runs", BOUND, reached::isDone);
+      var stop = CompletableFuture.runAsync(operator::stop, Thread::startVirtualThread);
+      Await.until("the caches are emptied", BOUND, passes::isShutdown);
+      released.complete(true);
+      stop.join();
 
-        Await.until(
-            "Stalled says " + words,
-            BOUND,
-            () ->
-                Objects.requireNonNull(cluster.get().getStatus().conditions()).stream()
-                    .anyMatch(each ->
-                        each.getType().equals("Stalled") && each.getMessage().contains(words)));
+      assertThat(writes).isEmpty();
+    } finally {
+      server.destroy();
+    }
+  }
+
+  /// A Service that got its owner back would be collected, although the members go on running.
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void orphaningDeletionThatTheCacheLacks_givesNoObjectAnOwner(boolean isOver) {
+    StoreCluster cluster = Demo.cluster("");
+    cluster.getMetadata().setFinalizers(isOver ? List.of() : List.of("orphan"));
+
+    assertThat(
+            patchesAfter(
+                client -> client.resource(cluster).create(),
+                client -> client.resource(cluster).delete()))
+        .isEmpty();
+  }
+
+  @Test
+  void editThatTheCacheLacks_stopsOnlyIrreversibleSteps() {
+    assertThat(
+            patchesAfter(
+                client -> client.resource(Demo.cluster("")).create(),
+                client -> client.resource(Demo.cluster("paused: true")).update()))
+        .anyMatch(path -> path.contains("/services/"))
+        .noneMatch(path -> path.contains("/configmaps/"));
+  }
+
+  @Test
+  void retainThatTheCacheLacks_keepsTheVolumesOfADeletedCluster() {
+    StoreCluster cluster = Demo.cluster("storage: {retention: {whenDeleted: Delete}}");
+    cluster.addFinalizer(Labels.FINALIZER);
+
+    List<String> patches =
+        patchesAfter(
+            client -> {
+              var settings =
+                  ClusterSettings.of(client.resource(cluster).create(), PodPolicy.DEFAULT);
+              client.resource(ClusterObjects.volume(settings, "demo-1", 1, Scheme.HTTP)).create();
+              client.resource(cluster).delete();
+            },
+            client -> {
+              StoreCluster there = client.resource(cluster).get();
+              there.setSpec(Demo.cluster("storage: {retention: {whenDeleted: Retain}}").getSpec());
+              client.resource(there).update();
+            });
+
+    assertThat(patches).isNotEmpty().allMatch(path -> path.contains("/storeclusters/"));
+  }
+
+  /// What the first passes patch, if the StoreCluster changes just after it was cached.
+  private List<String> patchesAfter(
+      Consumer<KubernetesClient> before, Consumer<KubernetesClient> change) {
+    var patches = new ConcurrentLinkedQueue<String>();
+    run(
+        client -> {
+          before.accept(client);
+          staleList =
+              Serialization.asJson(client.resources(StoreCluster.class).inAnyNamespace().list());
+          change.accept(client);
+          onRequest =
+              request -> {
+                if (request.getMethod().equals("PATCH")) {
+                  patches.add(request.getPath());
+                }
+              };
+        },
+        _ ->
+            Await.until(
+                "three passes have acted or ended",
+                BOUND,
+                () ->
+                    patches.size() >= 3
+                        || new String(metrics.page(), StandardCharsets.UTF_8)
+                            .lines()
+                            .anyMatch(line ->
+                                line.matches(
+                                    ".*reconcile_duration_seconds_count.*demo.* ([3-9]|\\d\\d).*"))));
+    return List.copyOf(patches);
+  }
+
+  @Test
+  void passThatHangs_marksTheStatusAsStale() {
+    mishaps.add(new Mishap("GET .*/secrets/.*", failure(404).setBodyDelay(BOUND)));
+    staleAfter = Duration.ofMillis(200);
+    awaitStalled("{}", "a pass does not end", _ -> {});
+  }
+
+  /// This API server's watches never tell of StoreMembers or claims.
+  @Test
+  void objectsThatTheCachesLack_areNotReportedAsLost() {
+    run(
+        client -> {
+          StoreCluster cluster = client.resource(Demo.cluster("paused: true")).create();
+          ClusterSettings settings = ClusterSettings.of(cluster, PodPolicy.DEFAULT);
+          StoreStates.write(
+              client,
+              null,
+              ClusterObjects.metadata(settings, "demo").build(),
+              ClusterRecord.NONE.formed("a1"));
+          client.resource(Demo.member(settings)).create();
+          mishaps.add(
+              new Mishap(
+                  "GET .*/storemembers.*",
+                  new MockResponse()
+                      .setResponseCode(200)
+                      .setBody("{\"metadata\":{\"resourceVersion\":\"1\"},\"items\":[]}")));
+        },
+        client -> {
+          Await.until("there is a status", BOUND, () -> statusOf(client).health() != null);
+          assertThat(statusOf(client).replicas()).isEqualTo(1);
+          assertThat(statusOf(client).toString()).doesNotContain("DataLost");
+        });
+  }
+
+  @Test
+  void deletedClusterThatAFinalizerKeeps_hasAnUnknownHealth() {
+    run(
+        client -> {
+          StoreCluster cluster = Demo.cluster("");
+          cluster.addFinalizer("example.com/other");
+          client.resource(client.resource(cluster).create()).delete();
+        },
+        client ->
+            Await.until(
+                "it is Unknown",
+                BOUND,
+                () ->
+                    statusOf(client).health() == Health.UNKNOWN
+                        && ConditionList.hasReason(
+                            statusOf(client).conditions(),
+                            ConditionType.READY,
+                            Reason.TERMINATING)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lastSerial", "unknown"})
+  void unreadableRecord_isRebuilt(String field) {
+    run(
+        client -> {
+          ClusterSettings settings =
+              ClusterSettings.of(client.resource(Demo.cluster("")).create(), PodPolicy.DEFAULT);
+          StoreStates.write(
+              client, null, ClusterObjects.metadata(settings, "demo").build(), Map.of(field, "x"));
+          client
+              .resource(ClusterObjects.bootstrapState(settings, BootstrapState.EXISTING))
+              .create();
+        },
+        client -> {
+          Await.until("there is a status", BOUND, () -> statusOf(client).health() != null);
+          assertThat(statusOf(client).toString()).doesNotContain("ReconcileError");
+          Await.until(
+              "it is rebuilt",
+              BOUND,
+              () ->
+                  Objects.requireNonNull(StoreStates.get(client, "default", "demo"))
+                      .getSpec()
+                      .data()
+                      .path("bootstrapped")
+                      .asBoolean());
+          assertThat(
+                  Objects.requireNonNull(StoreStates.get(client, "default", "demo"))
+                      .getSpec()
+                      .data()
+                      .path("unparsable")
+                      .has(field))
+              .isTrue();
+        });
+  }
+
+  /// Without leader election, one controller's passes begin while another one still starts.
+  @Test
+  void write_duringTheStart_waitsForIt() {
+    server.init();
+    try (KubernetesClient client = server.createClient()) {
+      client.getConfiguration().setOnlyHttpWatches(true);
+      var guard = new WriteGuard(client, null, System::nanoTime);
+      var write = new FutureTask<>(guard::check, true);
+      var writer = new Thread(write);
+      var isFirst = new AtomicBoolean(true);
+      onRequest =
+          request -> {
+            if (request.getPath().contains("/storeclusters") && isFirst.getAndSet(false)) {
+              writer.start();
+              Await.until("it has asked", BOUND, () -> writer.getState() != Thread.State.RUNNABLE);
+            }
+          };
+      Operator operator = start(guard, metrics, staleAfter);
+      try {
+        assertThat(write).succeedsWithin(BOUND);
       } finally {
         operator.stop();
       }
@@ -193,16 +418,75 @@ final class ClusterReconcilerTest {
     }
   }
 
+  private static StoreClusterStatus statusOf(KubernetesClient client) {
+    return Objects.requireNonNullElse(
+        client.resource(Demo.cluster("")).get().getStatus(), StoreClusterStatus.EMPTY);
+  }
+
+  private void run(Consumer<KubernetesClient> before, Consumer<KubernetesClient> meanwhile) {
+    server.init();
+    try (KubernetesClient client = server.createClient()) {
+      client.getConfiguration().setRequestRetryBackoffLimit(0);
+      client.getConfiguration().setOnlyHttpWatches(true);
+      client.getConfiguration().setWatchReconnectInterval(200);
+      before.accept(client);
+      Operator operator =
+          start(new WriteGuard(client, null, System::nanoTime), metrics, staleAfter);
+      try {
+        meanwhile.accept(client);
+      } finally {
+        operator.stop();
+      }
+    } finally {
+      server.destroy();
+    }
+  }
+
+  private void awaitStalled(String storage, String words, Consumer<KubernetesClient> before) {
+    run(
+        before,
+        client -> {
+          var cluster =
+              client
+                  .resources(StoreCluster.class)
+                  .load(
+                      new ByteArrayInputStream(
+                          """
+                          apiVersion: kvorum.io/v1beta1
+                          kind: StoreCluster
+                          metadata: {name: demo, namespace: default}
+                          spec: {version: "1", storage: %s}
+                          """
+                              .formatted(storage)
+                              .getBytes(StandardCharsets.UTF_8)));
+          cluster.create();
+
+          Await.until(
+              "Stalled says " + words,
+              BOUND,
+              () ->
+                  Objects.requireNonNull(cluster.get().getStatus().conditions()).stream()
+                      .anyMatch(each ->
+                          each.getType().equals("Stalled") && each.getMessage().contains(words)));
+        });
+  }
+
   static Operator start(KubernetesClient client, OperatorMetrics metrics) {
+    return start(
+        new WriteGuard(client, null, System::nanoTime), metrics, ClusterReconciler.STALE_AFTER);
+  }
+
+  private static Operator start(WriteGuard guard, OperatorMetrics metrics, Duration staleAfter) {
     OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
+    KubernetesClient client = guard.client();
     var reconciler =
         new ClusterReconciler(
             client,
-            new SeenRevisions(),
-            options.reconcilerConfig(PodPolicy.DEFAULT, true),
+            () -> new AdminClient(new SeenRevisions(), guard::check),
+            new ClusterReconciler.Config("test", PodPolicy.DEFAULT, true, staleAfter),
             metrics);
     Operator operator =
-        Main.operator(client, reconciler, new LeaderElection(client, options), options, metrics);
+        Main.operator(guard, reconciler, new LeaderElection(client, options), options, metrics);
     operator.start();
     return operator;
   }

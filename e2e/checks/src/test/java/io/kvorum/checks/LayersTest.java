@@ -3,9 +3,13 @@ package io.kvorum.checks;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +24,56 @@ final class LayersTest {
   /// What the planner reads and answers, and the rules of each part of the operator.
   private static final String PLANNER =
       "io\\.kvorum\\.operator\\.(model\\..*|(?!backup\\.BackupRules).*(Rules|Planner)(\\$.*)?)";
+
+  /// The methods that change something in Kubernetes, in a store or in a backup destination.
+  private static final Pattern WRITE =
+      Pattern.compile(
+          String.join(
+              "|",
+              "io\\.fabric8\\.kubernetes\\.client\\..*#(create|update|patch|replace|edit|accept|delete|evict|scale|restart|undo|pause|resume|exec|upload|serverSideApply|raw|sendAsync|consumeBytes).*",
+              "io\\.javaoperatorsdk\\..*(UpdateControl#patch|CacheUtils#).*",
+              "io\\.grpc\\.stub\\.ClientCalls#.*|.*Grpc#new.*Stub",
+              ".*\\.AdminClient#(?!(<init>|statuses|members|read|dataHash|memory|keepOnly|logInWith|logOut|takeAccessDenied|close)$).*",
+              ".*\\.(StoreStates#write|SavedStatus#(write|expire)|Jobs#(create|delete))",
+              ".*\\.(Destination|ClusterFolder)#(delete|abortUploads)"));
+
+  /// Before you add one, add what it deletes or overwrites to `docs/run/deletions.md`.
+  private static final List<String> WRITERS =
+      List.of(
+          // They perform the planner's steps.
+          "StepExecutor",
+          "Ownership",
+          "OperationMapper",
+          "CertificateSteps",
+          "CertManagerRequest",
+          "Secrets",
+          "RecoverySteps",
+          "StandbySteps",
+          // They act for the other kinds, or report.
+          "ClusterReconciler",
+          "OperationReconciler",
+          "BackupReconciler",
+          "ScheduleReconciler",
+          "BackupObjects",
+          "AccountCalls",
+          "UserSecret",
+          "UserStatuses",
+          "EventRecorder",
+          "LeaderElection",
+          // They write for the classes above.
+          "WriteGuard",
+          "AdminClient",
+          "Jobs",
+          "SavedStatus",
+          "StoreStates",
+          // Their calls change nothing: a dry run, access reviews, and a read of the standby's
+          // record.
+          "PodDryRun",
+          "StartupChecks",
+          "MemberCalls",
+          // They run in Jobs.
+          "Pruner",
+          "ClusterFolder");
 
   /// Every package is a slice of its own, root packages and subpackages included.
   @Test
@@ -126,6 +180,38 @@ final class LayersTest {
         .dependOnClassesThat()
         .haveNameMatching("io\\.grpc\\..*ChannelBuilder")
         .check(ALL);
+  }
+
+  @Test
+  void operatorAndArchive_writeOnlyInTheListedClasses() {
+    assertThat(callers(WRITE)).containsExactlyInAnyOrderElementsOf(WRITERS);
+  }
+
+  /// `Main` puts both clients behind the guard.
+  @Test
+  void operator_hasNoUnguardedClient() {
+    assertThat(
+            callers(
+                Pattern.compile(
+                    ".*\\.(KubernetesClients#of|(AdminClient|KubernetesClient(Builder|Impl))#<init>)|io\\.fabric8\\..*#(newClient|withRequestConfig)")))
+        .containsExactlyInAnyOrder("Main", "KubernetesClients", "WriteGuard");
+  }
+
+  /// The outermost classes of the operator and the archive that call or refer to such a method.
+  private static List<String> callers(Pattern method) {
+    return ALL.stream()
+        .filter(type -> type.getName().matches("io\\.kvorum\\.(operator|node\\.archive)\\..*"))
+        .filter(type ->
+            type.getCodeUnitAccessesFromSelf().stream()
+                .map(LayersTest::target)
+                .anyMatch(method.asMatchPredicate()))
+        .map(type -> type.getName().replaceAll(".*\\.|\\$.*", ""))
+        .distinct()
+        .toList();
+  }
+
+  private static String target(JavaAccess<?> access) {
+    return access.getTargetOwner().getName() + "#" + access.getName();
   }
 
   private static JavaClasses compiled() {

@@ -207,11 +207,13 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
             StandbyState.newBuilder()
                 .setRevision(status.revision())
                 .setAuthEnabled(status.sourceAuthEnabled())
+                .addAllTenants(Objects.requireNonNullElse(status.sourceTenants(), List.of()))
                 .setRecord(
                     StandbyRecord.newBuilder()
                         .setSource(
                             SourceFacts.newBuilder()
                                 .setVersion(status.sourceVersion())
+                                .setVoters(status.sourceVoters())
                                 .addAllAlarms(Collections.nCopies(status.sourceAlarms(), 0L))))
                 .build());
   }

@@ -30,9 +30,9 @@ final class ChartConversion {
   /// Values that have a field of the same meaning in `spec`. A later one wins.
   private static final List<Map.Entry<String, String>> FIELDS =
       List.of(
-          Map.entry("/global/storageClass", "/storage/storageClassName"),
           Map.entry("/global/defaultStorageClass", "/storage/storageClassName"),
           Map.entry("/persistence/storageClass", "/storage/storageClassName"),
+          Map.entry("/global/storageClass", "/storage/storageClassName"),
           Map.entry("/persistence/size", "/storage/size"),
           Map.entry("/resources", "/resources"),
           Map.entry("/commonLabels", "/inheritedMetadata/labels"),
@@ -76,9 +76,16 @@ final class ChartConversion {
   String manifests(String namespace) throws IOException {
     int replicas = take("/replicaCount").asInt(1);
     spec.put("replicas", replicas);
+    if (replicas < 3) {
+      notes.add("replicas: the cut-over needs three members, or SingleNode in cutOver.accept");
+    }
     FIELDS.forEach(field -> set(field.getValue(), take(field.getKey())));
     if (spec.has("resources")) {
       notes.add("resources: a member needs at least 256Mi of memory");
+    }
+    if (!spec.findPath("labels").isMissingNode()) {
+      notes.add(
+          "labels: the standby gets them and rejects writes; remove those by which a Service selects etcd");
     }
     limits();
     compaction();
@@ -259,12 +266,16 @@ final class ChartConversion {
     return object.set("spec", spec);
   }
 
-  /// Takes a value out. One that is empty counts as missing, as in the chart.
+  /// Takes a value out. One that is empty counts as missing, as in the chart, which writes an empty
+  /// storage class as a dash.
   private JsonNode take(String path) {
     JsonPointer pointer = JsonPointer.compile(path);
     JsonNode value = values.at(pointer);
     if (values.at(pointer.head()) instanceof ObjectNode parent) {
       parent.remove(pointer.last().getMatchingProperty());
+    }
+    if (path.matches(".*[sS]torageClass(Name)?") && value.asText().equals("-")) {
+      return TextNode.valueOf("");
     }
     return isEmpty(value) ? values.missingNode() : value;
   }

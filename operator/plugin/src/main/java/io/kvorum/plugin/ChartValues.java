@@ -100,10 +100,13 @@ record ChartValues(ObjectNode values, SourceSettings settings, List<String> vari
     List.of("nodeSelector", "tolerations", "priorityClassName", "affinity")
         .forEach(field -> values.set(field, pod.remove(field)));
     JsonNode claim = set.at("/spec/volumeClaimTemplates/0/spec");
+    String storageClass = claim.path("storageClassName").textValue();
     values
         .putObject("persistence")
         .<ObjectNode>set("size", claim.at("/resources/requests/storage"))
-        .set("storageClass", claim.path("storageClassName"));
+        .put("storageClass", "".equals(storageClass) ? "-" : storageClass);
+    String domain = result.settings.partialValue("ETCD_CLUSTER_DOMAIN");
+    values.put("clusterDomain", domain.replaceFirst(".*\\.svc\\.([\\w.-]+)$|.*", "$1"));
     result.password();
     result.clientUrls();
     result.tls();
@@ -144,6 +147,7 @@ record ChartValues(ObjectNode values, SourceSettings settings, List<String> vari
         .filter(field -> !field.getKey().matches(known))
         .filter(field ->
             !field.getValue().toString().matches("\\{}|\"(ClusterFirst|default-scheduler)\""))
+        .filter(field -> !field.getValue().toString().matches("\\{(\"when\\w+\":\"Retain\",?)+}"))
         .map(field -> owner + field.getKey());
   }
 

@@ -6,7 +6,9 @@ import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import java.time.Duration;
@@ -59,10 +61,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
     var cluster = new ClusterModel(desired, observed);
     var entries = new ArrayList<Entry>();
     if (!observed.standby().cutOvers().isEmpty()) {
-      return new Forecast(
-          entries,
-          End.UNKNOWN,
-          "a cut-over is under way, and healthy members are changed only after it");
+      return new Forecast(entries, End.UNKNOWN, outlook(observed.standby().cutOvers().getFirst()));
     }
     for (int pass = 0; pass < MOST_PASSES; pass++) {
       ObservedState state = cluster.observe();
@@ -88,6 +87,28 @@ public record Forecast(List<Entry> entries, End end, String why) {
       }
     }
     return new Forecast(entries, End.UNKNOWN, "the plan has too many steps");
+  }
+
+  /// The agents set the pace of a cut-over, so its steps have no times.
+  private static String outlook(ObservedStandby.CutOver cutOver) {
+    var parts = new ArrayList<String>();
+    parts.add("healthy members are changed only after the cut-over " + cutOver.request().name());
+    parts.add(cutOver.request().progress().message());
+    if (cutOver.source() instanceof ReadResult.Known<ObservedStandby.Source>(var source)) {
+      Step.RedirectClients redirect = source.redirect();
+      if (redirect != null && redirect.service() != null) {
+        parts.add("it will redirect Service " + redirect.service());
+      }
+      if (redirect != null && redirect.statefulSet() != null) {
+        parts.add("it will scale StatefulSet %s to 0".formatted(redirect.statefulSet()));
+      }
+      source
+          .preflight()
+          .rejections()
+          .forEach(why -> parts.add("the preflight check fails: " + why));
+    }
+    parts.remove("");
+    return String.join("; ", parts);
   }
 
   private static boolean takesOverData(Step step) {

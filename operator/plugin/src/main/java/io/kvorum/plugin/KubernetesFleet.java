@@ -25,6 +25,7 @@ import io.kvorum.operator.model.Naming;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -92,7 +93,8 @@ final class KubernetesFleet implements Fleet {
           .filter(Objects::nonNull)
           .forEach(node -> placed.put(node, zones.computeIfAbsent(node, this::zone)));
       return new Described(
-          StatusView.of(cluster, OperationMapper.requests(api.visibleOperations(cluster))),
+          StatusView.of(cluster, OperationMapper.requests(api.visibleOperations(cluster)))
+              .asOf(cluster, Instant.now()),
           cluster,
           placed,
           ifAllowed(() -> events(cluster)).orElse(List.of()),

@@ -103,6 +103,10 @@ final class PlanCommand implements Callable<Integer> {
           "Certificates are rotated first. The plan omits those steps because it does"
               + " not read Secrets.");
     }
+    if (!Objects.equals(stored.spec().auth(), edited.spec().auth())) {
+      notes.add(
+          "The plan omits the steps for spec.auth. The users of a removed tenant are revoked.");
+    }
     if (observed.members().stream()
         .anyMatch(member ->
             member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)

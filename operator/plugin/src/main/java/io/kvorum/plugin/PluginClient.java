@@ -128,7 +128,7 @@ final class PluginClient implements AutoCloseable {
     List<StoreCluster> found = clusters(name, false);
     if (found.size() > 1) {
       throw new PluginException(
-          "namespace %s has several StoreClusters; specify one of %s"
+          "namespace %s has several StoreClusters; specify one of %s (as an argument, or for ctl with --cluster)"
               .formatted(namespace(), names(found)));
     }
     return found.getFirst();

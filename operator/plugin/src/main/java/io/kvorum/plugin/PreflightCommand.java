@@ -2,6 +2,7 @@ package io.kvorum.plugin;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.CutOverRisk;
 import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.StoreCluster;
@@ -13,8 +14,10 @@ import io.kvorum.operator.model.ReadResult;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -50,6 +53,9 @@ final class PreflightCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       description = "As cutOver.maxPause. Default: 10s.")
   String maxPause = "10s";
+
+  @Option(names = "--accept", paramLabel = "RISK", split = ",", description = "As cutOver.accept.")
+  Set<CutOverRisk> accept = new HashSet<>();
 
   @Mixin private final OutputOption output = new OutputOption();
 
@@ -119,7 +125,7 @@ final class PreflightCommand implements Callable<Integer> {
                 maxPause,
                 service == null ? null : new ObjectRef(service),
                 statefulSet == null ? null : new ObjectRef(statefulSet),
-                null),
+                accept),
             null));
     return operation;
   }

@@ -105,7 +105,10 @@ final class ReportCommand implements Runnable {
     var backups = addObjects("storebackups", () -> api.backups(cluster));
     files.put(
         "status.txt",
-        StatusView.of(cluster, OperationMapper.requests(operations)).with(schedules).text(now));
+        StatusView.of(cluster, OperationMapper.requests(operations))
+            .with(schedules)
+            .asOf(cluster, now)
+            .text(now));
     for (Class<? extends HasMetadata> type :
         List.of(
             StoreMember.class,

@@ -55,7 +55,8 @@ final class StatusCommand implements Callable<Integer> {
     return selection.clusters(api).stream()
         .map(each ->
             StatusView.of(each, OperationMapper.requests(api.visibleOperations(each)))
-                .with(api.visibleSchedules(each)))
+                .with(api.visibleSchedules(each))
+                .asOf(each, Instant.now()))
         .toList();
   }
 

@@ -10,10 +10,12 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.OperationRequest;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -56,6 +58,26 @@ public record StatusView(
     List<String> lines =
         Stream.concat(details.stream(), schedules.stream().map(BackupCommand::line)).toList();
     return new StatusView(namespace, name, health, summary, next, lines, members);
+  }
+
+  /// A copy that does not trust the status if the operator has been away for longer than a restart.
+  StatusView asOf(StoreCluster cluster, Instant now) {
+    return Optional.ofNullable(cluster.getStatus())
+        .map(StoreClusterStatus::observedTime)
+        .filter(seen ->
+            health != Health.UNKNOWN
+                && now.isAfter(seen.plus(StatusBuilder.HEARTBEAT.multipliedBy(2))))
+        .map(seen ->
+            new StatusView(
+                namespace,
+                name,
+                Health.UNKNOWN,
+                "no operator has seen it since %s, so this status is out of date"
+                    .formatted(seen.truncatedTo(ChronoUnit.SECONDS)),
+                "start the operator; see kubectl get pods -A -l " + OPERATOR_LABELS,
+                details,
+                members))
+        .orElse(this);
   }
 
   static List<MemberStatus> members(@Nullable StoreClusterStatus status) {

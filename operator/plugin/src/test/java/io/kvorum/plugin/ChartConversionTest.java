@@ -93,6 +93,88 @@ final class ChartConversionTest {
   }
 
   @Test
+  void copiedLabels_getANoteAboutServices() throws IOException {
+    for (String field : List.of("podLabels", "commonLabels")) {
+      ObjectNode values = ChartConversion.YAML.createObjectNode();
+      values.putObject(field).put("app", "etcd");
+      ChartValues release = ChartValues.ofRelease(values, new GeneratedSource());
+      assertThat(new ChartConversion(release, "etcd", "store").manifests("prod"))
+          .contains("# labels:");
+    }
+  }
+
+  @Test
+  void dash_meansNoStorageClass() throws IOException {
+    for (String values :
+        List.of(
+            "persistence: {storageClass: '-'}",
+            "disasterRecovery: {enabled: true, pvc: {storageClassName: '-'}}")) {
+      assertThat(convertRelease(values)).contains("storageClassName: \"\"");
+    }
+  }
+
+  @Test
+  void globalStorageClass_winsAsInTheChart() throws IOException {
+    assertThat(convertRelease("{global: {storageClass: a}, persistence: {storageClass: b}}"))
+        .contains("storageClassName: a");
+  }
+
+  @Test
+  void claimWithoutAClass_doesNotGetTheDefault() throws IOException {
+    assertThat(convertStatefulSet("")).contains("storageClassName: \"\"");
+  }
+
+  @Test
+  void clusterDomain_isTakenFromItsVariable() throws IOException {
+    String domain = "{name: ETCD_CLUSTER_DOMAIN, value: etcd-headless.prod.svc.corp.example}";
+    for (String env : List.of(domain, domain + ", {name: ETCD_CONFIG_FILE, value: /a}")) {
+      assertThat(convertStatefulSet(env)).contains("etcd-0.etcd-headless.prod.svc.corp.example:");
+    }
+  }
+
+  private static String convertRelease(String yaml) throws IOException {
+    var values = (ObjectNode) ChartConversion.YAML.readTree(yaml);
+    return new ChartConversion(
+            ChartValues.ofRelease(values, new GeneratedSource()), "etcd", "store")
+        .manifests("prod");
+  }
+
+  private static String convertStatefulSet(String env) throws IOException {
+    String yaml =
+        """
+        spec:
+          volumeClaimTemplates: [{spec: {storageClassName: ''}}]
+          template: {spec: {containers: [{env: [%s]}]}}
+        """
+            .formatted(env);
+    var set = (ObjectNode) ChartConversion.YAML.readTree(yaml);
+    return new ChartConversion(
+            ChartValues.ofStatefulSet(set, new GeneratedSource()), "etcd", "store")
+        .manifests("prod");
+  }
+
+  @Test
+  void oneMember_getsANoteAboutItsCutOver() throws IOException {
+    ChartValues values =
+        ChartValues.ofRelease(ChartConversion.YAML.createObjectNode(), new GeneratedSource());
+    assertThat(new ChartConversion(values, "etcd", "store").manifests("prod"))
+        .contains("SingleNode");
+  }
+
+  @Test
+  void retentionPolicy_isListedUnlessItIsTheDefault() {
+    for (String policy : List.of("Retain", "Delete")) {
+      ObjectNode set = ChartConversion.YAML.createObjectNode();
+      set.withArray("/spec/template/spec/containers").addObject();
+      set.withObject("/spec/persistentVolumeClaimRetentionPolicy")
+          .put("whenDeleted", "Retain")
+          .put("whenScaled", policy);
+      String values = ChartValues.ofStatefulSet(set, new GeneratedSource()).values().toString();
+      assertThat(values.contains("RetentionPolicy")).isEqualTo(policy.equals("Delete"));
+    }
+  }
+
+  @Test
   void statefulSet_isReadLikeValues() throws IOException {
     String set =
         """

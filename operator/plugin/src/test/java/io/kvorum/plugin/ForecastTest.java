@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.StorageSpec;
+import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.operator.cluster.ClusterSimulation;
 import io.kvorum.operator.cluster.Planner;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.ObservedStandby;
+import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
@@ -51,6 +55,27 @@ final class ForecastTest {
       case 5 -> world.ask(OperationType.MOVE_LEADER, member);
       default -> world.ask(OperationType.REPLACE_MEMBER, member);
     }
+  }
+
+  @Test
+  void forecast_saysWhatACutOverWillChange() {
+    var world = new ClusterSimulation(3, false);
+    var source =
+        new ObservedStandby.Source(
+            new ObservedStandby.Preflight(List.of("a hook"), List.of(), List.of()),
+            new Step.RedirectClients("front", List.of(), "etcd", ""),
+            List.of(),
+            false);
+    var cutOver =
+        new ObservedStandby.CutOver(
+            new OperationRequest(
+                "move", "u", OperationType.CUT_OVER, "", OperationRequest.Progress.NONE, null, ""),
+            new StoreOperationSpec.CutOver(StoreOperationSpec.Fence.ALARM, "10s", null, null, null),
+            new ReadResult.Known<>(source));
+    world.standby = new ObservedStandby(true, null, false, List.of(), List.of(cutOver), List.of());
+
+    assertThat(Forecast.of(world.desired, world.observe()).why())
+        .contains("cut-over move", "Service front", "StatefulSet etcd", "a hook");
   }
 
   @Test

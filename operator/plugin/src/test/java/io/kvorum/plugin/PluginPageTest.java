@@ -144,7 +144,9 @@ final class PluginPageTest {
                   0,
                   member.answers() ? 50_000_000 : 0,
                   null,
-                  member.createdAt()));
+                  false,
+                  member.createdAt(),
+                  Instant.MIN));
         }
       }
       cluster.setStatus(

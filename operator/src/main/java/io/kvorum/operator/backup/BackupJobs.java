@@ -2,6 +2,7 @@ package io.kvorum.operator.backup;
 
 import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.BackupType;
+import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupSpec;
@@ -32,8 +33,10 @@ final class BackupJobs {
     job.connect(source.members());
     job.flag("id", backup.getMetadata().getUid());
     job.flag("work-dir", CtlJob.WORK_DIR);
-    job.flag(
-        "ancestors", source.ancestors().isEmpty() ? null : String.join(",", source.ancestors()));
+    job.flag("writer", settings.uid());
+    Optional.ofNullable(source.restoredFrom())
+        .map(RestoredData::ancestors)
+        .ifPresent(ancestors -> job.flag("ancestors", String.join(",", ancestors)));
     job.flag("delta", type == BackupType.DELTA ? true : null);
     // Only a schedule comes back for the history that is held.
     job.flag(
@@ -50,20 +53,27 @@ final class BackupJobs {
               ? true
               : null);
       each.retention().forEach(job::flag);
+      StoreBackupScheduleSpec.Supersede supersede = each.spec().supersede();
+      if (supersede != null) {
+        job.flag("supersede", String.join(",", supersede.timelines()));
+        job.flag("supersede-by", supersede.by());
+      }
     });
     return job;
   }
 
   CtlJob delete(StoreBackup backup) {
     CtlJob job = job(backup.getSpec(), List.of("backup", "delete"));
-    job.flag("cluster-id", SavedStatus.of(backup).clusterID());
+    job.flag("cluster-id", SavedStatus.of(backup).timeline());
     job.flag("name", SavedStatus.of(backup).backupName());
+    // A copy of the object, as in a drill, has the same status but another UID.
+    job.flag("id", backup.getMetadata().getUid());
     return job;
   }
 
-  CtlJob deleteAll(ScheduleSettings schedule, String clusterId) {
+  CtlJob deleteAll(ScheduleSettings schedule, String timeline) {
     CtlJob job = job(schedule.run(BackupType.FULL), List.of("backup", "delete"));
-    job.flag("cluster-id", clusterId);
+    job.flag("cluster-id", timeline);
     job.flag("all", true);
     job.flag("owner", schedule.owner());
     return job;

@@ -1,23 +1,31 @@
 package io.kvorum.operator.backup;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.reconciler.PrimaryUpdateAndCacheUtils;
+import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreState;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.JobFields;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.objects.Labels;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +69,40 @@ final class BackupObjects {
         object);
   }
 
+  /// False for an orphaning deletion. Kubernetes sets a finalizer until the StoreState has no
+  /// owner.
+  static boolean cascades(HasMetadata deleted, @Nullable StoreState state) {
+    return !deleted.hasFinalizer("orphan")
+        && (state == null || state.hasOwnerReferenceFor(deleted));
+  }
+
+  /// Creates an empty StoreState for [#cascades], and returns whether Kubernetes accepted it.
+  boolean createState(HasMetadata owner, String name, MetadataSpec inherited) {
+    try {
+      StoreStates.write(client, null, metadata(owner, name, Map.of(), inherited), Map.of());
+      return true;
+    } catch (KubernetesClientException e) {
+      LOG.warn(
+          "{}/{}: a deletion will keep the data: {}",
+          owner.getMetadata().getNamespace(),
+          owner.getMetadata().getName(),
+          ApiRejection.messageOf(e).orElseThrow(() -> e));
+      return false;
+    }
+  }
+
+  static ObjectMeta metadata(
+      HasMetadata owner, String name, Map<String, String> labels, MetadataSpec inherited) {
+    return Labels.inherit(
+        new ObjectMetaBuilder()
+            .withName(name)
+            .withNamespace(owner.getMetadata().getNamespace())
+            .addToLabels(labels)
+            .withOwnerReferences(CtlJob.reference(owner))
+            .build(),
+        inherited);
+  }
+
   static boolean isOverdue(HasMetadata deleted, Instant now) {
     Instant since = Instant.parse(deleted.getMetadata().getDeletionTimestamp());
     return Duration.between(since, now).abs().compareTo(CLEAN_UP_LIMIT) > 0;
@@ -72,8 +114,7 @@ final class BackupObjects {
   /// @return whether the object may go
   boolean deleteData(HasMetadata deleted, CtlJob command, Instant now) {
     String name = CtlJob.name(deleted, "delete");
-    var jobs = new Jobs(client, deleted);
-    JobState state = jobs.state(name, now);
+    JobState state = new Jobs(client, deleted).state(name, now);
     // The Job's own deadline bounds the wait, so it also runs after the operator was down.
     Optional<String> failure =
         switch (state) {
@@ -85,8 +126,7 @@ final class BackupObjects {
           case JobState.Waiting _, JobState.Running _, JobState.Succeeded _ -> Optional.empty();
         };
     if (failure.isPresent()) {
-      // A Job that ran later could delete the backups of a new schedule with the same name.
-      jobs.delete(name);
+      stopDeleting(deleted);
       String message =
           "the backups may be left; remove them with ctl backup delete: " + failure.get();
       LOG.warn(
@@ -97,6 +137,12 @@ final class BackupObjects {
       events.record(deleted, true, Reason.DATA_KEPT, message);
     }
     return state instanceof JobState.Succeeded || failure.isPresent();
+  }
+
+  /// Ends the Job of [#deleteData]. If it ran later, it could delete backups that are wanted again,
+  /// or those of a new schedule with the same name.
+  void stopDeleting(HasMetadata deleted) {
+    new Jobs(client, deleted).delete(CtlJob.name(deleted, "delete"));
   }
 
   /// Creates a Job that outlives the object that it is for, and ends by itself.

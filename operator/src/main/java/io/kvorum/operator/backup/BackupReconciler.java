@@ -21,13 +21,17 @@ import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.crds.StoreState;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
+import io.kvorum.operator.jobs.Witnesses;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.SavedStatus;
+import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.objects.Labels;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,6 +40,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the Job of a StoreBackup, and reports its result.
@@ -83,6 +88,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
             InformerEventSourceConfiguration.from(Job.class, StoreBackup.class)
                 .withLabelSelector(Labels.JOB_OF)
                 .withNamespacesInheritedFromController()
+                .withInformerListLimit(Stubs.PAGE_SIZE)
                 .build(),
             context));
   }
@@ -91,6 +97,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   public UpdateControl<StoreBackup> reconcile(StoreBackup cached, Context<StoreBackup> context) {
     UpdateControl<StoreBackup> control = UpdateControl.noUpdate();
     if (context.isPrimaryResourceDeleted()) {
+      objects.stopDeleting(cached);
       return control;
     }
     return pass(cached).map(control::rescheduleAfter).orElse(control);
@@ -105,7 +112,11 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     if (backup.isMarkedForDeletion()) {
       return finish(backup);
     }
-    backup = objects.setFinalizer(backup, deletesData(backup));
+    boolean deletes =
+        deletesData(backup)
+            && (state(backup) != null
+                || objects.createState(backup, stateName(backup), cluster(backup).inherited()));
+    backup = objects.setFinalizer(backup, deletes);
     backup =
         BackupRules.phase(SavedStatus.of(backup)).isFinal()
             ? save(backup, BackupRules.unchanged(backup, clock.instant()))
@@ -125,6 +136,10 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     BackupClusters.Found cluster = cluster(backup);
     Optional<StoreBackupSchedule> schedule = schedule(backup);
     boolean orphaned = owner(backup).isPresent() && schedule.isEmpty();
+    boolean outdated =
+        state instanceof JobState.Waiting
+            && Witnesses.haveEnded(
+                client, backup.getMetadata().getNamespace(), BackupRules.cluster(backup), name);
     CtlJob command =
         cluster
             .commands()
@@ -138,6 +153,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
                 cluster.source(),
                 cluster.exists(),
                 orphaned,
+                outdated,
                 ahead,
                 command.refusal().orElse(null),
                 command.deadline());
@@ -150,12 +166,9 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   private StoreBackup enqueue(
       StoreBackup backup, Function<@Nullable String, BackupRules.Facts> facts, CtlJob command) {
     synchronized (queues.intern("backups in " + backup.getMetadata().getNamespace())) {
-      List<StoreBackup> all =
-          client
-              .resources(StoreBackup.class)
-              .inNamespace(backup.getMetadata().getNamespace())
-              .list()
-              .getItems();
+      Stream<StoreBackup> all =
+          Stubs.paged(
+              client.resources(StoreBackup.class).inNamespace(backup.getMetadata().getNamespace()));
       return perform(backup, facts.apply(BackupRules.ahead(backup, all).orElse(null)), command);
     }
   }
@@ -167,6 +180,8 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     if (step instanceof BackupStep.Stop) {
       new Jobs(client, backup).delete(name);
     } else if (step instanceof BackupStep.Start) {
+      clusters.addEvidence(
+          command, backup.getMetadata().getNamespace(), BackupRules.cluster(backup));
       Job job = command.build(backup, name);
       job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(FAILED_JOB_TTL.toSeconds()));
       Optional<String> refusal = objects.create(backup, job);
@@ -219,13 +234,25 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     boolean hasData = status.backupName() != null && status.type() != StoreBackupStatus.Saved.NONE;
     if (deleted.hasFinalizer(BackupObjects.FINALIZER)
         && deletesData(deleted)
+        && BackupObjects.cascades(deleted, state(deleted))
         && hasData
         && !objects.deleteData(
             deleted, cluster(deleted).commands().delete(deleted), clock.instant())) {
       return Optional.of(BackupObjects.JOB_POLL_INTERVAL);
     }
+    if (!deletesData(deleted)) {
+      objects.stopDeleting(deleted);
+    }
     objects.setFinalizer(deleted, false);
     return Optional.empty();
+  }
+
+  private @Nullable StoreState state(StoreBackup backup) {
+    return StoreStates.get(client, backup.getMetadata().getNamespace(), stateName(backup));
+  }
+
+  private static String stateName(StoreBackup backup) {
+    return backup.getMetadata().getUid() + ".backup";
   }
 
   private static boolean deletesData(StoreBackup backup) {

@@ -26,6 +26,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides the next step of an unfinished StoreBackup, and the status that follows. It is pure.
@@ -34,6 +35,7 @@ final class BackupRules {
   /// What a StoreBackup finds around it.
   ///
   /// @param orphaned whether its schedule is gone
+  /// @param outdated whether the cluster may have got old volumes while the Job waited
   /// @param ahead the StoreBackup that it has to wait for
   /// @param refusal why the operator's limits or Kubernetes refuse the Job
   record Facts(
@@ -42,12 +44,13 @@ final class BackupRules {
       BackupSource source,
       boolean clusterExists,
       boolean orphaned,
+      boolean outdated,
       @Nullable String ahead,
       @Nullable String refusal,
       Duration deadline) {
 
     Facts refused(String why) {
-      return new Facts(now, job, source, clusterExists, orphaned, ahead, why, deadline);
+      return new Facts(now, job, source, clusterExists, orphaned, outdated, ahead, why, deadline);
     }
   }
 
@@ -61,7 +64,8 @@ final class BackupRules {
       case JobState.Succeeded(JsonNode result) -> succeeded(backup, result);
       case JobState.Absent _, JobState.Failed _ when abandoned -> abandoned(backup, facts);
       case JobState.Failed failed -> failed(backup, failed);
-      case JobState.Running _, JobState.Waiting _ when abandoned -> new BackupStep.Stop();
+      case JobState.Running _, JobState.Waiting _ when abandoned || facts.outdated() ->
+          new BackupStep.Stop();
       case JobState.Running _ ->
           new BackupStep.Wait(
               RunPhase.RUNNING,
@@ -96,9 +100,12 @@ final class BackupRules {
           Long.toHexString(Long.parseUnsignedLong(json.path("clusterID").asText(), 16)));
       fields.set("type", json.get("kind"));
       fields.set("backupName", json.get("name"));
-      fields.put(
-          "fullBackupReason",
-          json.hasNonNull("gap") ? JobFields.BACKUP.translate(json.path("gap").asText()) : null);
+      for (String text : List.of("gap", "warning", "fork")) {
+        if (json.hasNonNull(text)) {
+          fields.put(text, JobFields.BACKUP.translate(json.path(text).asText()));
+        }
+      }
+      fields.set("fullBackupReason", fields.get("gap"));
       if (fields.get("verified") instanceof ObjectNode proof) {
         proof.put("restoreDuration", Jobs.restoreDuration(proof));
         if (Jobs.time(proof, "time") == null || !proof.hasNonNull("revision")) {
@@ -239,7 +246,9 @@ final class BackupRules {
   private static Finding saved(BackupType type, StoreBackupStatus result) {
     String where = result.uri() == null ? "" : " in " + result.uri();
     String saved = "revision %d is saved%s".formatted(result.revision(), where);
-    String warning = result.warning() == null ? "" : "; " + result.warning();
+    String warning =
+        (result.fork() == null ? "" : "; " + result.fork())
+            + (result.warning() == null ? "" : "; " + result.warning());
     return type == BackupType.VERIFIED && result.verified() != null
         ? new Finding(
             Reason.HASHES_EQUAL,
@@ -250,9 +259,8 @@ final class BackupRules {
   /// The StoreBackup that goes before this one; empty if none does. Backups of one cluster to one
   /// place run one at a time, oldest first. One that is stalled holds up no other: a mistyped
   /// Secret must not stop a schedule.
-  static Optional<String> ahead(StoreBackup backup, List<StoreBackup> all) {
-    return all.stream()
-        .filter(other -> !other.getMetadata().getUid().equals(backup.getMetadata().getUid()))
+  static Optional<String> ahead(StoreBackup backup, Stream<StoreBackup> all) {
+    return all.filter(other -> !other.getMetadata().getUid().equals(backup.getMetadata().getUid()))
         .filter(other -> !other.isMarkedForDeletion() && !phase(SavedStatus.of(other)).isFinal())
         .filter(other ->
             cluster(other).equals(cluster(backup)) && location(other).equals(location(backup)))

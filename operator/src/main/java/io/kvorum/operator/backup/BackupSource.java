@@ -4,6 +4,7 @@ import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
@@ -23,7 +24,7 @@ public record BackupSource(
     List<String> members,
     boolean hasDeltas,
     @Nullable Finding obstacle,
-    List<String> ancestors) {
+    @Nullable RestoredData restoredFrom) {
 
   /// Reads a cluster's status. A cluster that refuses writes can still be saved.
   public static BackupSource of(ClusterSettings settings, @Nullable StoreCluster cluster) {
@@ -32,7 +33,7 @@ public record BackupSource(
           "StoreCluster %s does not exist; create it, or correct spec.clusterRef"
               .formatted(settings.naming().cluster());
       return new BackupSource(
-          "", List.of(), true, new Finding(Reason.NO_SUCH_CLUSTER, message), List.of());
+          "", List.of(), true, new Finding(Reason.NO_SUCH_CLUSTER, message), null);
     }
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
@@ -49,7 +50,7 @@ public record BackupSource(
         members,
         !settings.runsEtcd(),
         obstacle(settings, status, members),
-        status.restoredFrom() == null ? List.of() : status.restoredFrom().lineage().toList());
+        status.restoredFrom());
   }
 
   private static @Nullable Finding obstacle(

@@ -8,6 +8,7 @@ import io.kvorum.operator.kubernetes.StoreStates;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,12 +20,14 @@ import org.jspecify.annotations.Nullable;
 /// @param generation the spec that the retries count for
 /// @param fullOwedSince since when a full backup is needed, whatever the schedule says
 /// @param current the run that has not been counted yet
+/// @param witnesses the last that were seen; `Witnesses` reads them
 public record ScheduleMemory(
     long generation,
     ArchiveCoverage coverage,
     Map<BackupType, Turn> turns,
     @Nullable Instant fullOwedSince,
-    @Nullable Current current) {
+    @Nullable Current current,
+    @Nullable List<String> witnesses) {
 
   /// The history of one type of run.
   ///
@@ -40,11 +43,7 @@ public record ScheduleMemory(
 
   /// Reads a StoreState. Unreadable state counts as absent: the schedule then starts anew.
   static Optional<ScheduleMemory> of(@Nullable StoreState state, StoreBackupSchedule schedule) {
-    try {
-      return StoreStates.read(state, schedule.getMetadata().getUid(), ScheduleMemory.class);
-    } catch (IllegalArgumentException _) {
-      return Optional.empty();
-    }
+    return StoreStates.read(state, schedule.getMetadata().getUid(), ScheduleMemory.class);
   }
 
   /// The name of a schedule's StoreState. No cluster has a dot in its name.
@@ -55,6 +54,10 @@ public record ScheduleMemory(
   public ScheduleMemory {
     Objects.requireNonNull(coverage);
     turns = Collections.unmodifiableMap(new EnumMap<>(turns));
+  }
+
+  ScheduleMemory seenBy(@Nullable List<String> present) {
+    return new ScheduleMemory(generation, coverage, turns, fullOwedSince, current, present);
   }
 
   Turn turn(BackupType type) {

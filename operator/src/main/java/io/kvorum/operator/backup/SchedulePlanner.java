@@ -36,6 +36,9 @@ public final class SchedulePlanner {
   /// Users, roles and leases change without a new revision, and the bucket may have been emptied.
   private static final Duration IDLE_DELTA_INTERVAL = Duration.ofHours(1);
 
+  /// The observed revision is never older than this.
+  private static final Duration REVISION_LAG = Duration.ofMinutes(1);
+
   /// The reasons that say that the backups in the destination are bad.
   static final List<Reason> BAD_CHAIN = List.of(Reason.DAMAGED, Reason.HASH_MISMATCH);
 
@@ -109,14 +112,14 @@ public final class SchedulePlanner {
         ArchiveCoverage.empty("", settings.location()),
         Map.of(BackupType.FULL, turn, BackupType.DELTA, turn, BackupType.VERIFIED, turn),
         observed.runs().isEmpty() ? null : now,
+        null,
         null);
   }
 
   private ScheduleDecision decide() {
     followTarget();
     settleCurrent();
-    if (coverage.newest() == null
-        && settings.spec().firstBackup() == StoreBackupScheduleSpec.FirstBackup.IMMEDIATE) {
+    if (needsFullNow()) {
       oweFull();
     }
     Map<BackupType, Instant> due = new EnumMap<>(BackupType.class);
@@ -134,12 +137,30 @@ public final class SchedulePlanner {
       current = new Current(freeName(type), type, now, coverage.clusterId(), coverage.location());
     }
     return new ScheduleDecision(
-        new ScheduleMemory(settings.generation(), coverage, turns, fullOwedSince, current),
+        new ScheduleMemory(settings.generation(), coverage, turns, fullOwedSince, current, null),
         due,
         Optional.ofNullable(current).filter(run -> observed.run(run.name()).isEmpty()),
         surplus(),
         Optional.ofNullable(failed),
         readyAt.filter(now::isBefore));
+  }
+
+  private boolean needsFullNow() {
+    StoreBackupStatus newest = coverage.newest();
+    if (newest == null) {
+      return settings.spec().firstBackup() == StoreBackupScheduleSpec.FirstBackup.IMMEDIATE
+          || observed.source().restoredFrom() != null;
+    }
+    // Old volumes are back. Only a backup reports that.
+    boolean wentBack =
+        observed.revision().orElse(Long.MAX_VALUE)
+                < Objects.requireNonNullElse(newest.revision(), 0L)
+            && Stream.of(
+                    turn(BackupType.DELTA).servedAt(),
+                    Objects.requireNonNullElse(newest.time(), now))
+                .allMatch(time -> time.plus(REVISION_LAG).isBefore(now));
+    // Only a backup takes a person's choice to the destination.
+    return wentBack || (edited && (newest.fork() != null || settings.spec().supersede() != null));
   }
 
   /// Backups of another cluster ID, or in another place, do not cover this cluster.

@@ -3,11 +3,12 @@ package io.kvorum.operator.backup;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.KubernetesResourceList;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.api.config.informer.Informer;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -26,6 +27,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleStatus;
+import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.kubernetes.ApiRejection;
@@ -35,6 +37,8 @@ import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -44,6 +48,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -66,6 +71,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
 
   private static final Duration WHILE_CLUSTER_IS_AWAY = Duration.ofSeconds(5);
+
+  private static final String STATUS_OF = "kvorum.io/status-of";
 
   /// The reasons of false conditions that need no warning.
   private static final Set<Reason> HARMLESS =
@@ -105,6 +112,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
             InformerEventSourceConfiguration.from(StoreBackup.class, StoreBackupSchedule.class)
                 .withLabelSelector(Labels.SCHEDULE)
                 .withNamespacesInheritedFromController()
+                .withInformerListLimit(Stubs.PAGE_SIZE)
                 .build(),
             context));
   }
@@ -122,6 +130,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
 
   /// Takes one step, and returns the time until the next.
   Optional<Duration> pass(StoreBackupSchedule cached) {
+    // Read first, so that no write restores an owner that an orphaning deletion has removed.
+    StoreState state = state(cached);
     StoreBackupSchedule schedule = client.resource(cached).get();
     if (schedule == null) {
       return Optional.empty();
@@ -139,7 +149,10 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
             cluster.revision(),
             runs(schedule),
             rival(schedule, settings).orElse(null));
-    ScheduleDecision decision = perform(schedule, settings, observed, cluster.inherited());
+    ScheduleDecision decision = perform(schedule, state, settings, observed, cluster.inherited());
+    if (deletesData(schedule) && !hasOwnStatus(schedule, settings)) {
+      signStatus(schedule, settings);
+    }
     Duration poll = observed.source().obstacle() == null ? POLL_INTERVAL : WHILE_CLUSTER_IS_AWAY;
     return Stream.concat(
             Stream.of(poll, settings.deltaInterval()),
@@ -149,21 +162,29 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
 
   private ScheduleDecision perform(
       StoreBackupSchedule schedule,
+      @Nullable StoreState state,
       ScheduleSettings settings,
       ObservedSchedule observed,
       MetadataSpec inherited) {
     StoreBackupScheduleStatus before = schedule.getStatus();
-    StoreState state = state(schedule);
     Optional<ScheduleMemory> memory = ScheduleMemory.of(state, schedule);
     ScheduleDecision decision = SchedulePlanner.next(settings, memory, observed);
+    var naming = new Naming(settings.cluster(), schedule.getMetadata().getNamespace());
+    Optional<List<String>> witnesses =
+        clusters
+            .confirmedWitnesses(naming, observed.source())
+            .or(() -> memory.map(ScheduleMemory::witnesses));
+    ScheduleMemory next = decision.memory().seenBy(witnesses.orElse(null));
+    StoreState written = state;
     if (state == null
-        || !memory.equals(Optional.of(decision.memory()))
+        || !memory.equals(Optional.of(next))
         || !Labels.inherit(state.getMetadata(), inherited).equals(state.getMetadata())) {
-      StoreStates.write(
-          client,
-          state,
-          metadata(schedule, ScheduleMemory.stateName(schedule), inherited),
-          decision.memory());
+      written =
+          StoreStates.write(
+              client,
+              state,
+              metadata(schedule, ScheduleMemory.stateName(schedule), inherited),
+              next);
     }
     StoreBackupScheduleStatus status =
         ScheduleStatusBuilder.of(settings, observed, decision, before);
@@ -183,6 +204,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         Stream.concat(observed.runs().stream(), refused.stream()).toList();
     return perform(
         saved,
+        written,
         settings,
         new ObservedSchedule(
             observed.now(), observed.source(), observed.revision(), runs, observed.rival()),
@@ -212,14 +234,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
 
   private static ObjectMeta metadata(
       StoreBackupSchedule schedule, String name, MetadataSpec inherited) {
-    return Labels.inherit(
-        new ObjectMetaBuilder()
-            .withName(name)
-            .withNamespace(schedule.getMetadata().getNamespace())
-            .addToLabels(Labels.SCHEDULE, schedule.getMetadata().getName())
-            .withOwnerReferences(CtlJob.reference(schedule))
-            .build(),
-        inherited);
+    return BackupObjects.metadata(
+        schedule, name, Map.of(Labels.SCHEDULE, schedule.getMetadata().getName()), inherited);
   }
 
   private @Nullable StoreState state(StoreBackupSchedule schedule) {
@@ -252,11 +268,8 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   }
 
   private List<ObservedSchedule.Run> runs(StoreBackupSchedule schedule) {
-    return backups(schedule)
-        .withLabel(Labels.SCHEDULE, schedule.getMetadata().getName())
-        .list()
-        .getItems()
-        .stream()
+    return Stubs.paged(
+            backups(schedule).withLabel(Labels.SCHEDULE, schedule.getMetadata().getName()))
         .filter(each -> each.hasOwnerReferenceFor(schedule) && !each.isMarkedForDeletion())
         .sorted(BackupObjects.OLDEST_FIRST)
         .map(each ->
@@ -268,7 +281,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   /// Of the schedules with one cluster and destination, the one that has backups there goes on, or
   /// else the oldest.
   private Optional<String> rival(StoreBackupSchedule schedule, ScheduleSettings settings) {
-    return alike(schedule, settings).stream()
+    return alike(schedule, settings)
         .min(
             Comparator.comparing((StoreBackupSchedule each) -> covered(each, settings).isEmpty())
                 .thenComparing(BackupObjects.OLDEST_FIRST))
@@ -276,39 +289,41 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         .filter(name -> !name.equals(schedule.getMetadata().getName()));
   }
 
-  private List<StoreBackupSchedule> alike(StoreBackupSchedule schedule, ScheduleSettings settings) {
-    return client
-        .resources(StoreBackupSchedule.class)
-        .inNamespace(schedule.getMetadata().getNamespace())
-        .list()
-        .getItems()
-        .stream()
+  private Stream<StoreBackupSchedule> alike(
+      StoreBackupSchedule schedule, ScheduleSettings settings) {
+    return Stubs.paged(
+            client
+                .resources(StoreBackupSchedule.class)
+                .inNamespace(schedule.getMetadata().getNamespace()))
         .filter(
             each -> Objects.equals(each.getSpec().clusterRef(), schedule.getSpec().clusterRef()))
-        .filter(each -> CtlJob.location(each.getSpec().destination()).equals(settings.location()))
-        .toList();
+        .filter(each -> CtlJob.location(each.getSpec().destination()).equals(settings.location()));
   }
 
-  /// The ID of the cluster whose backups a schedule has made in the destination of `settings`. Once
-  /// the schedule is deleted, its StoreState may be gone, and only its status tells.
+  /// The timeline that a schedule has written to in the destination of `settings`. Once the
+  /// schedule is deleted, its StoreState may be gone, and only its status tells.
   private Optional<String> covered(StoreBackupSchedule schedule, ScheduleSettings settings) {
     Optional<ScheduleMemory> memory = ScheduleMemory.of(state(schedule), schedule);
     return memory.isPresent()
         ? memory
             .map(ScheduleMemory::coverage)
             .filter(each -> each.isAt(settings.location()))
-            .map(ArchiveCoverage::clusterId)
+            .map(ArchiveCoverage::newest)
+            .map(StoreBackupStatus::timeline)
         : Optional.ofNullable(schedule.getStatus())
-            .filter(status -> status.lastBackup() != null)
-            .map(StoreBackupScheduleStatus::clusterID);
+            .map(StoreBackupScheduleStatus::lastBackup)
+            .map(StoreBackupScheduleStatus.Point::timeline);
   }
 
   /// Deletes the data if the spec asks for it, once the last run has stopped.
   private Optional<Duration> finish(StoreBackupSchedule deleted) {
     var settings = new ScheduleSettings(deleted);
     Optional<String> covered = covered(deleted, settings);
+    StoreState state = state(deleted);
     if (deleted.hasFinalizer(BackupObjects.FINALIZER)
         && deletesData(deleted)
+        && BackupObjects.cascades(deleted, state)
+        && (ScheduleMemory.of(state, deleted).isPresent() || hasOwnStatus(deleted, settings))
         && covered.isPresent()) {
       Instant now = clock.instant();
       boolean busy =
@@ -319,16 +334,43 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
         return Optional.of(BackupObjects.JOB_POLL_INTERVAL);
       }
     }
+    if (!deletesData(deleted)) {
+      objects.stopDeleting(deleted);
+    }
     objects.setFinalizer(deleted, false);
     return Optional.empty();
+  }
+
+  /// Notes that the status is about this object and destination. A copy has another UID.
+  private void signStatus(StoreBackupSchedule schedule, ScheduleSettings settings) {
+    Map<String, Object> metadata =
+        Map.of("annotations", Map.of(STATUS_OF, signature(schedule, settings)));
+    client
+        .resource(schedule)
+        .patch(
+            KubernetesClients.patch(PatchType.JSON_MERGE),
+            Serialization.asJson(Map.of("metadata", metadata)));
+  }
+
+  private static boolean hasOwnStatus(StoreBackupSchedule schedule, ScheduleSettings settings) {
+    return signature(schedule, settings)
+        .equals(schedule.getMetadata().getAnnotations().get(STATUS_OF));
+  }
+
+  private static String signature(StoreBackupSchedule schedule, ScheduleSettings settings) {
+    return schedule.getMetadata().getUid() + " " + settings.location();
   }
 
   /// Ends the hold of a schedule that is gone. That is worth no finalizer: a hold that is left
   /// behind ends at its limit.
   void forget(StoreBackupSchedule gone) {
     metrics.forget(ResourceID.fromResource(gone));
+    objects.stopDeleting(gone);
+    if (Stubs.isStub(gone)) {
+      return;
+    }
     var settings = new ScheduleSettings(gone);
-    if (covered(gone, settings).isEmpty() || !alike(gone, settings).isEmpty()) {
+    if (covered(gone, settings).isEmpty() || alike(gone, settings).findAny().isPresent()) {
       return;
     }
     BackupClusters.Found cluster = cluster(gone);

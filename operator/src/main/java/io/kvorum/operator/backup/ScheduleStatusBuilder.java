@@ -60,7 +60,8 @@ public final class ScheduleStatusBuilder {
         coverage.clusterId().isEmpty() ? null : coverage.clusterId(),
         coverage.newest() == null
             ? null
-            : new StoreBackupScheduleStatus.Point(newest.revision(), newest.time(), newest.uri()),
+            : new StoreBackupScheduleStatus.Point(
+                newest.revision(), newest.time(), newest.uri(), newest.timeline()),
         newest.verified(),
         newest.oldestRevision(),
         newest.oldestTime(),
@@ -82,7 +83,8 @@ public final class ScheduleStatusBuilder {
     Optional<Finding> trouble =
         stuckRun()
             .or(() ->
-                Stream.of(BackupType.values()).flatMap(type -> failure(type).stream()).findFirst());
+                Stream.of(BackupType.values()).flatMap(type -> failure(type).stream()).findFirst())
+            .or(this::fork);
     StoreBackupStatus newest = coverage.newest();
     if (mistake.isPresent()) {
       conditions.add(Readiness.STALLED, mistake.get());
@@ -128,6 +130,15 @@ public final class ScheduleStatusBuilder {
     return settings.fault().map(fault -> new Finding(Reason.INVALID_SCHEDULE, fault));
   }
 
+  private Optional<Finding> fork() {
+    return Optional.ofNullable(coverage.newest())
+        .map(StoreBackupStatus::fork)
+        .map(text ->
+            new Finding(
+                Reason.FORKED,
+                text + ". To return to another timeline, restore in place with it as clusterID"));
+  }
+
   private Optional<Finding> stuckRun() {
     return Optional.ofNullable(decision.memory().current())
         .flatMap(current -> observed.run(current.name()))
@@ -169,7 +180,9 @@ public final class ScheduleStatusBuilder {
   private void addContinuous() {
     ArchiveCoverage.Gap gap = coverage.gap();
     Finding broken;
-    if (!settings.wantsDeltas()) {
+    if (fork().isPresent()) {
+      broken = fork().orElseThrow();
+    } else if (!settings.wantsDeltas()) {
       broken =
           new Finding(
               Reason.NO_DELTAS, "spec.deltas.mode is Disabled, so only full backups are made");

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 /// Observes the certificates of one cluster. A source that cannot be used is a fault, and gets no
 /// steps, so the members keep their current certificates.
 public final class CertificateObserver {
+  /// How long a certificate from the operator's CA is valid.
+  public static final Duration LEAF_VALIDITY = Duration.ofDays(90);
+
   /// How long a result is reused. Secrets are not cached, and reconciliations can be only
   /// milliseconds apart.
   private static final Duration CACHE_TTL = Duration.ofSeconds(3);
@@ -44,7 +47,7 @@ public final class CertificateObserver {
 
   private Instant since = Instant.EPOCH;
   private Instant lastChecked = Instant.EPOCH;
-  private @Nullable Secrets secrets;
+  private volatile @Nullable Secrets secrets;
   private CertificateState found = CertificateState.NONE;
 
   /// The certificate for clients whose names no member was seen to lack.
@@ -80,6 +83,8 @@ public final class CertificateObserver {
               ? CertificateState.broken("cannot read the Secrets: " + ApiRejection.message(e))
               : new CertificateState(
                   List.of(), found.fault(), found.usable(), found.authorities(), found.expiries());
+    } catch (RuntimeException e) {
+      found = CertificateState.broken("cannot read the certificates: " + e);
     }
     return found;
   }
@@ -92,7 +97,8 @@ public final class CertificateObserver {
         plane -> new PlaneSecrets(client, settings, read, plane, lastChecked));
   }
 
-  /// The TLS files of a client: the CAs and, if the operator has the CA's key, a certificate.
+  /// The TLS files of a client: the CAs and, if the operator has the CA's key, a certificate. Any
+  /// thread may call it.
   ///
   /// @param commonName empty for a certificate that names no user; null for none
   /// @throws GeneralSecurityException if the cluster's own certificates are not there yet

@@ -23,7 +23,6 @@ import javax.security.auth.x500.X500Principal;
 record OperatorCa(Certificates own, Instant now) {
 
   private static final Duration CA_VALIDITY = Duration.ofDays(3_650);
-  private static final Duration LEAF_VALIDITY = Duration.ofDays(90);
 
   /// How far a node's clock may be behind the operator's.
   private static final Duration SKEW = Duration.ofHours(1);
@@ -77,7 +76,7 @@ record OperatorCa(Certificates own, Instant now) {
     var issuer = new CertificateIssuer(name, own.privateKey());
     var subject =
         new CertificateIssuer.Subject(
-            holder, keys.getPublic(), now.minus(SKEW), now.plus(LEAF_VALIDITY));
+            holder, keys.getPublic(), now.minus(SKEW), now.plus(CertificateObserver.LEAF_VALIDITY));
     return filled(stored, issuer.leaf(subject, hosts), keys, own.pem("tls.crt"));
   }
 

@@ -18,11 +18,11 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// Reads and writes a cluster's TLS Secrets during one reconciliation.
@@ -32,7 +32,7 @@ public final class Secrets {
   private final ClusterSettings settings;
 
   /// The Secrets as they were read, so that writes use optimistic locking.
-  private final Map<String, Optional<Secret>> seen = new HashMap<>();
+  private final Map<String, Optional<Secret>> seen = new ConcurrentHashMap<>();
 
   public Secrets(KubernetesClient client, ClusterSettings settings) {
     this.client = client;

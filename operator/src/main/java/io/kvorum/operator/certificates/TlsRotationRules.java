@@ -81,7 +81,7 @@ public final class TlsRotationRules {
               ? write(
                   plane, Step.CertificateChange.COPY_SOURCE, "giving the members their certificate")
               : Stream.concat(
-                  bundle.applicationSecretIsCurrent()
+                  bundle.applicationSecretIsCurrent() || !bundle.trustsSource()
                       ? Stream.empty()
                       : write(
                           plane,

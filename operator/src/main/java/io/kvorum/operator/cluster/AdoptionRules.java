@@ -6,6 +6,7 @@ import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.recovery.RecoveryRequests;
 import io.kvorum.operator.recovery.RestoreRules;
 import java.util.List;
 import java.util.Optional;
@@ -46,8 +47,9 @@ final class AdoptionRules {
               "adopting the running members of a previous cluster with this name"));
     }
     List<String> volumes = s.observed().existingVolumes();
-    if (volumes.isEmpty() || !s.observed().members().isEmpty()) {
-      return Optional.empty();
+    Optional<Step> wait = RecoveryRequests.lostSuccessor(s).map(Step.Wait::new);
+    if (wait.isPresent() || volumes.isEmpty() || !s.observed().members().isEmpty()) {
+      return wait;
     }
     return switch (s.desired().existingVolumes()) {
       case IGNORE -> ignore(s);

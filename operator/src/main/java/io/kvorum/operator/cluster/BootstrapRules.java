@@ -89,7 +89,11 @@ final class BootstrapRules {
       return RecordRules.startAgain(
           s, seed, "its unbound PersistentVolumeClaim does not match spec.storage");
     }
-    return RestoreRules.fill(s, seed).orElseGet(() -> run(s, seed));
+    return RepairRules.repairVolume(s, seed)
+        .filter(step -> s.objection(step).isEmpty())
+        .findFirst()
+        .or(() -> RestoreRules.fill(s, seed))
+        .orElseGet(() -> run(s, seed));
   }
 
   private static Step run(Situation s, ObservedMember seed) {

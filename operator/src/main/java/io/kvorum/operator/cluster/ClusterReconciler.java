@@ -12,14 +12,19 @@ import io.javaoperatorsdk.operator.api.reconciler.RetryInfo;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.cluster.status.ErrorStatus;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
+import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.objects.PodPolicy;
-import io.kvorum.operator.store.SeenRevisions;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.users.UserReconciler;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
@@ -27,6 +32,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Connects java-operator-sdk with one [ManagedCluster] for each StoreCluster.
 ///
@@ -38,29 +50,57 @@ import java.util.concurrent.ConcurrentHashMap;
     generationAwareEventProcessing = false,
     informer = @Informer(onUpdateFilter = EditedOrStatusLost.class))
 public final class ClusterReconciler implements Reconciler<StoreCluster> {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
+
   /// The number of consecutive failures before the status reports them. Brief API errors are
   /// normal.
   private static final int QUIET_FAILURES = 3;
 
+  /// Twice the longest call to a member.
+  public static final Duration STALE_AFTER = Duration.ofMinutes(1);
+
+  /// Only a restart ends a pass that has been stale this many times over.
+  private static final int HANG_FACTOR = 5;
+
   /// What the reconciler needs to know of the operator's flags and permissions.
   ///
   /// @param identity the operator's name in Events
-  public record Config(String identity, PodPolicy podPolicy, boolean watchesNodes) {}
+  /// @param staleAfter how long a pass may run before the status is marked as stale
+  public record Config(
+      String identity, PodPolicy podPolicy, boolean watchesNodes, Duration staleAfter) {}
 
   private final ManagedCluster.Shared shared;
   private final Map<ResourceID, ManagedCluster> clusters = new ConcurrentHashMap<>();
 
+  /// When each running pass began, by `System.nanoTime`.
+  private final Map<ResourceID, Long> passes = new ConcurrentHashMap<>();
+
+  private final ScheduledThreadPoolExecutor watchdog =
+      new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().name("watchdog").daemon().factory());
+  private final long staleNanos;
+
   public ClusterReconciler(
-      KubernetesClient client, SeenRevisions revisions, Config config, OperatorMetrics metrics) {
+      KubernetesClient client,
+      Supplier<AdminClient> stores,
+      Config config,
+      OperatorMetrics metrics) {
+    this.staleNanos = config.staleAfter().toNanos();
+    watchdog.setRemoveOnCancelPolicy(true);
     this.shared =
         new ManagedCluster.Shared(
             client,
-            new Informers(config.watchesNodes()),
+            new Informers(client, config.watchesNodes()),
+            new UserReconciler(client),
             config.podPolicy(),
-            revisions,
+            stores,
             new EventRecorder(client, config.identity()),
             metrics,
             Clock.systemUTC());
+  }
+
+  /// The reconciler of these clusters' StoreUsers.
+  public UserReconciler users() {
+    return shared.users();
   }
 
   @Override
@@ -73,6 +113,58 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   public UpdateControl<StoreCluster> reconcile(
       StoreCluster cluster, Context<StoreCluster> context) {
 
+    ResourceID id = ResourceID.fromResource(cluster);
+    passes.put(id, System.nanoTime());
+    Future<?> alarm =
+        watchdog.scheduleWithFixedDelay(
+            () -> reportHang(cluster, context), staleNanos, staleNanos, TimeUnit.NANOSECONDS);
+    try {
+      return pass(cluster, context);
+    } catch (StackOverflowError e) {
+      // After an Error the SDK would never call again for this cluster.
+      throw new IllegalStateException(e);
+    } finally {
+      alarm.cancel(false);
+      passes.remove(id);
+    }
+  }
+
+  /// Whether a pass has run for so long that the operator should be restarted.
+  public boolean hangs() {
+    return passes.values().stream()
+        .anyMatch(began -> System.nanoTime() - began > HANG_FACTOR * staleNanos);
+  }
+
+  private void reportHang(StoreCluster seen, Context<StoreCluster> context) {
+    try {
+      StoreCluster cluster = shared.client().resource(seen).get();
+      if (cluster != null) {
+        reportStale(
+            cluster, ErrorStatus.failure(new TimeoutException("a pass does not end")), context);
+      }
+    } catch (KubernetesClientException | WriteGuard.ClosedException e) {
+      LOG.warn(
+          "cannot mark the status of {} as stale: {}",
+          seen.getMetadata().getName(),
+          e.getMessage());
+    }
+  }
+
+  private void reportStale(StoreCluster cluster, Finding why, Context<StoreCluster> context) {
+    StoreClusterStatus status = ErrorStatus.of(cluster, why, shared.clock().instant());
+    shared.metrics().failed(ResourceID.fromResource(cluster), status);
+    ManagedCluster.report(shared, cluster, status, each -> save(cluster, each, context));
+  }
+
+  private UpdateControl<StoreCluster> pass(StoreCluster cached, Context<StoreCluster> context) {
+    StoreCluster cluster = whole(cached).orElse(null);
+    if (cluster == null || (context.isPrimaryResourceDeleted() && stored(cached).isPresent())) {
+      // Its last spec is unknown, or the SDK has passed its successor. So nothing more is deleted.
+      Optional.ofNullable(clusters.remove(ResourceID.fromResource(cached)))
+          .ifPresent(ManagedCluster::close);
+      shared.metrics().forget(ResourceID.fromResource(cached));
+      return UpdateControl.noUpdate();
+    }
     ManagedCluster managed = managed(cluster);
     if (context.isPrimaryResourceDeleted() || cluster.isMarkedForDeletion()) {
       Optional<Duration> delay =
@@ -86,10 +178,25 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
             cluster,
             !cluster.isMarkedForDeletion() && !context.isPrimaryResourceFinalStateUnknown());
       }
+      if (!context.isPrimaryResourceDeleted()) {
+        reportStale(cluster, ErrorStatus.DELETED, context);
+      }
       return UpdateControl.noUpdate();
     }
     return UpdateControl.<StoreCluster>noUpdate()
         .rescheduleAfter(managed.reconcile(cluster, status -> save(cluster, status, context)));
+  }
+
+  /// A deletion follows the retention policy that the API server has now.
+  private Optional<StoreCluster> whole(StoreCluster cached) {
+    return cached.isMarkedForDeletion() || Stubs.isStub(cached)
+        ? stored(cached)
+        : Optional.of(cached);
+  }
+
+  private Optional<StoreCluster> stored(StoreCluster cached) {
+    return Optional.ofNullable(shared.client().resource(cached).get())
+        .filter(there -> there.getMetadata().getUid().equals(cached.getMetadata().getUid()));
   }
 
   /// A cluster may have been deleted and created again between two calls.
@@ -107,23 +214,21 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   @Override
   public ErrorStatusUpdateControl<StoreCluster> updateErrorStatus(
       StoreCluster cluster, Context<StoreCluster> context, Exception cause) {
-    ManagedCluster managed = clusters.get(ResourceID.fromResource(cluster));
-    if (managed != null
-        && context.getRetryInfo().map(RetryInfo::getAttemptCount).orElse(0) >= QUIET_FAILURES) {
-      managed.reportFailure(cluster, cause, status -> save(cluster, status, context));
+    if (context.getRetryInfo().map(RetryInfo::getAttemptCount).orElse(0) >= QUIET_FAILURES) {
+      whole(cluster).ifPresent(there -> reportStale(there, ErrorStatus.failure(cause), context));
     }
     return ErrorStatusUpdateControl.defaultErrorProcessing();
   }
 
   /// The SDK caches the write. A conflict is not retried: the status may be that of an older spec.
-  private static boolean save(
+  private boolean save(
       StoreCluster cluster, StoreClusterStatus status, Context<StoreCluster> context) {
     var changed = new StoreCluster();
     changed.setMetadata(cluster.getMetadata());
     changed.setSpec(cluster.getSpec());
     changed.setStatus(status);
     try {
-      StoreCluster saved = context.getClient().resource(changed).updateStatus();
+      StoreCluster saved = shared.client().resource(changed).updateStatus();
       context
           .eventSourceRetriever()
           .getControllerEventSource()

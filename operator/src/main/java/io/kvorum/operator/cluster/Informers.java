@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
@@ -20,6 +21,7 @@ import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreState;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.kubernetes.RecentWrites;
+import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
@@ -29,6 +31,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// The informer caches for the clusters' objects and for Nodes. A change to an object triggers a
 /// reconciliation of the cluster named in its label.
@@ -51,9 +55,11 @@ public final class Informers implements ObjectCache, RecentWrites {
   private final Map<Class<?>, InformerEventSource<? extends HasMetadata, StoreCluster>> sources =
       new LinkedHashMap<>();
 
+  private final KubernetesClient client;
   private final boolean watchesNodes;
 
-  Informers(boolean watchesNodes) {
+  Informers(KubernetesClient client, boolean watchesNodes) {
+    this.client = client;
     this.watchesNodes = watchesNodes;
   }
 
@@ -68,7 +74,7 @@ public final class Informers implements ObjectCache, RecentWrites {
     sources.put(StoreMember.class, unlabelled(StoreMember.class, context));
     sources.put(StoreState.class, unlabelled(StoreState.class, context));
     sources.put(StoreOperation.class, unlabelled(StoreOperation.class, context));
-    sources.put(StoreUser.class, unlabelled(StoreUser.class, context));
+    sources.put(StoreUser.class, deletedUsers(context));
     if (watchesNodes) {
       sources.put(Node.class, nodes(context));
     }
@@ -81,15 +87,13 @@ public final class Informers implements ObjectCache, RecentWrites {
         InformerEventSourceConfiguration.from(type, StoreCluster.class)
             .withLabelSelector(Labels.CLUSTER)
             .withNamespacesInheritedFromController()
+            .withInformerListLimit(Stubs.PAGE_SIZE)
             .withSecondaryToPrimaryMapper(Informers::clusterOf)
             .build(),
         context);
   }
 
   private static <T extends HasMetadata> Set<ResourceID> clusterOf(T object) {
-    if (object instanceof StoreUser user) {
-      return Set.of(UserReconciler.clusterOf(user));
-    }
     String cluster =
         switch (object) {
           case StoreMember member -> member.getSpec().clusterRef().name();
@@ -107,7 +111,29 @@ public final class Informers implements ObjectCache, RecentWrites {
     return new InformerEventSource<>(
         InformerEventSourceConfiguration.from(type, StoreCluster.class)
             .withNamespacesInheritedFromController()
+            .withInformerListLimit(Stubs.PAGE_SIZE)
             .withSecondaryToPrimaryMapper(Informers::clusterOf)
+            .build(),
+        context);
+  }
+
+  /// Only a deleted StoreUser triggers a reconciliation, and at most one in each second. Otherwise
+  /// a tenant could use up the cluster's rate limit. The periodic pass finds the others.
+  private static InformerEventSource<StoreUser, StoreCluster> deletedUsers(
+      EventSourceContext<StoreCluster> context) {
+    var lastSecond = new AtomicLong();
+    return new InformerEventSource<>(
+        InformerEventSourceConfiguration.from(StoreUser.class, StoreCluster.class)
+            .withNamespacesInheritedFromController()
+            .withInformerListLimit(Stubs.PAGE_SIZE)
+            .withSecondaryToPrimaryMapper(
+                (StoreUser user) -> Set.of(UserReconciler.clusterOf(user)))
+            .withOnAddFilter(_ -> false)
+            .withOnUpdateFilter((_, _) -> false)
+            .withOnDeleteFilter((_, _) -> {
+              long second = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
+              return lastSecond.getAndSet(second) != second;
+            })
             .build(),
         context);
   }
@@ -123,7 +149,7 @@ public final class Informers implements ObjectCache, RecentWrites {
         context);
   }
 
-  /// The StoreUsers of a cluster, in all namespaces.
+  /// The StoreUsers of a cluster, in all namespaces. Some may be [Stubs].
   List<StoreUser> users(ResourceID cluster) {
     return source(StoreUser.class)
         .list(user -> UserReconciler.clusterOf(user).equals(cluster))
@@ -137,20 +163,24 @@ public final class Informers implements ObjectCache, RecentWrites {
 
   @Override
   public <T extends HasMetadata> List<T> list(Class<T> type, Naming cluster) {
-    var id = new ResourceID(cluster.cluster(), cluster.namespace());
     return source(type)
-        .list(
-            cluster.namespace(),
-            object ->
-                object instanceof CustomResource<?, ?>
-                    ? clusterOf(object).contains(id)
-                    : Labels.isFor(cluster, object))
+        .list(cluster.namespace(), object -> isOf(cluster, object))
+        .flatMap(object -> Stubs.whole(client, object).stream())
+        .filter(object -> isOf(cluster, object))
         .toList();
+  }
+
+  static boolean isOf(Naming cluster, HasMetadata object) {
+    return object instanceof CustomResource<?, ?>
+        ? clusterOf(object).contains(new ResourceID(cluster.cluster(), cluster.namespace()))
+        : Labels.isFor(cluster, object);
   }
 
   @Override
   public <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name) {
-    return source(type).get(new ResourceID(name, namespace));
+    return source(type)
+        .get(new ResourceID(name, namespace))
+        .flatMap(object -> Stubs.whole(client, object));
   }
 
   @SuppressWarnings("unchecked") // `start` puts each source under its own type.

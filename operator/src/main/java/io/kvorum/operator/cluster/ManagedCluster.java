@@ -11,11 +11,11 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.status.ClusterFigures;
-import io.kvorum.operator.cluster.status.ErrorStatus;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.kubernetes.EventRecorder;
+import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
@@ -27,11 +27,12 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.standby.StandbyRules;
 import io.kvorum.operator.store.AdminClient;
-import io.kvorum.operator.store.SeenRevisions;
-import io.kvorum.operator.users.ManagedUsers;
+import io.kvorum.operator.users.ClusterAccounts;
+import io.kvorum.operator.users.UserReconciler;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,8 +79,9 @@ final class ManagedCluster implements AutoCloseable {
   record Shared(
       KubernetesClient client,
       Informers informers,
+      UserReconciler users,
       PodPolicy policy,
-      SeenRevisions revisions,
+      Supplier<AdminClient> stores,
       EventRecorder events,
       OperatorMetrics metrics,
       Clock clock) {}
@@ -87,9 +90,10 @@ final class ManagedCluster implements AutoCloseable {
   private final ResourceID id;
   private final AdminClient stores;
   private final CertificateObserver certificates;
+  private final ConfirmingCache caches;
   private final Observer observer;
   private final StepExecutor executor;
-  private final ManagedUsers users;
+  private final ClusterAccounts users;
 
   private final RejectedSteps refusals = new RejectedSteps();
 
@@ -106,15 +110,20 @@ final class ManagedCluster implements AutoCloseable {
     this.id = ResourceID.fromResource(cluster);
     this.spec = cluster.getSpec();
     this.settings = ClusterSettings.of(cluster, shared.policy());
-    this.stores = new AdminClient(shared.revisions());
+    this.stores = shared.stores().get();
     this.certificates = new CertificateObserver(client);
+    this.caches = new ConfirmingCache(client, shared.informers(), settings.naming());
     this.observer =
-        new Observer(
-            client, shared.informers(), new MemberCalls(client, stores), applied, shared.clock());
-    this.executor = new StepExecutor(client, stores, shared.informers(), applied, certificates);
-    this.users = new ManagedUsers(client, stores, certificates, shared.informers(), shared.clock());
-    users.resume(cluster);
-
+        new Observer(client, caches, new MemberCalls(client, stores), applied, shared.clock());
+    this.executor =
+        new StepExecutor(
+            client,
+            stores,
+            shared.informers(),
+            applied,
+            certificates,
+            () -> shared.informers().users(id));
+    this.users = shared.users().attach(cluster, shared.stores().get(), certificates);
     stores.logInWith(() -> users.logins(settings));
   }
 
@@ -127,23 +136,33 @@ final class ManagedCluster implements AutoCloseable {
   /// @param save writes the status, and returns false if the StoreCluster has changed
   Duration reconcile(StoreCluster cluster, Predicate<StoreClusterStatus> save) {
     ClusterView view = observe(cluster);
+    Decision decision = Planner.next(settings.desired(), view.observed());
+    if (AbsenceRules.mustConfirm(
+        settings.desired(), view.observed(), decision.step(), cluster.getStatus())) {
+      view = caches.bypassed(() -> observe(cluster));
+      decision = Planner.next(settings.desired(), view.observed());
+    }
     ObservedState observed = view.observed();
-    Decision decision = Planner.next(settings.desired(), observed);
     Step step = decision.step();
-    StepOutcome outcome =
-        refusals.record(step, executor.perform(settings, view, step), shared.clock().instant());
-    // After a step the observation is out of date, and the next one may be urgent.
-    boolean isFresh = !(outcome instanceof StepOutcome.Made);
     var situation = new Situation(settings.desired(), observed);
+    if (!(step instanceof Step.Wait || step instanceof Step.Done)
+        && !holds(situation, step, cluster)) {
+      return WHILE_WAITING;
+    }
     // A standby has the users of its source.
     boolean hasOwnUsers = situation.importStage() != DataOrigin.ImportStage.STANDBY;
-    boolean usersWait = isFresh && hasOwnUsers && users.sync(ofUsers(view));
+    users.publish(ofUsers(view, hasOwnUsers));
+    StepOutcome outcome = perform(view, step);
+    // After a step the observation is out of date, and the next one may be urgent.
+    boolean isFresh = !(outcome instanceof StepOutcome.Made);
+    boolean usersWait = isFresh && hasOwnUsers && users.sync(shared.informers().users(id));
     var result =
         new StepResult(
             decision,
             outcome,
             stores.takeAccessDenied().orElse(null),
-            hasOwnUsers ? users.finding(settings) : null);
+            hasOwnUsers ? users.finding(settings) : null,
+            users.undeclared());
     StoreClusterStatus before = cluster.getStatus();
     StoreClusterStatus status =
         StatusBuilder.of(cluster, settings, observed, view.details(), result);
@@ -157,7 +176,7 @@ final class ManagedCluster implements AutoCloseable {
             && before != null
             && (step instanceof Step.UpdateOperationStatus
                 || essentials(status).equals(essentials(before)));
-    boolean isSaved = canWait || report(cluster, status, save);
+    boolean isSaved = canWait || report(shared, cluster, status, save);
     if (StandbyRules.isTimeCritical(situation)) {
       return isFresh ? DURING_A_FENCE : AFTER_A_WRITE;
     }
@@ -172,19 +191,30 @@ final class ManagedCluster implements AutoCloseable {
         : pause(step, outcome);
   }
 
-  /// Only the standby's record tells whether the users are imported ones.
-  private ManagedUsers.Cluster ofUsers(ClusterView view) {
-    Optional<String> cutOver =
-        view.observed()
-            .standby()
-            .openedBy(view.observed().clusterRecord().origin(), settings.hasAdminPort());
-    return new ManagedUsers.Cluster(
+  /// Whether a step still holds, given the StoreCluster that was read after the observation. After
+  /// an orphaning deletion, a repair would give the objects their owner back, and so delete them.
+  private boolean holds(Situation s, Step step, StoreCluster seen) {
+    StoreCluster there = shared.client().resource(seen).get();
+    return there != null
+        && !there.isMarkedForDeletion()
+        && there.getMetadata().getUid().equals(seen.getMetadata().getUid())
+        && (!AbsenceRules.isIrreversible(s, step)
+            || Objects.equals(
+                there.getMetadata().getGeneration(), seen.getMetadata().getGeneration()));
+  }
+
+  private ClusterAccounts.Cluster ofUsers(ClusterView view, boolean hasOwnUsers) {
+    // A recovery sees its new Pod before the cache does, and only the Pod tells that it is closed.
+    List<Pod> pods = shared.informers().list(Pod.class, settings.naming());
+    List<String> hosts =
+        pods.stream().map(pod -> settings.naming().host(pod.getMetadata().getName())).toList();
+    return new ClusterAccounts.Cluster(
         settings,
-        shared.informers().users(id),
-        shared.informers().list(Pod.class, settings.naming()),
-        view.leader().filter(_ -> cutOver.isPresent()).orElse(null),
-        view.observed().certificates().authorities(),
-        cutOver.orElse(""));
+        view.observed().clusterRecord().clusterId(),
+        view.leader().filter(leader -> hosts.contains(leader.host())).orElse(null),
+        !hasOwnUsers,
+        pods.stream().anyMatch(MemberArguments::awaitsAuth),
+        view.observed().certificates().authorities());
   }
 
   private ClusterView observe(StoreCluster cluster) {
@@ -206,6 +236,14 @@ final class ManagedCluster implements AutoCloseable {
     return observer.smallestVolumeBytes(settings) == volumeBytes ? view : observe(cluster);
   }
 
+  private StepOutcome perform(ClusterView view, Step step) {
+    boolean isUrgent =
+        StandbyRules.urgent(new Situation(settings.desired(), view.observed()))
+            .anyMatch(step::equals);
+    return refusals.attempt(
+        step, isUrgent, () -> executor.perform(settings, view, step), shared.clock());
+  }
+
   /// An edit may be the fix for what Kubernetes refused, so everything is tried again.
   private void followSpec(StoreCluster cluster) {
     if (!cluster.getSpec().equals(spec)) {
@@ -219,16 +257,13 @@ final class ManagedCluster implements AutoCloseable {
   /// Empty if the deletion may go on.
   Optional<Duration> rollBack(StoreCluster cluster) {
     StoreState state =
-        shared
-            .informers()
-            .get(StoreState.class, settings.naming().namespace(), id.getName())
-            .orElse(null);
+        StoreStates.get(shared.client(), settings.naming().namespace(), id.getName());
     if (!cluster.hasFinalizer(Labels.FINALIZER)
         || Observer.clusterRecord(state, settings.uid()).origin().importStage()
             != DataOrigin.ImportStage.STANDBY) {
       return Optional.empty();
     }
-    ClusterView view = observe(cluster);
+    ClusterView view = caches.bypassed(() -> observe(cluster));
     Step step =
         StandbyRules.beforeDeletion(
                 new Situation(settings.desired(), view.observed()),
@@ -237,10 +272,7 @@ final class ManagedCluster implements AutoCloseable {
     if (step == null) {
       return Optional.empty();
     }
-    announce(
-        cluster,
-        step,
-        refusals.record(step, executor.perform(settings, view, step), shared.clock().instant()));
+    announce(cluster, step, perform(view, step));
     if (step instanceof Step.Done) {
       shared.events().record(cluster, true, Reason.TIMED_OUT, step.reason());
       return Optional.empty();
@@ -261,14 +293,11 @@ final class ManagedCluster implements AutoCloseable {
     }
   }
 
-  void reportFailure(StoreCluster cluster, Exception cause, Predicate<StoreClusterStatus> save) {
-    StoreClusterStatus status = ErrorStatus.of(cluster, cause, shared.clock().instant());
-    shared.metrics().failed(id, status);
-    report(cluster, status, save);
-  }
-
-  private boolean report(
-      StoreCluster cluster, StoreClusterStatus status, Predicate<StoreClusterStatus> save) {
+  static boolean report(
+      Shared shared,
+      StoreCluster cluster,
+      StoreClusterStatus status,
+      Predicate<StoreClusterStatus> save) {
     if (status.equals(cluster.getStatus())) {
       return true;
     }
@@ -334,13 +363,7 @@ final class ManagedCluster implements AutoCloseable {
               warning -> shared.events().record(cluster, true, Reason.PREFLIGHT_WARNING, warning));
     }
     if (made && step.action().hasEvent()) {
-      shared
-          .events()
-          .record(
-              cluster,
-              false,
-              step.action(),
-              (step.member().isEmpty() ? "" : step.member() + ": ") + step.reason());
+      shared.events().record(cluster, false, step.action(), step.text());
     }
   }
 
@@ -348,6 +371,7 @@ final class ManagedCluster implements AutoCloseable {
   @Override
   public void close() {
     stores.close();
+    shared.users().detach(id);
     shared.metrics().forget(id);
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.operator.cluster;
 
+import com.google.common.primitives.Longs;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -17,6 +18,7 @@ import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.certificates.TlsRotationRules;
+import io.kvorum.operator.kubernetes.PodEvents;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.members.MemberMapper;
@@ -113,6 +115,15 @@ public final class Observer {
     Map<String, StoreMember> records = records(settings);
     RecoveryRecord recovery = clusterRecord.origin().recovery();
     Map<String, Pod> pods = pods(settings, recovery != null);
+    // A Pod may have lost its labels. Only a recovery removes them on purpose: from its new member,
+    // and from Pods that do not end.
+    records.keySet().stream()
+        .filter(name ->
+            !pods.containsKey(name) && (recovery == null || !name.equals(recovery.member())))
+        .forEach(name ->
+            ownPod(settings, name)
+                .filter(pod -> !pod.isMarkedForDeletion())
+                .ifPresent(pod -> pods.put(name, pod)));
     MemberStatusSource.Answers answers = store.ask(settings, clusterRecord, records.values(), pods);
     Map<String, StatusOutcome> statuses = answers.statuses();
     Map<String, PersistentVolumeClaim> volumes = volumes(naming);
@@ -155,7 +166,10 @@ public final class Observer {
                             volumes.values(),
                             pods.values(),
                             Stream.ofNullable(state).toList(),
-                            caches.list(ConfigMap.class, naming))
+                            caches
+                                .get(ConfigMap.class, naming.namespace(), naming.bootstrapState())
+                                .stream()
+                                .toList())
                         .flatMap(Collection::stream))),
             members,
             answers.list(),
@@ -184,7 +198,7 @@ public final class Observer {
             nodes,
             standby);
     return new ClusterView(
-        observed, details(pods, statuses, now), answers.endpoints(), records, state);
+        observed, details(pods, volumes, statuses, now), answers.endpoints(), records, state);
   }
 
   /// The size of the smallest volume that a member has. A claim that is not bound counts with the
@@ -235,7 +249,8 @@ public final class Observer {
                 : Optional.empty());
   }
 
-  /// A recovery's new member is in no cache, and is not asked for its status.
+  /// A recovery's new member is in no cache, and is not asked for its status. It is as old as its
+  /// Pod.
   private ObservedMember candidate(
       ClusterSettings settings, RecoveryRecord recovery, Map<String, NodeView> nodes) {
     Naming naming = settings.naming();
@@ -245,12 +260,20 @@ public final class Observer {
             settings,
             new Step.CreateStoreMember(
                 name, naming.serial(name).orElse(0), Step.Origin.FIRST, recovery.peerUrl(), ""));
-    Pod pod = client.pods().inNamespace(naming.namespace()).withName(name).get();
+    Optional<Pod> pod = ownPod(settings, name);
+    pod.ifPresent(there ->
+        record.getMetadata().setCreationTimestamp(there.getMetadata().getCreationTimestamp()));
     return member(
         record,
-        podState(settings, pod != null && ClusterObjects.isOwn(settings, pod) ? pod : null, nodes),
+        podState(settings, pod.orElse(null), nodes),
         volume(settings, record, null),
         new MemberHealth.Silent("it was not asked"));
+  }
+
+  private Optional<Pod> ownPod(ClusterSettings settings, String name) {
+    return Optional.ofNullable(
+            client.pods().inNamespace(settings.naming().namespace()).withName(name).get())
+        .filter(pod -> ClusterObjects.isOwn(settings, pod));
   }
 
   /// A recovery must not miss a Pod that the cache does not show yet.
@@ -512,11 +535,18 @@ public final class Observer {
   }
 
   private Map<String, MemberDetails> details(
-      Map<String, Pod> pods, Map<String, StatusOutcome> statuses, Instant now) {
+      Map<String, Pod> pods,
+      Map<String, PersistentVolumeClaim> volumes,
+      Map<String, StatusOutcome> statuses,
+      Instant now) {
     var details = new TreeMap<String, MemberDetails>();
     pods.forEach((name, pod) -> {
       StatusReply reply =
           statuses.get(name) instanceof StatusOutcome.Replied(StatusReply said) ? said : null;
+      Optional<String> unbound =
+          now.isBefore(PodMapper.created(pod).plus(PodMapper.SLOW_TO_START))
+              ? Optional.empty()
+              : new PodEvents(client).unboundClaim(pod);
       details.put(
           name,
           new MemberDetails(
@@ -524,8 +554,14 @@ public final class Observer {
               reply == null ? null : reply.version(),
               reply == null ? 0 : reply.featureLevel(),
               reply == null ? 0 : reply.space().databaseBytes(),
-              trouble(pod, reply != null, now).orElse(null),
-              PodMapper.created(pod)));
+              unbound.or(() -> trouble(pod, reply != null, now)).orElse(null),
+              unbound.isPresent(),
+              PodMapper.created(pod),
+              Optional.ofNullable(volumes.get(name))
+                  .map(claim -> claim.getMetadata().getAnnotations().get(Labels.EXPANDED_AT))
+                  .map(Longs::tryParse)
+                  .map(Instant::ofEpochMilli)
+                  .orElse(Instant.MIN)));
     });
     return details;
   }
@@ -542,23 +578,10 @@ public final class Observer {
   /// The message of the Pod's latest Event if that is a Warning, and otherwise empty. The kubelet
   /// reports a failed mount only through an Event.
   private Optional<String> latestWarning(Pod pod) {
-    try {
-      return client
-          .v1()
-          .events()
-          .inNamespace(pod.getMetadata().getNamespace())
-          .withField("involvedObject.uid", pod.getMetadata().getUid())
-          .list()
-          .getItems()
-          .stream()
-          .filter(event -> event.getLastTimestamp() != null)
-          .max(Comparator.comparing(Event::getLastTimestamp))
-          .filter(event -> "Warning".equals(event.getType()))
-          // This is normal while a volume is still attached to its previous node.
-          .filter(event -> !"FailedAttachVolume".equals(event.getReason()))
-          .map(Event::getMessage);
-    } catch (KubernetesClientException _) {
-      return Optional.empty();
-    }
+    return new PodEvents(client)
+        .warning(pod)
+        // This is normal while a volume is still attached to its previous node.
+        .filter(event -> !"FailedAttachVolume".equals(event.getReason()))
+        .map(Event::getMessage);
   }
 }

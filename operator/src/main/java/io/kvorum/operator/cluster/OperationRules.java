@@ -167,13 +167,15 @@ final class OperationRules {
     if (down.isPresent() && s.requested(request.type()).filter(ListedMember::healthy).isPresent()) {
       return failed(request, Reason.MEMBER_UNHEALTHY, healthyAndNot(now.member(), down.get()));
     }
+    // No successor can join while a voter is down, and the next operation may replace that one.
+    boolean givesWay = down.isPresent() && s.observed().requests().size() > 1;
     boolean done =
         s.listKnown()
             && s.listedMembers().stream()
                 .noneMatch(listed -> listed.entry().id().equals(now.memberId()))
             && s.observed().members().stream()
                 .noneMatch(member -> now.memberId().equals(member.record().memberId()))
-            && s.ownVoters().size() >= s.size();
+            && (s.ownVoters().size() >= s.size() || givesWay);
     return done
         ? now.to(
             Phase.SUCCEEDED,
@@ -204,7 +206,9 @@ final class OperationRules {
             s.leader()
                 .map(from ->
                     new Step.MoveLeader(
-                        from.entry().id(), to.entry().id(), s.requester() + " requested it")));
+                        from.entry().id(),
+                        to.entry().id(),
+                        s.requester() + " moves the leadership to " + to.name())));
   }
 
   private static Progress waitOrFail(

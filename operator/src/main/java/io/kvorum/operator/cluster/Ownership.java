@@ -156,8 +156,8 @@ public final class Ownership {
             "Kubernetes changed the metadata while storing it; check its admission webhooks");
   }
 
-  /// A Pod without the cluster's label is fenced, and stays so. A volume without labels is known by
-  /// the UID in its StoreMember.
+  /// A terminating Pod without the cluster's label is fenced, and stays so. A volume without labels
+  /// is known by the UID in its StoreMember.
   private boolean belongs(ClusterSettings settings, HasMetadata object) {
     if (object instanceof PersistentVolumeClaim && !Labels.hasClusterLabels(settings, object)) {
       StoreMember member =
@@ -170,7 +170,7 @@ public final class Ownership {
           && ClusterObjects.isOwn(settings, member)
           && object.getMetadata().getUid().equals(MemberMapper.record(member).volumeUid());
     }
-    return object instanceof Pod
+    return (object instanceof Pod && object.isMarkedForDeletion())
         ? Labels.hasClusterLabels(settings, object)
         : ClusterObjects.isOwn(settings, object);
   }

@@ -31,7 +31,8 @@ import java.util.stream.Stream;
 /// Clients wait during a cut-over, so its steps go before all of these:
 ///
 /// 1. A cluster that is not bootstrapped deals with what a previous cluster of its name left.
-/// 2. A recovery from a lost quorum suspends all other rules about members.
+/// 2. A recovery from a lost quorum or a restore suspends the other rules about members. While it
+///    waits, `BESIDE_RECOVERY` repairs those that are meant to run.
 /// 3. `REPAIRS` need no quorum and often restore it. A repair that is blocked is skipped, so that
 ///    it does not hold up the others.
 /// 4. `CHANGES` bootstrap the cluster, change its membership and restart members. All but the first
@@ -60,6 +61,14 @@ public final class Planner {
   private static final List<Function<Situation, Stream<Step>>> DURING_RECOVERY =
       List.of(
           SupportRules::next, TlsRotationRules::next, OperationRules::answer, StandbyRules::next);
+
+  private static final List<Function<Situation, Stream<Step>>> BESIDE_RECOVERY =
+      List.of(
+          RecordRules::remember,
+          AdoptionRules::adoptVolumes,
+          s -> RecordRules.adopt(s).stream(),
+          SuspensionRules::restart,
+          RepairRules::inPlace);
 
   private static final List<Function<Situation, Optional<Step>>> CHANGES =
       List.of(
@@ -99,12 +108,14 @@ public final class Planner {
     Optional<Step> instead =
         desired.paused()
             ? Optional.of(new Step.Done("spec.paused is true"))
-            : AdoptionRules.begin(situation);
+            : RecoveryRules.undoUnrecorded(situation).or(() -> AdoptionRules.begin(situation));
     if (instead.isPresent()) {
       // StoreOperations still get their status updates.
       Optional<Step> answer =
           Stream.concat(
-                  OperationRules.answer(situation),
+                  instead.get() instanceof Step.UpdateClusterState
+                      ? Stream.<Step>empty()
+                      : OperationRules.answer(situation),
                   desired.paused() ? StandbyRules.next(situation) : Stream.empty())
               .filter(save -> isPossible(situation, save, objections))
               .findFirst();
@@ -118,7 +129,7 @@ public final class Planner {
                 .filter(repair -> StandbyRules.delay(situation, repair).isEmpty())
                 .filter(repair -> isPossible(situation, repair, objections))
                 .findFirst()
-                .or(() -> recovery.map(next -> orWait(situation, next, objections)))
+                .or(() -> recovery.map(next -> orRepair(situation, next, objections)))
                 .orElseGet(() -> change(situation, objections));
     return new Decision(step, List.copyOf(objections));
   }
@@ -152,6 +163,17 @@ public final class Planner {
     return isPossible(s, step, objections)
         ? StandbyRules.delay(s, step).<Step>map(Step.Wait::new).orElse(step)
         : new Step.Wait(objections.getLast().why());
+  }
+
+  private static Step orRepair(Situation s, Step ofRecovery, List<Decision.Objection> objections) {
+    Step step = orWait(s, ofRecovery, objections);
+    return BESIDE_RECOVERY.stream()
+        .filter(_ -> step instanceof Step.Wait)
+        .flatMap(rule -> rule.apply(s))
+        .filter(
+            repair -> RecoveryRules.mayRun(s, repair.member()) && isPossible(s, repair, objections))
+        .findFirst()
+        .orElse(step);
   }
 
   private static Step change(Situation s, List<Decision.Objection> objections) {

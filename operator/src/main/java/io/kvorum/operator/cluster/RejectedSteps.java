@@ -1,12 +1,15 @@
 package io.kvorum.operator.cluster;
 
+import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// The steps that Kubernetes recently rejected, with its messages. The planner skips them until
@@ -16,10 +19,21 @@ public final class RejectedSteps {
   /// The operator gets no event when a quota is raised or a policy changes, so it retries.
   private static final Duration TRIED_AGAIN_AFTER = Duration.ofSeconds(30);
 
+  private static final Duration URGENT_RETRY = Duration.ofSeconds(1);
+
   /// A stale cache catches up in fewer attempts. A higher limit would delay other repairs.
   private static final int MOST_CONFLICTS = 5;
 
-  private record Refusal(String why, Instant at) {}
+  /// A retry waits this long for the planner to rest. Otherwise steps that fail slowly could take
+  /// turns ahead of a repair.
+  private static final Duration LONGEST_DEFERRAL = Duration.ofMinutes(5);
+
+  /// A write that is needed this often without a rest is being undone.
+  private static final int MOST_REPEATS = 10;
+
+  private record Repeats(int count, Instant since) {}
+
+  private record Refusal(String why, Instant at, boolean isUrgent) {}
 
   private final Map<Step, Refusal> steps = new LinkedHashMap<>();
 
@@ -27,12 +41,57 @@ public final class RejectedSteps {
   /// are reset when the planner is done.
   private final Map<Step, Integer> conflicts = new HashMap<>();
 
+  /// How often each write has succeeded, without another outcome in between. An urgent step that
+  /// fails does not count, because it comes between any two others.
+  private final Map<Step, Repeats> repeats = new HashMap<>();
+
+  private boolean busy;
+  private boolean othersHadTurn;
+
+  /// A step that keeps throwing is passed over in the end, like one that keeps conflicting. An
+  /// urgent one does not throw, because the reconciler would back off.
+  StepOutcome attempt(Step step, boolean isUrgent, Supplier<StepOutcome> act, InstantSource clock) {
+    StepOutcome outcome;
+    try {
+      outcome = act.get();
+    } catch (WriteGuard.ClosedException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      outcome = new StepOutcome.Conflict(e.toString());
+      if (!isUrgent) {
+        record(step, outcome, clock.instant());
+        throw e;
+      }
+    }
+    Instant now = clock.instant();
+    return isUrgent ? recordUrgent(step, outcome, now) : record(step, outcome, now);
+  }
+
   /// Records and returns a step's outcome. Too many conflicts count as a rejection.
   public StepOutcome record(Step step, StepOutcome outcome, Instant now) {
+    othersHadTurn = true;
+    StepOutcome result = count(step, outcome, now);
+    if (!(result instanceof StepOutcome.Made)) {
+      repeats.clear();
+    }
+    return result;
+  }
+
+  private StepOutcome count(Step step, StepOutcome outcome, Instant now) {
+    busy =
+        outcome instanceof StepOutcome.NotMade
+            ? step.yieldsAfterFailure()
+            : !(outcome instanceof StepOutcome.Nothing);
+    if (!(outcome instanceof StepOutcome.Made)) {
+      repeats.remove(step);
+    } else if (isUndone(step, now)) {
+      return count(
+          step, new StepOutcome.Refused("another controller or a webhook keeps undoing this"), now);
+    }
     if (outcome instanceof StepOutcome.Conflict(String why)) {
       return conflicts.merge(step, 1, Integer::sum) < MOST_CONFLICTS
           ? outcome
-          : record(step, new StepOutcome.Refused(why), now);
+          : count(step, new StepOutcome.Refused(why), now);
     }
     if (outcome instanceof StepOutcome.Refused(String why)) {
       add(step, why, now);
@@ -44,18 +103,40 @@ public final class RejectedSteps {
     return outcome;
   }
 
+  /// Records a step that clients wait for. If it keeps failing, it takes turns with the others.
+  StepOutcome recordUrgent(Step step, StepOutcome outcome, Instant now) {
+    StepOutcome result = count(step, outcome, now);
+    if (result instanceof StepOutcome.Refused(String why)
+        && !(outcome instanceof StepOutcome.Made)) {
+      steps.put(step.identity(), new Refusal(why, now, true));
+      othersHadTurn = false;
+    }
+    return result;
+  }
+
+  private boolean isUndone(Step step, Instant now) {
+    Repeats before = repeats.getOrDefault(step, new Repeats(0, now));
+    repeats.put(step, new Repeats(before.count() + 1, before.since()));
+    return before.count() >= MOST_REPEATS && hasPassed(TRIED_AGAIN_AFTER, before.since(), now);
+  }
+
   public void add(Step step, String why, Instant now) {
-    steps.put(step.identity(), new Refusal(why, now));
+    steps.put(step.identity(), new Refusal(why, now, false));
   }
 
   public Map<Step, String> at(Instant now) {
-    // The clock may have been set back.
     steps
         .values()
-        .removeIf(
-            refusal -> Duration.between(refusal.at(), now).abs().compareTo(TRIED_AGAIN_AFTER) >= 0);
+        .removeIf(refusal ->
+            (refusal.isUrgent() && othersHadTurn && hasPassed(URGENT_RETRY, refusal.at(), now))
+                || hasPassed(busy ? LONGEST_DEFERRAL : TRIED_AGAIN_AFTER, refusal.at(), now));
     return steps.entrySet().stream()
         .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, e -> e.getValue().why()));
+  }
+
+  /// The clock may have been set back.
+  private static boolean hasPassed(Duration time, Instant since, Instant now) {
+    return Duration.between(since, now).abs().compareTo(time) >= 0;
   }
 
   void clear() {

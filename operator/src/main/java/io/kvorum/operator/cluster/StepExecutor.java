@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreUser;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.ApiRejection;
@@ -16,11 +17,13 @@ import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.RecentWrites;
 import io.kvorum.operator.kubernetes.StoreStates;
 import io.kvorum.operator.members.MemberMapper;
+import io.kvorum.operator.members.PodDryRun;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.model.StoreMemberRecord;
@@ -28,6 +31,7 @@ import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodTemplate;
+import io.kvorum.operator.recovery.RecoveryRules;
 import io.kvorum.operator.recovery.RecoverySteps;
 import io.kvorum.operator.standby.StandbySteps;
 import io.kvorum.operator.store.AdminClient;
@@ -35,8 +39,12 @@ import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.StoreException;
 import java.net.HttpURLConnection;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,10 +53,15 @@ import org.jspecify.annotations.Nullable;
 public final class StepExecutor {
 
   private final KubernetesClient client;
+  private final Supplier<List<StoreUser>> users;
   private final AdminClient stores;
   private final RecentWrites recent;
   private final AppliedObjects applied;
   private final Ownership ownership;
+
+  /// Since when each attempt to create a member's Pod has been rejected.
+  private final Map<String, Instant> rejectedSince = new HashMap<>();
+
   private final CertificateObserver certificates;
 
   public StepExecutor(
@@ -56,7 +69,9 @@ public final class StepExecutor {
       AdminClient stores,
       RecentWrites recent,
       AppliedObjects applied,
-      CertificateObserver certificates) {
+      CertificateObserver certificates,
+      Supplier<List<StoreUser>> users) {
+    this.users = users;
     this.certificates = certificates;
     this.client = client;
     this.stores = stores;
@@ -105,6 +120,8 @@ public final class StepExecutor {
   private StepOutcome write(ClusterSettings settings, ClusterView view, Step step) {
     String namespace = settings.naming().namespace();
     var recovery = new RecoverySteps(client, settings);
+    RecoveryRules.dryRuns(new Situation(settings.desired(), view.observed()), step)
+        .forEach(recovery::dryRun);
     return switch (step) {
       case Step.ApplyPeerService _ -> apply(settings, ClusterObjects.peerService(settings));
       case Step.ApplyClientService _ -> apply(settings, ClusterObjects.clientService(settings));
@@ -129,18 +146,19 @@ public final class StepExecutor {
               client.resources(StoreMember.class).inNamespace(namespace).withName(name), name, uid);
       case Step.CreateVolume(var name, var bytes, var scheme, var _) ->
           create(settings, ClusterObjects.volume(settings, name, bytes, scheme));
-      case Step.ExpandVolume(var name, var bytes, var _) -> grow(namespace, name, bytes);
+      case Step.ExpandVolume(var name, var bytes, var _) ->
+          grow(namespace, name, bytes, view.observed().now());
       case Step.DeleteVolume(var name, var uid, var _) ->
           delete(client.persistentVolumeClaims().inNamespace(namespace).withName(name), name, uid);
       case Step.CreatePod pod -> createPod(settings, view, pod);
       case Step.DeletePod delete -> delete(namespace, delete);
       case Step.LabelPod label -> label(namespace, label);
-      case Step.CreateJob create -> recovery.create(create);
+      case Step.CreateJob create -> recovery.create(create, users.get());
       case Step.DeleteJob delete -> recovery.delete(delete);
       case Step.CreateFencedVolume(var volume) -> recovery.createFenced(volume);
       case Step.CreateFencedPod(var pod) -> recovery.createFenced(pod);
-      case Step.FencePod fence -> recovery.fence(fence);
-      case Step.RetireVolume retire -> recovery.retire(retire);
+      case Step.FencePod fence -> recovery.fence(fence, merge());
+      case Step.RetireVolume retire -> recovery.retire(retire, merge());
       case Step.AddLearner add -> announce(settings, view, add);
       case Step.Promote(var _, var id, var _) ->
           onStore(view, null, endpoint -> stores.promote(endpoint, id));
@@ -203,13 +221,30 @@ public final class StepExecutor {
     if (!storedRecord(settings).origin().equals(view.observed().clusterRecord().origin())) {
       return new StepOutcome.NotMade("a restore or recovery has moved on in the meantime");
     }
-    // While the spec would produce an invalid Pod, a missing one gets the last settings that
-    // worked.
-    String accepted = view.observed().clusterRecord().lastSeen().podSettings();
-    ClusterSettings used =
-        view.observed().refused().acceptsPod() || accepted == null
-            ? settings
-            : settings.withPodSettings(accepted);
+    Instant since =
+        Objects.requireNonNullElse(rejectedSince.remove(step.member()), view.observed().now());
+    ClusterSettings used = settings.forPod(view.observed(), step.member());
+    try {
+      return createPod(used, step);
+    } catch (KubernetesClientException e) {
+      if (ApiRejection.messageOf(e).isEmpty()) {
+        throw e;
+      }
+      rejectedSince.put(step.member(), since);
+      // A server error counts only if it depends on the settings, as with a dead sidecar injector.
+      if (!new Situation(settings.desired(), view.observed())
+              .givesUpOldSettings(step.member(), since)
+          || (e.getCode() >= HttpURLConnection.HTTP_INTERNAL_ERROR
+              && !new PodDryRun(client).acceptsOnly(settings, used))) {
+        throw e;
+      }
+      StepOutcome outcome = createPod(settings, step);
+      rejectedSince.remove(step.member());
+      return outcome;
+    }
+  }
+
+  private StepOutcome createPod(ClusterSettings used, Step.CreatePod step) {
     return PodTemplate.fault(used)
         .<StepOutcome>map(StepOutcome.Refused::new)
         .orElseGet(() -> create(used, ClusterObjects.pod(used, step)));
@@ -295,10 +330,10 @@ public final class StepExecutor {
     }
   }
 
-  private StepOutcome grow(String namespace, String name, long bytes) {
+  private StepOutcome grow(String namespace, String name, long bytes, Instant now) {
     String patch =
-        "{\"metadata\":{\"annotations\":{\"%s\":\"%d\"}},\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%2$d\"}}}}"
-            .formatted(Labels.SIZE, bytes);
+        "{\"metadata\":{\"annotations\":{\"%s\":\"%d\",\"%s\":\"%d\"}},\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%2$d\"}}}}"
+            .formatted(Labels.SIZE, bytes, Labels.EXPANDED_AT, now.toEpochMilli());
     return written(
         client
             .persistentVolumeClaims()
@@ -326,7 +361,7 @@ public final class StepExecutor {
     if (!delete.withVolume()) {
       var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
       if (claim != null && claim.getMetadata().getDeletionTimestamp() != null) {
-        return new StepOutcome.NotMade("PersistentVolumeClaim " + name + " is being deleted");
+        return new StepOutcome.Conflict("PersistentVolumeClaim " + name + " is being deleted");
       }
     }
     return delete(client.pods().inNamespace(namespace).withName(name), name, delete.uid());

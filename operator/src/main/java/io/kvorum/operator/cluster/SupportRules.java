@@ -1,10 +1,10 @@
 package io.kvorum.operator.cluster;
 
-import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.standby.StandbyRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
@@ -69,7 +69,7 @@ final class SupportRules {
           ? Optional.empty()
           : Optional.of(new Step.AddFinalizer("volumes are deleted with the cluster"));
     }
-    if (s.importStage() == DataOrigin.ImportStage.STANDBY) {
+    if (StandbyRules.needsFinalizer(s)) {
       return there.hasFinalizer()
           ? Optional.empty()
           : Optional.of(

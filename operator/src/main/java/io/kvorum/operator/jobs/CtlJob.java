@@ -207,9 +207,27 @@ public final class CtlJob {
   public void reach(BootstrapSpec.Import source) {
     flag("source-user", source.passwordSecretRef() == null ? null : source.username());
     mountKey("source-password-file", source.passwordSecretRef());
-    mountKey("source-cacert", source.caSecretRef());
-    mountKey("source-cert", source.certSecretRef());
-    mountKey("source-key", source.keySecretRef());
+    mountPem("source-cacert", source.caSecretRef(), "ca.crt");
+    mountPem("source-cert", source.certSecretRef(), "tls.crt");
+    mountPem("source-key", source.keySecretRef(), "tls.key");
+  }
+
+  private void mountPem(String flag, BootstrapSpec.@Nullable PemRef pem, String defaultKey) {
+    if (pem != null) {
+      mountKey(
+          flag, new SecretKeyRef(pem.name(), Objects.requireNonNullElse(pem.key(), defaultKey)));
+    }
+  }
+
+  /// Makes a restore end root's password and enable authentication, and gives the operator access.
+  public void resetAccounts() {
+    String path = "/etc/kvorum/operator";
+    mountSecret(
+        "operator-password",
+        settings.naming().secretOf(BuiltInUser.OPERATOR),
+        path,
+        List.of("password"));
+    flag("operator-password-file", path + "/password");
   }
 
   private void mountKey(String flag, @Nullable SecretKeyRef secret) {

@@ -25,6 +25,9 @@ public enum JobFields {
           new Advice("raise the memory limit", "$0 in %1$sjob.resources"),
           new Advice("\\(--cluster-id\\)", "(%1$sclusterID)"),
           new Advice("\\(--revision ", "(%1$sat.revision: "),
+          new Advice(
+              "--supersede=(\\S+) --supersede-by=([\\w-]+)",
+              "the schedule's spec.supersede to {timelines: [$1], by: $2}"),
           new Advice("--hold-bytes", "spec.deltas.maxHeldHistory of the schedule"),
           new Advice(" but --skip-hash-check=false", ""),
           new Advice("^--endpoints names", "the Job has reached"),

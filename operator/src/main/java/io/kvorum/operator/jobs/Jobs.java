@@ -9,13 +9,12 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.Reason;
+import io.kvorum.operator.kubernetes.PodEvents;
 import io.kvorum.operator.objects.Labels;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -105,23 +104,9 @@ public final class Jobs {
     if (Duration.between(created, now).abs().compareTo(SLOW_TO_START) < 0) {
       return Optional.empty();
     }
-    return client
-        .v1()
-        .events()
-        .inNamespace(namespace)
-        .withField("involvedObject.uid", object.getMetadata().getUid())
-        .list()
-        .getItems()
-        .stream()
-        .max(Comparator.comparing(Jobs::lastSeen))
-        .filter(event -> "Warning".equals(event.getType()))
-        .map(Event::getMessage);
-  }
-
-  /// The scheduler's Events have no `lastTimestamp`.
-  private static String lastSeen(Event event) {
-    return Objects.requireNonNullElse(
-        event.getLastTimestamp(), event.getMetadata().getCreationTimestamp());
+    var events = new PodEvents(client);
+    return (object instanceof Pod pod ? events.unboundClaim(pod) : Optional.<String>empty())
+        .or(() -> events.warning(object).map(Event::getMessage));
   }
 
   /// The result of a restore or of a verification has the time that it took in seconds.

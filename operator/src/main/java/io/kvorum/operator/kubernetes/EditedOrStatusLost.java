@@ -16,7 +16,7 @@ public final class EditedOrStatusLost implements OnUpdateFilter<HasMetadata> {
   public boolean accept(HasMetadata now, HasMetadata before) {
     return !Objects.equals(now.getMetadata().getGeneration(), before.getMetadata().getGeneration())
         || !Objects.equals(now.getMetadata().getUid(), before.getMetadata().getUid())
-        || now.isMarkedForDeletion() != before.isMarkedForDeletion()
+        || now.isMarkedForDeletion()
         || hasNoStatus(now);
   }
 

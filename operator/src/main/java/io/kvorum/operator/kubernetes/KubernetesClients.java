@@ -1,7 +1,10 @@
 package io.kvorum.operator.kubernetes;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
@@ -93,10 +96,15 @@ public final class KubernetesClients {
   }
 
   /// One object with a value that only a newer operator knows must not stop the watch of all
-  /// others.
-  private static KubernetesSerialization serialization() {
-    return new KubernetesSerialization(
-        new ObjectMapper().enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL), true);
+  /// others. Nothing reads `managedFields`, which can take 20 times their size in memory.
+  static KubernetesSerialization serialization(SimpleModule... modules) {
+    var mapper = new ObjectMapper(new ApiJsonFactory());
+    mapper
+        .registerModules(modules)
+        .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL)
+        .configOverride(ObjectMeta.class)
+        .setIgnorals(JsonIgnoreProperties.Value.forIgnoredProperties("managedFields"));
+    return new KubernetesSerialization(mapper, true);
   }
 
   /// The options of the operator's patches.

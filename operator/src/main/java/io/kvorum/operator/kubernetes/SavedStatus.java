@@ -1,10 +1,12 @@
 package io.kvorum.operator.kubernetes;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.crds.Api;
@@ -23,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 /// Backup tools drop the status, and restore objects in any order. Only a copy on the object itself
 /// keeps finished work from running again.
 public final class SavedStatus {
-  private static final KubernetesSerialization JSON = new KubernetesSerialization();
+  private static final KubernetesSerialization JSON =
+      new KubernetesSerialization(
+          new ObjectMapper().setDefaultSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL)),
+          false);
 
   private SavedStatus() {}
 
@@ -44,7 +49,7 @@ public final class SavedStatus {
       saved =
           JSON.convertValue(
               JSON.unmarshal(text, ObjectNode.class).get(object.getMetadata().getName()), type);
-    } catch (KubernetesClientException | IllegalArgumentException _) {
+    } catch (RuntimeException _) {
       // Somebody has edited the annotation.
       saved = null;
     }

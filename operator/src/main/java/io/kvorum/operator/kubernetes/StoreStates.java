@@ -14,9 +14,13 @@ import io.kvorum.crds.StoreState;
 import io.kvorum.crds.StoreStateSpec;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Reads and writes the StoreState in which the operator keeps its record of an object.
 public final class StoreStates {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreStates.class);
+
   /// A record's methods, such as `isAt`, are no part of what is stored.
   private static final ObjectMapper JSON =
       JsonMapper.builder()
@@ -29,11 +33,12 @@ public final class StoreStates {
                   JsonInclude.Include.NON_NULL, JsonInclude.Include.NON_NULL))
           .build();
 
+  private static final String UNPARSABLE = "unparsable";
+
   private StoreStates() {}
 
-  /// The record; empty if there is no StoreState, or it is that of an earlier owner.
-  ///
-  /// @throws IllegalArgumentException if it cannot be read
+  /// The record; empty if there is no StoreState, or it is that of an earlier owner. One that was
+  /// read and cannot be parsed counts as lost, because no retry would help.
   public static <T> Optional<T> read(@Nullable StoreState state, String ownerUid, Class<T> type) {
     if (state == null || !ownerUid.equals(state.getSpec().ownerUID())) {
       return Optional.empty();
@@ -41,14 +46,22 @@ public final class StoreStates {
     try {
       return Optional.of(JSON.treeToValue(state.getSpec().data(), type));
     } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException(
-          "StoreState %s cannot be read (%s); if a newer operator wrote it, upgrade this one, or else delete it"
-              .formatted(state.getMetadata().getName(), e.getOriginalMessage()),
-          e);
+      LOG.warn(
+          "StoreState {}/{} cannot be parsed: {}",
+          state.getMetadata().getNamespace(),
+          state.getMetadata().getName(),
+          e.getOriginalMessage());
+      return Optional.empty();
     }
   }
 
-  /// Writes a record, unless the StoreState has changed since it was `seen`.
+  /// Whether the owner has a record that [#read] cannot return.
+  private static boolean isUnparsable(StoreState state, String ownerUid, Class<?> type) {
+    return ownerUid.equals(state.getSpec().ownerUID()) && read(state, ownerUid, type).isEmpty();
+  }
+
+  /// Writes a record, unless the StoreState has changed since it was `seen`. What could not be
+  /// parsed is kept in it, for a person to read.
   ///
   /// @param metadata its first owner is the object that the record is of
   /// @throws KubernetesClientException with code 409 if it has changed
@@ -59,6 +72,11 @@ public final class StoreStates {
     state.setSpec(spec(metadata.getOwnerReferences().getFirst().getUid(), record));
     if (seen == null) {
       return client.resource(state).create();
+    }
+    if (isUnparsable(seen, state.getSpec().ownerUID(), record.getClass())) {
+      state.getSpec().data().set(UNPARSABLE, seen.getSpec().data());
+    } else if (seen.getSpec().data().has(UNPARSABLE)) {
+      state.getSpec().data().set(UNPARSABLE, seen.getSpec().data().get(UNPARSABLE));
     }
     metadata.setResourceVersion(seen.getMetadata().getResourceVersion());
     return client.resource(state).update();

@@ -95,7 +95,7 @@ public final class MembershipRules {
         s.clusterRecord()
             .replacing(new ClusterRecord.Replacement(victim.name(), now, cause))
             .begin(ChangeType.REMOVE_MEMBER, victim.name(), now, reason),
-        ChangeType.REMOVE_MEMBER.text() + " begins: " + reason);
+        ChangeType.REMOVE_MEMBER.text() + " begins for " + victim.name() + ": " + reason);
   }
 
   private static String reasonToRemove(Situation s, ListedMember listed) {
@@ -167,7 +167,7 @@ public final class MembershipRules {
   /// Whether to replace the voter now. One that endangers the quorum is not waited for, even if it
   /// runs just now: once it is down, nothing can be changed. A StoreOperation overrides the failure
   /// policy, and waits only for a learner that is about to replace the voter anyway.
-  private static boolean due(Situation s, ListedMember listed) {
+  public static boolean due(Situation s, ListedMember listed) {
     ObservedMember member = Objects.requireNonNull(listed.member());
     if (s.endangersQuorum(listed) && s.outlook(member).mayBeReplaced()) {
       return true;

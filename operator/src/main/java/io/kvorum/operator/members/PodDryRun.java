@@ -12,6 +12,7 @@ import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodRevision;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -60,7 +61,9 @@ public final class PodDryRun {
     List<Object> subject = List.of(template, settings.inheritedMetadata());
     Pod older =
         pods.stream()
-            .filter(pod -> !template.equals(PodRevision.identity(settings, pod)))
+            .filter(pod ->
+                !template.equals(PodRevision.identity(settings, pod))
+                    || !Labels.hasInherited(settings, pod))
             .findFirst()
             .orElse(null);
     boolean lacksAll = pods.isEmpty() && desired.replicas() > 0;
@@ -76,6 +79,11 @@ public final class PodDryRun {
       known = new Answer(subject, ask(settings, desired, older), now);
     }
     return Optional.ofNullable(known.refusal());
+  }
+
+  /// Tries `newer` first, so that an outage that ends in between is not blamed on `older`.
+  public boolean acceptsOnly(ClusterSettings newer, ClusterSettings older) {
+    return ask(newer, newer.desired(), null) == null && ask(older, older.desired(), null) != null;
   }
 
   private @Nullable String ask(
@@ -97,8 +105,9 @@ public final class PodDryRun {
       String words =
           ApiRejection.messageOf(e)
               .orElse("the dry run of creating the Pod failed: " + e.getMessage());
+      // Only a Pod that has got as far as the quota is known to have valid quantities.
       boolean roomComesBack =
-          older != null && !asksForMore(older, wanted) && fitsInPlaceOf(older, words);
+          older != null && fitsInPlaceOf(older, words) && !asksForMore(older, wanted);
       // The API server checks the name last, so a name conflict means that the Pod is valid.
       boolean nameIsTaken =
           e.getStatus() != null && "AlreadyExists".equals(e.getStatus().getReason());

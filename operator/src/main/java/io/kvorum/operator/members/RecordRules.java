@@ -55,11 +55,13 @@ public final class RecordRules {
   public static Stream<Step> rememberLastSeen(Situation s) {
     ClusterRecord.LastSeen before = s.clusterRecord().lastSeen();
     int replicas = s.desired().replicas();
+    // New settings may be why a member finds no leader, unless the others find none either.
+    boolean areAllCutOff = s.observed().members().stream().allMatch(ObservedMember::isCutOff);
     boolean runsAsDesired =
         s.observed().refused().acceptsPod()
             && s.observed().members().stream()
                 .anyMatch(m ->
-                    m.answers()
+                    (m.seesLeader() || areAllCutOff)
                         && m.pod() instanceof PodState.Present pod
                         && !s.isOutdated(m, pod));
     var seen =

@@ -79,7 +79,7 @@ public final class RepairRules {
 
   /// Expands a volume regardless of health, because a full volume may be the cause. A voter never
   /// gets a new volume, because it would forget its votes.
-  private static Stream<Step> repairVolume(Situation s, ObservedMember member) {
+  public static Stream<Step> repairVolume(Situation s, ObservedMember member) {
     return switch (member.volume()) {
       case ReadResult.Unknown<VolumeState> _ -> Stream.empty();
       case ReadResult.Known<VolumeState>(VolumeState.Absent()) ->
@@ -128,10 +128,15 @@ public final class RepairRules {
       return delete(member, pod, "it may now share a node with another member");
     }
     boolean down = !member.answers() && !pod.ready();
-    if (down && s.needsNewPod(member, pod)) {
+    boolean retries = s.needsNewPod(member, pod) && !s.awaitsCanary(member.name());
+    if (down && retries) {
       return delete(member, pod, "it is down; retrying with the current Pod spec");
     }
-    if (isCutOffByItsPod(s, member) && s.needsNewPod(member, pod)) {
+    if (down && s.failsWithOldSettings(member, pod) && !restartsAnother(s) && !changesMembers(s)) {
+      return Optional.of(
+          s.begin(ChangeType.UPDATE_MEMBER, member.name(), "it fails with the old Pod spec"));
+    }
+    if (isCutOffByItsPod(s, member) && retries) {
       return delete(member, pod, "it has no leader; retrying with the current Pod spec");
     }
     ListedMember listed = s.listingOf(member);
@@ -150,6 +155,24 @@ public final class RepairRules {
                   : "it is a voter and can receive client traffic"));
     }
     return Optional.empty();
+  }
+
+  /// A change of the membership gets its time, or it and an update would keep ending each other.
+  private static boolean changesMembers(Situation s) {
+    return s.hasQuorum()
+        && s.operationIsYoungerThan(MembershipRules.LEARNER_START_LIMIT)
+        && s.operation().orElseThrow().type() != ChangeType.UPDATE_MEMBER;
+  }
+
+  /// Whether the member that is being updated is about to get its new Pod.
+  private static boolean restartsAnother(Situation s) {
+    return s.observed().members().stream()
+        .anyMatch(other ->
+            s.operationIs(ChangeType.UPDATE_MEMBER, other.name())
+                && !other.answers()
+                && (other.pod() instanceof PodState.Present pod
+                    ? s.isOutdated(other, pod) && (!pod.terminating() || stopsSoon(other))
+                    : DataSafety.hasData(other)));
   }
 
   /// Whether the member has no leader although no other member is down or restarting.

@@ -69,9 +69,13 @@ public final class RolloutRules {
     boolean mayBegin =
         SpaceRules.awaitsRaisedQuota(s)
             || MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now());
-    return mayBegin || s.operationIs(ChangeType.UPDATE_MEMBER, next.name())
-        ? Optional.of(rollOut(s, next))
-        : Optional.empty();
+    // A repair begins at any time, but its member may have recovered since.
+    boolean mayContinue =
+        s.operationIs(ChangeType.UPDATE_MEMBER, next.name())
+            && (!next.healthy()
+                || MaintenanceWindow.isOpen(
+                    s.desired().maintenanceWindows(), s.operation().orElseThrow().startedAt()));
+    return mayBegin || mayContinue ? Optional.of(rollOut(s, next)) : Optional.empty();
   }
 
   public static List<ListedMember> behind(Situation s) {

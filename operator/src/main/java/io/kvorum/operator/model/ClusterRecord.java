@@ -23,6 +23,11 @@ public record ClusterRecord(
   public static final ClusterRecord NONE =
       new ClusterRecord(false, null, 0, null, null, null, 0, DataOrigin.NONE, LastSeen.NOTHING);
 
+  public ClusterRecord {
+    Objects.requireNonNull(origin, "origin");
+    Objects.requireNonNull(lastSeen, "lastSeen");
+  }
+
   /// The change in progress. It is saved with optimistic locking before the change is made, so only
   /// one of two operators can make it.
   public record Operation(
@@ -143,16 +148,26 @@ public record ClusterRecord(
 
   public ClusterRecord restoring(RestoreRecord restore) {
     return with(
-        new DataOrigin(restore, origin.recovery(), origin.lastRecovery(), origin.importStage()));
+        new DataOrigin(
+            restore,
+            origin.recovery(),
+            origin.lastRecovery(),
+            origin.importStage(),
+            origin.fenced()));
   }
 
   public ClusterRecord recovering(@Nullable RecoveryRecord recovery) {
     return with(
-        new DataOrigin(origin.restore(), recovery, origin.lastRecovery(), origin.importStage()));
+        new DataOrigin(
+            origin.restore(),
+            recovery,
+            origin.lastRecovery(),
+            origin.importStage(),
+            origin.fenced()));
   }
 
   public ClusterRecord recovered(RecoveryRecord recovery) {
-    return with(new DataOrigin(origin.restore(), null, recovery, null));
+    return with(new DataOrigin(origin.restore(), null, recovery, null, origin.fenced()));
   }
 
   public ClusterRecord with(DataOrigin next) {

@@ -10,13 +10,15 @@ import org.jspecify.annotations.Nullable;
 /// @param lastRecovery the latest recovery that was completed
 /// @param importStage as last read from the store; null without an import, and just after a
 ///   recovery
+/// @param fenced whether a cut-over has fenced this cluster, as last seen
 public record DataOrigin(
     @Nullable RestoreRecord restore,
     @Nullable RecoveryRecord recovery,
     @Nullable RecoveryRecord lastRecovery,
-    @Nullable ImportStage importStage) {
+    @Nullable ImportStage importStage,
+    boolean fenced) {
 
-  public static final DataOrigin NONE = new DataOrigin(null, null, null, null);
+  public static final DataOrigin NONE = new DataOrigin(null, null, null, null, false);
 
   /// How far an import has come. Clients can write in the last two stages.
   public enum ImportStage {
@@ -26,7 +28,11 @@ public record DataOrigin(
   }
 
   public DataOrigin at(ImportStage stage) {
-    return new DataOrigin(restore, recovery, lastRecovery, stage);
+    return new DataOrigin(restore, recovery, lastRecovery, stage, fenced);
+  }
+
+  public DataOrigin withFence(boolean isRaised) {
+    return new DataOrigin(restore, recovery, lastRecovery, importStage, isRaised);
   }
 
   /// The latest recovery that has passed the point of no return.

@@ -37,12 +37,10 @@ public final class DataSafety {
         .findFirst();
   }
 
-  /// A recovery stops Pods without a quorum, and may discard the copy that it has made itself. It
-  /// checks for itself that no sound copy goes with a Pod.
+  /// A recovery may discard the copy that it has made itself.
   private static boolean isPartOfRecovery(Situation s, Step step) {
     RecoveryRecord recovery = s.origin().recovery();
-    return recovery != null
-        && (step instanceof Step.DeletePod || step.member().equals(recovery.member()));
+    return recovery != null && step.member().equals(recovery.member());
   }
 
   private static boolean othersHoldTheData(Situation s, String member) {

@@ -6,13 +6,18 @@ import org.jspecify.annotations.Nullable;
 /// What only the status needs to know of a member.
 ///
 /// @param trouble Kubernetes' message on why the Pod is not running
+/// @param unbound whether that message is about a claim that gets no volume
 /// @param since the Pod's creation time
+/// @param expandedAt when the operator last asked for a larger volume; long ago if unknown
 public record MemberDetails(
     @Nullable String node,
     @Nullable String version,
     int featureLevel,
     long databaseBytes,
     @Nullable String trouble,
-    Instant since) {
-  public static final MemberDetails NONE = new MemberDetails(null, null, 0, 0, null, Instant.MAX);
+    boolean unbound,
+    Instant since,
+    Instant expandedAt) {
+  public static final MemberDetails NONE =
+      new MemberDetails(null, null, 0, 0, null, false, Instant.MAX, Instant.MIN);
 }

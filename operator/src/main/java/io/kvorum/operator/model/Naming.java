@@ -2,6 +2,7 @@ package io.kvorum.operator.model;
 
 import java.util.Locale;
 import java.util.OptionalInt;
+import java.util.regex.Pattern;
 
 /// The names of a cluster's objects. A member, its StoreMember, its Pod and its volume claim are
 /// all named `<cluster>-<serial>`. Serials only increase, so a name is never reused.
@@ -11,6 +12,8 @@ public record Naming(String cluster, String namespace) {
   public static final int CLIENT_PORT = 2379;
   public static final int METRICS_PORT = 2381;
   public static final int ADMIN_PORT = 2382;
+
+  private static final Pattern SERIAL = Pattern.compile("[1-9][0-9]{0,8}");
 
   public String member(int serial) {
     return cluster + "-" + serial;
@@ -66,7 +69,7 @@ public record Naming(String cluster, String namespace) {
       return OptionalInt.empty();
     }
     String digits = name.substring(cluster.length() + 1);
-    return digits.matches("[1-9][0-9]{0,8}")
+    return SERIAL.matcher(digits).matches()
         ? OptionalInt.of(Integer.parseInt(digits))
         : OptionalInt.empty();
   }

@@ -114,19 +114,6 @@ public record ObservedStandby(
     return record.getPhase() == StandbyRecord.Phase.OPEN ? ImportStage.OPEN : ImportStage.DRAINING;
   }
 
-  /// An ID of the cut-over that has opened the cluster: `""` if there was none, empty if unknown.
-  /// The time of the fence is preferred, because a second request may end DRAINING.
-  ///
-  /// @param hasAdminPort without it, the record can never be read again
-  public Optional<String> openedBy(DataOrigin origin, boolean hasAdminPort) {
-    return record()
-        .map(record ->
-            record.getFencedUnixMillis() == 0
-                ? record.getRequest().getId()
-                : Long.toString(record.getFencedUnixMillis()))
-        .or(() -> Optional.of("").filter(_ -> !isExpected(origin) || !hasAdminPort));
-  }
-
   public boolean isReimport(String uid) {
     return reimports.stream().anyMatch(each -> each.uid().equals(uid));
   }

@@ -52,6 +52,11 @@ public record RecoveryRecord(
   /// @param lostNodes for each voter on a node that was not ready, the name of that node
   public record Shortfall(int voters, List<String> lostNodes) {}
 
+  /// Whether the old members still serve.
+  public boolean copiesInPlace() {
+    return inPlace && stage == Stage.COPYING;
+  }
+
   public RecoveryRecord at(Stage next) {
     return with(next, data, highestRevision, failure);
   }

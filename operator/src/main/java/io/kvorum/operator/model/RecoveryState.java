@@ -13,15 +13,25 @@ import org.jspecify.annotations.Nullable;
 /// @param highestRevision the highest revision that the operator or a backup has seen, or 0
 /// @param nodes the node of each member's Pod
 /// @param returnedNodes the lost nodes of the recovery in progress that are ready again
-/// @param unexplainedVolumes the fenced volumes, if the cluster has no record
+/// @param unexplainedVolumes the fenced volumes, if the cluster has no record; the unlabelled ones
+///   with a member's name, if it has no StoreMember
+/// @param retiredVolumes those of this cluster's name, while it is not bootstrapped
 public record RecoveryState(
     RestoreJobState job,
     @Nullable ObservedMember candidate,
     long highestRevision,
     Map<String, String> nodes,
     Set<String> returnedNodes,
-    List<String> unexplainedVolumes) {
+    List<String> unexplainedVolumes,
+    List<RetiredVolume> retiredVolumes) {
+
+  /// A volume that a restore or recovery has replaced.
+  ///
+  /// @param survivor the volume with the latest data of that time, if it is known
+  /// @param successor the serial of the volume that was to take its place
+  public record RetiredVolume(String name, String survivor, int successor) {}
 
   public static final RecoveryState NONE =
-      new RecoveryState(new RestoreJobState.Absent(), null, 0, Map.of(), Set.of(), List.of());
+      new RecoveryState(
+          new RestoreJobState.Absent(), null, 0, Map.of(), Set.of(), List.of(), List.of());
 }

@@ -10,7 +10,10 @@ public sealed interface RestoreJobState {
   /// There is no Job.
   record Absent() implements RestoreJobState {}
 
-  /// The Job is being deleted, belongs to something else, or cannot be read.
+  /// Reads of the Job or of what belongs to it have just begun to fail. That is no evidence.
+  record Unknown(String why) implements RestoreJobState {}
+
+  /// The Job is being deleted, belongs to something else, or has been unknown for too long.
   record Unsettled(String why) implements RestoreJobState {}
 
   /// The Job exists.

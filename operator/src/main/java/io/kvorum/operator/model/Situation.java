@@ -4,6 +4,7 @@ import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -21,9 +22,15 @@ public final class Situation {
   /// How long a voter's new Pod waits for a node of its own, unless its node is being drained.
   private static final Duration OWN_NODE_LIMIT = Duration.ofSeconds(30);
 
+  /// A voter that is down for this long with the old settings may need the new ones.
+  private static final Duration OLD_SETTINGS_LIMIT = Duration.ofMinutes(2);
+
+  private static final Duration REJECTION_LIMIT = Duration.ofMinutes(2);
+
   private final DesiredState desired;
   private final ObservedState observed;
   private final List<ListedMember> listedMembers;
+  private final List<ListedMember> voters;
   private final boolean listKnown;
 
   /// Computed on first use, because it looks at every node.
@@ -42,6 +49,7 @@ public final class Situation {
         listedMembers = List.of();
       }
     }
+    voters = listedMembers.stream().filter(listed -> !listed.entry().learner()).toList();
   }
 
   private ListedMember listed(MemberListEntry entry) {
@@ -85,7 +93,7 @@ public final class Situation {
   }
 
   public List<ListedMember> voters() {
-    return listedMembers.stream().filter(listed -> !listed.entry().learner()).toList();
+    return voters;
   }
 
   public List<ListedMember> learners() {
@@ -93,9 +101,12 @@ public final class Situation {
   }
 
   /// Whether the cluster hibernates. It does not while deleting a Pod would delete its volume: that
-  /// member is replaced first.
+  /// member is replaced first. Nor does it while a cut-over may need a quorum to lift its fence.
   public boolean hibernates() {
     return desired.replicas() == 0
+        && (importStage() != DataOrigin.ImportStage.STANDBY
+            || standby().seen() != null
+            || standby().cutOvers().stream().noneMatch(each -> each.request().runs()))
         && observed.members().stream().noneMatch(DataSafety::losesVolumeWithPod);
   }
 
@@ -379,6 +390,66 @@ public final class Situation {
     return isOutdated(member, pod) && observed.refused().acceptsPod();
   }
 
+  /// Whether a voter keeps the settings that others run with, because another member does not run
+  /// with the new ones yet. Otherwise a wrong image and one lost Pod would cost the quorum for
+  /// good.
+  public boolean awaitsCanary(String name) {
+    ObservedMember member = member(name);
+    String proven = clusterRecord().lastSeen().podSettings();
+    if (member == null
+        || !member.record().phase().votes()
+        || proven == null
+        || proven.equals(desired.podSettings())
+        || operationIs(ChangeType.UPDATE_MEMBER, name)) {
+      return false;
+    }
+    List<ObservedMember> others =
+        observed.members().stream().filter(other -> !other.equals(member)).toList();
+    return others.stream().anyMatch(other -> other.answers() || failsWithNewSettings(other))
+        && others.stream()
+            .anyMatch(other ->
+                operationIs(ChangeType.UPDATE_MEMBER, other.name())
+                    || (other.pod() instanceof PodState.Present pod && !isOutdated(other, pod)));
+  }
+
+  /// Whether a member tries the new settings, because a policy keeps rejecting its Pod with the old
+  /// ones. A quota may do so briefly, while it still counts the lost Pod.
+  public boolean givesUpOldSettings(String name, Instant rejectedSince) {
+    return awaitsCanary(name)
+        && observed.refused().acceptsPod()
+        && !isNodeDown(Objects.requireNonNull(member(name)))
+        && !observed.now().isBefore(rejectedSince.plus(REJECTION_LIMIT));
+  }
+
+  /// Whether a member that is down may need the new settings. One that waits for its node does not,
+  /// if they fail on a node that works. No outage is timed without a quorum.
+  public boolean failsWithOldSettings(ObservedMember member, PodState.Present pod) {
+    StoreMemberRecord.Outage outage = member.record().outage();
+    boolean awaitsNode =
+        isNodeDown(member)
+            && observed.members().stream()
+                .anyMatch(
+                    other -> !other.answers() && !isNodeDown(other) && failsWithNewSettings(other));
+    return needsNewPod(member, pod)
+        && (pod.trouble() != PodState.Trouble.NONE || isCrashLooping(member))
+        && !isDrained(member)
+        && !awaitsNode
+        && (!hasQuorum()
+            || (outage != null
+                && !observed.now().isBefore(outage.since().plus(OLD_SETTINGS_LIMIT))));
+  }
+
+  public boolean isNodeDown(ObservedMember member) {
+    NodeView node = observed.nodes().get(member.node());
+    return node != null && !node.ready();
+  }
+
+  private boolean failsWithNewSettings(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod
+        && !isOutdated(member, pod)
+        && (pod.trouble() != PodState.Trouble.NONE || pod.restarts() > 0);
+  }
+
   /// Why the step is blocked; empty if it is not.
   public Optional<String> objection(Step step) {
     return DataSafety.objection(this, step)
@@ -477,7 +548,7 @@ public final class Situation {
   public Step begin(ChangeType kind, String target, String reason) {
     return new Step.UpdateClusterState(
         clusterRecord().begin(kind, target, observed.now(), reason),
-        kind.text() + " begins: " + reason);
+        kind.text() + " begins for " + target + ": " + reason);
   }
 
   public Step.CreateVolume createVolume(ObservedMember member) {
@@ -530,6 +601,9 @@ public final class Situation {
     }
     for (ObservedState.Stray stray : observed.leftovers().pods()) {
       highest = Math.max(highest, naming().serial(stray.name()).orElse(0));
+    }
+    for (RecoveryState.RetiredVolume retired : observed.recovery().retiredVolumes()) {
+      highest = Math.max(highest, retired.successor());
     }
     return highest + 1;
   }

@@ -20,6 +20,11 @@ public sealed interface Step {
     return "";
   }
 
+  /// The reason with its subject, for Events and the status.
+  default String text() {
+    return member().isEmpty() ? reason() : member() + ": " + reason();
+  }
+
   /// The step's name in Events, logs and metrics.
   default Action action() {
     return switch (this) {
@@ -92,9 +97,11 @@ public sealed interface Step {
   }
 
   /// Whether the cluster's record must be unchanged since the decision. A late step could delete
-  /// the last copy, rely on a replacement that is gone, or reuse an old name.
+  /// the last copy, stop a member that is needed again, rely on a replacement that is gone, or
+  /// reuse an old name.
   default boolean mustBeFresh() {
     return deletedCopy().isPresent()
+        || this instanceof DeletePod
         || this instanceof RemoveMember
         || this instanceof CreateStoreMember
         || this instanceof CreateVolume
@@ -237,7 +244,15 @@ public sealed interface Step {
 
   /// Creates the Job that fills the member's volume. It copies the volume of `survivor`, as the
   /// StoreOperation `request` says. If both are empty, it follows `spec.bootstrap.restore`.
-  record CreateJob(String member, String peerUrl, String survivor, String request, String reason)
+  ///
+  /// @param keepsFence whether the copy gets the fence of a cut-over, even if the survivor lacks it
+  record CreateJob(
+      String member,
+      String peerUrl,
+      String survivor,
+      String request,
+      boolean keepsFence,
+      String reason)
       implements Step {}
 
   record DeleteJob(String member, String reason) implements Step {}
@@ -275,7 +290,7 @@ public sealed interface Step {
   record FencePod(String member, String uid, boolean fenced, String reason) implements Step {}
 
   /// Labels a claim as that of a former cluster. The operator never uses or deletes it again.
-  record RetireVolume(String member, String formerClusterId, String reason) implements Step {}
+  record RetireVolume(String member, RecoveryRecord recovery, String reason) implements Step {}
 
   record AddLearner(String member, String peerUrl, String reason) implements Step {}
 

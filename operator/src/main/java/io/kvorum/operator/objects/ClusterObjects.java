@@ -184,7 +184,8 @@ public final class ClusterObjects {
   }
 
   /// Whether the spec has asked for another class or a smaller size since the claim was made. An
-  /// expansion that was never granted does not count.
+  /// expansion that was never granted does not count. Without a class in the spec, any bound claim
+  /// will do.
   public static boolean isOutdated(
       ClusterSettings settings, PersistentVolumeClaim claim, long capacity) {
     long bytes = settings.desired().volumeBytes();
@@ -192,6 +193,7 @@ public final class ClusterObjects {
     String size = made.getOrDefault(Labels.SIZE, "");
     String wanted = settings.spec().storage().storageClassName();
     return (size.matches("[0-9]{1,18}") && Long.parseLong(size) > bytes && capacity > bytes)
+        || (wanted == null && capacity == 0 && !made.getOrDefault(Labels.CLASS, "").isEmpty())
         || (wanted != null
             && !wanted.equals(made.get(Labels.CLASS))
             && !wanted.equals(claim.getSpec().getStorageClassName()));

@@ -1,5 +1,6 @@
 package io.kvorum.operator.objects;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.PodSpec;
@@ -22,8 +23,10 @@ import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Situation;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -56,7 +59,8 @@ public final class ClusterSettings {
   /// More data makes backups and new members slow, so the owner must ask for it.
   private static final long LARGEST_DEFAULT_QUOTA = 8L << 30;
 
-  private record OfPod(ObjectNode spec, String trust) {}
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  private record OfPod(ObjectNode spec, String trust, @Nullable MetadataSpec inheritedMetadata) {}
 
   private final Naming naming;
   private final String uid;
@@ -119,6 +123,15 @@ public final class ClusterSettings {
         : new ClusterSettings(naming, uid, spec, policy, trust, reached);
   }
 
+  /// The settings for a member's next Pod. They are the last ones that worked while the spec would
+  /// produce an invalid Pod, or while another member is trying it.
+  public ClusterSettings forPod(ObservedState observed, String member) {
+    String proven = observed.clusterRecord().lastSeen().podSettings();
+    boolean followsSpec =
+        observed.refused().acceptsPod() && !new Situation(desired(), observed).awaitsCanary(member);
+    return followsSpec || proven == null ? this : withPodSettings(proven);
+  }
+
   /// Restores the Pod settings of an earlier [DesiredState]. The policy's limits do not apply to
   /// them. Otherwise a newly added limit would prevent a running cluster from recreating lost Pods.
   public ClusterSettings withPodSettings(String text) {
@@ -126,6 +139,7 @@ public final class ClusterSettings {
     ObjectNode earlier = JSON.convertValue(spec, ObjectNode.class).remove(POD_FIELDS);
     earlier.setAll(pod.spec());
     earlier.remove(VOLUME_BYTES);
+    earlier.putPOJO("inheritedMetadata", pod.inheritedMetadata());
     return new ClusterSettings(
         naming,
         uid,
@@ -234,7 +248,7 @@ public final class ClusterSettings {
             ? null
             : bootstrapHash() + ContentHash.hash(Arrays.asList(specOfPods(), spec.job())),
         runsEtcd(),
-        JSON.asJson(new OfPod(specOfPods(), trustAtStart())),
+        JSON.asJson(new OfPod(specOfPods(), trustAtStart(), spec.inheritedMetadata())),
         Objects.requireNonNullElse(spec.suspendedMembers(), Set.of()),
         spec.dataLossAcknowledgedFor());
   }

@@ -44,6 +44,9 @@ public final class Labels {
   /// claim that somebody else has expanded is not too large.
   public static final String SIZE = "kvorum.io/storage-size";
 
+  /// On a volume claim: when the operator last asked for more space, in milliseconds since 1970.
+  public static final String EXPANDED_AT = "kvorum.io/expanded-at";
+
   /// On a volume claim: `spec.storage.storageClassName` when it was created.
   static final String CLASS = "kvorum.io/storage-class";
 
@@ -65,6 +68,12 @@ public final class Labels {
   /// On a claim that a recovery has kept: the cluster ID of its data.
   public static final String FORMER_CLUSTER_ID = "kvorum.io/former-cluster-id";
 
+  /// On a claim that a recovery has kept: the old claim with the latest data.
+  public static final String SURVIVOR = "kvorum.io/survivor";
+
+  /// On a claim that a recovery has kept: the new claim.
+  public static final String SUCCESSOR = "kvorum.io/successor";
+
   /// On a StoreBackup: the name of the schedule that created it.
   public static final String SCHEDULE = "kvorum.io/schedule";
 
@@ -73,9 +82,6 @@ public final class Labels {
 
   /// On the Secret of a user: when its credentials took the place of others.
   public static final String ROTATED_AT = "kvorum.io/rotated-at";
-
-  /// Delays the deletion of a StoreUser until its keys are deleted.
-  public static final String KEYS_FINALIZER = "kvorum.io/keys";
 
   /// Delays the deletion of a StoreCluster until the operator has applied the retention policy, and
   /// rolled back a cut-over.

@@ -1,5 +1,6 @@
 package io.kvorum.operator.objects;
 
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
@@ -28,6 +29,7 @@ public final class MemberArguments {
   private static final String LISTEN_TO_ADMIN =
       "--listen-admin-urls=https://0.0.0.0:" + Naming.ADMIN_PORT;
   private static final String AWAIT_AUTH = "--await-auth=true";
+  private static final String WARM_UP = "ETCD_WARM_UP";
   private static final String QUOTA = "--quota-backend-bytes=";
 
   private final ClusterSettings settings;
@@ -183,7 +185,7 @@ public final class MemberArguments {
       return List.of();
     }
     return List.of(
-        new EnvVar("ETCD_WARM_UP", "30s", null),
+        new EnvVar(WARM_UP, "30s", null),
         new EnvVarBuilder()
             .withName("ETCD_MEMORY_REQUEST_BYTES")
             .withNewValueFrom()
@@ -212,6 +214,11 @@ public final class MemberArguments {
     return pod.getSpec().getContainers().stream()
         .flatMap(container -> container.getArgs().stream())
         .anyMatch(argument -> argument.startsWith(LISTEN_TO_PEERS + Scheme.HTTPS.text()));
+  }
+
+  /// Upstream etcd has no warm-up.
+  public static boolean runsKvorum(Container container) {
+    return container.getEnv().stream().anyMatch(each -> WARM_UP.equals(each.getName()));
   }
 
   public static boolean hasAdminPort(Pod pod) {

@@ -1,5 +1,7 @@
 package io.kvorum.operator.objects;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -27,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// @param fault why the patch can't be used
 public record PodPatch(PodSpec spec, @Nullable String fault) {
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON =
+      new ObjectMapper().setDefaultSetterInfo(JsonSetter.Value.construct(Nulls.SKIP, Nulls.SKIP));
   private static final String DIRECTIVE = "$patch";
 
   /// The merge key of each list whose items are merged individually.

@@ -9,22 +9,28 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.jobs.JobFields;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
+import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.SavedStatus;
+import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.RecoveryState;
 import io.kvorum.operator.model.RestoreJobState;
 import io.kvorum.operator.model.RestoreRecord;
+import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -33,11 +39,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Observes what the restore and the recoveries of one cluster need.
 public final class RecoveryObserver {
+
+  /// Reads that fail for longer block a recovery, so that it gives way to repairs.
+  private static final Duration UNKNOWN_LIMIT = Duration.ofMinutes(2);
 
   private record Seen(String clusterId, long revision) {}
 
@@ -47,6 +55,8 @@ public final class RecoveryObserver {
 
   /// The highest revision that a member has reported.
   private Seen seen = new Seen("", 0);
+
+  private @Nullable Instant unknownSince;
 
   public RecoveryObserver(KubernetesClient client, ObjectCache caches, Clock clock) {
     this.clock = clock;
@@ -78,15 +88,79 @@ public final class RecoveryObserver {
                 now);
     long highest = remember(clusterRecord, statuses);
     if (recovery != null && job instanceof RestoreJobState.Succeeded) {
-      highest = Math.max(highest, highestInBackups(cluster, recovery.formerClusterId()));
+      try {
+        highest = Math.max(highest, highestInBackups(cluster, recovery.formerClusterId()));
+      } catch (KubernetesClientException e) {
+        job =
+            new RestoreJobState.Unknown("cannot list the StoreBackups: " + ApiRejection.message(e));
+      }
+    }
+    if (candidate != null
+        && candidate.volume() instanceof ReadResult.Unknown<VolumeState>(String why)
+        && !(job instanceof RestoreJobState.Active)) {
+      job = new RestoreJobState.Unknown(why);
     }
     return new RecoveryState(
-        job,
+        bounded(job, now),
         candidate,
         highest,
         nodes(pods),
         recovery == null ? Set.of() : ready(recovery.shortfall().lostNodes()),
-        clusterRecord.equals(ClusterRecord.NONE) ? fencedVolumes(cluster) : List.of());
+        clusterRecord.equals(ClusterRecord.NONE)
+            ? fencedVolumes(cluster)
+            : unlabelledVolumes(cluster, clusterRecord),
+        clusterRecord.bootstrapped() ? List.of() : retiredVolumes(cluster));
+  }
+
+  private List<RecoveryState.RetiredVolume> retiredVolumes(StoreCluster cluster) {
+    var naming = new Naming(cluster.getMetadata().getName(), cluster.getMetadata().getNamespace());
+    return client
+        .persistentVolumeClaims()
+        .inNamespace(naming.namespace())
+        .withLabel(Labels.RETIRED_FROM, naming.cluster())
+        .list()
+        .getItems()
+        .stream()
+        .filter(claim -> !claim.isMarkedForDeletion())
+        .map(claim ->
+            new RecoveryState.RetiredVolume(
+                claim.getMetadata().getName(),
+                PodMapper.label(claim, Labels.SURVIVOR),
+                naming.serial(PodMapper.label(claim, Labels.SUCCESSOR)).orElse(0)))
+        .toList();
+  }
+
+  private RestoreJobState bounded(RestoreJobState job, Instant now) {
+    if (!(job instanceof RestoreJobState.Unknown(String why))) {
+      unknownSince = null;
+      return job;
+    }
+    unknownSince = Objects.requireNonNullElse(unknownSince, now);
+    return Duration.between(unknownSince, now).abs().compareTo(UNKNOWN_LIMIT) < 0
+        ? job
+        : new RestoreJobState.Unsettled(why);
+  }
+
+  /// A StoreMember leads to its claim. Without any, only the name is left to go by.
+  private List<String> unlabelledVolumes(StoreCluster cluster, ClusterRecord record) {
+    var naming = new Naming(cluster.getMetadata().getName(), cluster.getMetadata().getNamespace());
+    if (!record.bootstrapped()
+        || record.origin().recovery() != null
+        || !caches.list(StoreMember.class, naming).isEmpty()) {
+      return List.of();
+    }
+    return client
+        .persistentVolumeClaims()
+        .inNamespace(naming.namespace())
+        .withoutLabel(Labels.CLUSTER)
+        .list()
+        .getItems()
+        .stream()
+        .filter(claim ->
+            !claim.isMarkedForDeletion() && PodMapper.label(claim, Labels.RETIRED_FROM).isEmpty())
+        .map(claim -> claim.getMetadata().getName())
+        .filter(name -> naming.serial(name).isPresent())
+        .toList();
   }
 
   private List<String> fencedVolumes(StoreCluster cluster) {
@@ -132,8 +206,8 @@ public final class RecoveryObserver {
       return cluster.getMetadata().getUid().equals(PodMapper.label(job, Labels.OWNER_UID))
           ? state(job.getMetadata().getUid(), new Jobs(client, cluster).state(name, now), fields)
           : new RestoreJobState.Unsettled("Job " + name + " belongs to something else; delete it");
-    } catch (KubernetesClientException e) {
-      return new RestoreJobState.Unsettled("cannot read Job " + name + ": " + e.getMessage());
+    } catch (RuntimeException e) {
+      return new RestoreJobState.Unknown("cannot read Job " + name + ": " + e.getMessage());
     }
   }
 
@@ -145,7 +219,7 @@ public final class RecoveryObserver {
       case JobState.Running() -> new RestoreJobState.Active(uid, null);
       case JobState.Succeeded(JsonNode result) ->
           result.hasNonNull("clusterID") && result.hasNonNull("revision")
-              ? new RestoreJobState.Succeeded(uid, data(result))
+              ? new RestoreJobState.Succeeded(uid, data(result, fields))
               : new RestoreJobState.Failed(
                   uid, Reason.NO_RESULT, "ctl reported no cluster ID or revision");
       case JobState.Failed failed ->
@@ -153,19 +227,15 @@ public final class RecoveryObserver {
     };
   }
 
-  private static RestoredData data(JsonNode result) {
+  private static RestoredData data(JsonNode result, JobFields fields) {
     return new RestoredData(
-            result.path("uri").asText(),
-            result.path("revision").asLong(),
-            Jobs.time(result, "time"),
-            result.path("clusterID").asText(),
-            Jobs.restoreDuration(result),
-            result.path("warning").textValue(),
-            null)
-        .succeeding(
-            Stream.of(
-                (result.path("sourceClusterID").asText() + "," + result.path("ancestors").asText())
-                    .split(",", -1)));
+        result.path("uri").asText(),
+        result.path("revision").asLong(),
+        Jobs.time(result, "time"),
+        result.path("clusterID").asText(),
+        Jobs.restoreDuration(result),
+        result.hasNonNull("warning") ? fields.translate(result.path("warning").asText()) : null,
+        result.hasNonNull("ancestor") ? List.of(result.path("ancestor").asText()) : null);
   }
 
   private long remember(ClusterRecord clusterRecord, Collection<StatusOutcome> statuses) {
@@ -185,12 +255,8 @@ public final class RecoveryObserver {
 
   /// A schedule keeps its newest StoreBackups, so these cover the scheduled backups too.
   private long highestInBackups(StoreCluster cluster, String clusterId) {
-    return client
-        .resources(StoreBackup.class)
-        .inNamespace(cluster.getMetadata().getNamespace())
-        .list()
-        .getItems()
-        .stream()
+    return Stubs.paged(
+            client.resources(StoreBackup.class).inNamespace(cluster.getMetadata().getNamespace()))
         .map(SavedStatus::of)
         .filter(status -> clusterId.equals(status.clusterID()))
         .mapToLong(status -> Objects.requireNonNullElse(status.revision(), 0L))

@@ -3,6 +3,7 @@ package io.kvorum.operator.recovery;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.StorageSpec;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedMember;
@@ -13,13 +14,16 @@ import io.kvorum.operator.model.OperationRequest.Progress;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.RecoveryState.RetiredVolume;
 import io.kvorum.operator.model.RestoreJobState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.standby.StandbyRules;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Admits or refuses StoreOperations of the types RecoverQuorum and Restore, and reports their
@@ -72,8 +76,9 @@ public final class RecoveryRequests {
     RecoveryRecord recovery = s.origin().recovery();
     RecoveryRecord last = s.origin().lastRecovery();
     if (recovery != null && isOf(recovery, request)) {
-      Finding failure = recovery.failure();
-      return failure == null ? running(request, activity(recovery)) : failed(request, failure);
+      return RecoveryRules.failure(s, recovery)
+          .map(why -> failed(request, why))
+          .orElseGet(() -> running(request, activity(recovery)));
     }
     if (last != null && isOf(last, request)) {
       return followGrowth(s, request, last);
@@ -125,7 +130,7 @@ public final class RecoveryRequests {
       return refuse(Reason.FORMING, "the cluster is not bootstrapped yet");
     }
 
-    // Without a recorded ID, only the Job can compare it with the survivor's data.
+    // Without a recorded ID, a restore waits, and a recovery's Job checks the survivor's data.
     if (id != null && !id.equals(request.confirmedClusterId())) {
       return refuse(
           Reason.CLUSTER_ID_MISMATCH,
@@ -147,10 +152,13 @@ public final class RecoveryRequests {
   /// Why the recovery must not begin yet. Members that are starting may bring the quorum back, and
   /// then nothing is lost. Otherwise they soon show their trouble.
   private static Optional<String> delay(Situation s, OperationRequest request) {
+    if (request.type() == OperationType.RESTORE) {
+      return Optional.of(
+              "the cluster's ID is unknown until a quorum responds; if none will, restore a backup into a new cluster")
+          .filter(_ -> s.clusterRecord().clusterId() == null);
+    }
     List<ObservedMember> starting = voters(s).stream().filter(m -> isStarting(s, m)).toList();
-    return request.runs()
-            || request.type() == OperationType.RESTORE
-            || starting.size() < shortfall(s).voters()
+    return request.runs() || starting.size() < shortfall(s).voters()
         ? Optional.empty()
         : Optional.of(
             "members that are starting may bring the quorum back: %s; suspend those that never will, as with kubectl kvorum suspend %s -n %s"
@@ -263,10 +271,10 @@ public final class RecoveryRequests {
         : Optional.empty();
   }
 
-  /// A recovery stops every Pod, and must not destroy a sound copy by that.
+  /// A recovery stops every Pod, and must not destroy a copy by that. A member that is down may
+  /// have the newest one.
   static Optional<Finding> endangeredVolume(Situation s) {
     return s.observed().members().stream()
-        .filter(member -> member.answers() || member.isSuspended())
         .filter(DataSafety::losesVolumeWithPod)
         .findFirst()
         .flatMap(member ->
@@ -284,7 +292,8 @@ public final class RecoveryRequests {
     boolean oldIsLeft =
         !s.observed().members().isEmpty() || !s.observed().leftovers().volumes().isEmpty();
     return s.observed().recovery().unexplainedVolumes().stream()
-        .filter(name -> s.member(name) == null)
+        .filter(name ->
+            s.member(name) == null && !s.clusterRecord().bootstrapped() && !isBesideQuorum(s, name))
         .findFirst()
         .map(name ->
             new Finding(
@@ -295,6 +304,37 @@ public final class RecoveryRequests {
                             .formatted(name, Naming.restoreJob(name), s.naming().namespace())
                         : "to finish it, run kubectl label pvc/%s kvorum.io/cluster=%s -n %s"
                             .formatted(name, s.naming().cluster(), s.naming().namespace()))));
+  }
+
+  /// Says so if a previous cluster has retired volumes, and left none that succeeds them. A
+  /// deletion during the switch does that. This cluster would start empty, or from a part of the
+  /// old volumes.
+  public static Optional<String> lostSuccessor(Situation s) {
+    List<String> existing = s.observed().existingVolumes();
+    if (s.desired().existingVolumes() == StorageSpec.ExistingVolumes.IGNORE
+        || (existing.isEmpty() && RestoreRules.applies(s))
+        || !s.observed().members().isEmpty()
+        || s.hasVolumesWithoutRecord()
+        || lostRecord(s).isPresent()) {
+      return Optional.empty();
+    }
+    List<RetiredVolume> retired = s.observed().recovery().retiredVolumes();
+    return retired.stream()
+        .max(Comparator.comparingInt(RetiredVolume::successor))
+        .filter(last ->
+            existing.stream()
+                .allMatch(name -> s.naming().serial(name).orElse(0) < last.successor()))
+        .map(last ->
+            "PersistentVolumeClaims %s hold data from before a restore or recovery of a previous cluster with this name, and no later volume is left; delete them or set spec.storage.existingVolumes to Ignore; after Ignore, a StoreOperation of type Restore with claimName: %s brings that data back"
+                .formatted(
+                    Stream.concat(retired.stream().map(RetiredVolume::name), existing.stream())
+                        .collect(Collectors.joining(", ")),
+                    last.survivor().isEmpty() ? "NAME" : last.survivor()));
+  }
+
+  /// Whether the members before this new one have a quorum, so that it has not taken their place.
+  static boolean isBesideQuorum(Situation s, String name) {
+    return s.listKnown() && s.nextSerial() <= s.naming().serial(name).orElse(0);
   }
 
   /// Why a recovery in progress needs the user.

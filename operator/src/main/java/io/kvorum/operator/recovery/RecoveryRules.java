@@ -5,7 +5,9 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
+import io.kvorum.operator.members.MembershipRules;
 import io.kvorum.operator.members.RecordRules;
+import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.Naming;
@@ -21,6 +23,10 @@ import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.standby.StandbyRules;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -30,8 +36,9 @@ import java.util.stream.Stream;
 /// Recovers from a lost quorum, or restores in place: a backup or the survivor's data becomes the
 /// first member of a new cluster.
 ///
-/// While these rules have a step, no other rule touches a member. They stop every old Pod, so that
-/// the old cluster cannot serve beside the new one. They never write or delete an old volume.
+/// While these rules wait, the members that are meant to run are repaired. They stop every old Pod,
+/// so that the old cluster cannot serve beside the new one. They never write or delete an old
+/// volume.
 ///
 /// The new member is fenced until it has started: it has no StoreMember, and its Pod and volume
 /// lack the cluster's label. No Service selects it, and no other rule or later cluster adopts it.
@@ -39,17 +46,148 @@ import java.util.stream.Stream;
 /// back.
 public final class RecoveryRules {
 
+  /// How long a recovery that is blocked keeps the old members stopped. Kubernetes takes six
+  /// minutes to detach a volume from a lost node.
+  private static final Duration BLOCKED_LIMIT = Duration.ofMinutes(10);
+
+  /// How long a restore that is blocked keeps a member from being replaced.
+  private static final Duration YIELD_LIMIT = Duration.ofMinutes(1);
+
   private RecoveryRules() {}
 
   public static Optional<Step> next(Situation s) {
     RecoveryRecord recovery = s.origin().recovery();
     if (recovery != null) {
-      return Optional.of(proceed(s, recovery));
+      Step step = proceed(s, recovery);
+      return reasonToYield(s, recovery, step)
+          .map(why -> fail(s, recovery, why.reason(), why.message()))
+          .or(() -> Optional.of(step));
     }
     // A stale cache may still show old members, which no other rule must start or clean up.
     return Optional.ofNullable(s.origin().lastRecovery())
-        .flatMap(last -> retire(s, last))
+        .flatMap(last -> retirements(s, last).findFirst())
         .or(() -> RecoveryRequests.current(s).filter(OperationRequest::runs).map(r -> begin(s, r)));
+  }
+
+  /// Whether a repair may run this member, although these rules have a step. A recovery whose
+  /// StoreOperation has ended can only be undone, even if that cannot be recorded.
+  public static boolean mayRun(Situation s, String member) {
+    RecoveryRecord recovery = s.origin().recovery();
+    RecoveryRecord last = s.origin().committedRecovery();
+    return (recovery == null
+            || recovery.copiesInPlace()
+            || (RecoveryRequests.current(s).isEmpty()
+                && !(s.job() instanceof RestoreJobState.Active))
+            || recovery.stage().compareTo(Stage.UNDOING) >= 0)
+        && (last == null
+            || s.naming().serial(member).orElse(0) >= s.naming().serial(last.member()).orElse(0));
+  }
+
+  /// Why the recovery fails. If its record cannot be written, only the StoreOperation can say so.
+  static Optional<Finding> failure(Situation s, RecoveryRecord recovery) {
+    if (recovery.stage().compareTo(Stage.UNDOING) >= 0) {
+      return Optional.ofNullable(recovery.failure());
+    }
+    return next(s)
+        .filter(Step.UpdateClusterState.class::isInstance)
+        .filter(_ -> recovery.inPlace() || !s.operationIsYoungerThan(BLOCKED_LIMIT))
+        .flatMap(s::objection)
+        .map(why -> new Finding(Reason.REQUEST_REJECTED, why));
+  }
+
+  /// Undoes a restore whose record was lost while the old members serve. Its operation begins
+  /// again.
+  public static Optional<Step> undoUnrecorded(Situation s) {
+    return s.observed().recovery().unexplainedVolumes().stream()
+        .filter(
+            name -> !s.clusterRecord().bootstrapped() && RecoveryRequests.isBesideQuorum(s, name))
+        .findFirst()
+        .map(name ->
+            new Step.UpdateClusterState(
+                s.formed(s.observed().clusterId())
+                    .allocate(s.naming().serial(name).orElseThrow())
+                    .recovering(
+                        new RecoveryRecord(
+                            "",
+                            "",
+                            "",
+                            name,
+                            "",
+                            RecoveryRequests.shortfall(s),
+                            Stage.UNDOING,
+                            null,
+                            0,
+                            null,
+                            true)),
+                "the record of the restore to %s was lost, so it is undone".formatted(name)));
+  }
+
+  /// Why a recovery that cannot take this step gives way to the old members. They cannot be
+  /// replaced beside it, because their successors would count as members of the new cluster.
+  private static Optional<Finding> reasonToYield(Situation s, RecoveryRecord recovery, Step step) {
+    if (recovery.stage().compareTo(Stage.UNDOING) >= 0
+        || step instanceof Step.UpdateClusterState
+        || s.job() instanceof RestoreJobState.Unknown) {
+      return Optional.empty();
+    }
+    ObservedMember candidate = Objects.requireNonNull(s.observed().recovery().candidate());
+    Optional<String> rejection =
+        s.objection(step)
+            .or(() ->
+                Optional.ofNullable(s.observed().refused().pod())
+                    .filter(_ ->
+                        recovery.data() != null && candidate.pod() instanceof PodState.Absent));
+    if (recovery.inPlace() && rejection.isPresent()) {
+      return rejection.map(why -> new Finding(Reason.REQUEST_REJECTED, why));
+    }
+    Optional<String> obstacle = rejection.or(() -> RecoveryRequests.obstacle(s, recovery));
+    boolean isOverdue;
+    if (obstacle.isEmpty() && s.job() instanceof RestoreJobState.Active) {
+      isOverdue = !s.operationIsYoungerThan(BLOCKED_LIMIT) && delaysReplacement(s);
+    } else if (recovery.copiesInPlace()) {
+      isOverdue = !s.operationIsYoungerThan(YIELD_LIMIT) && needsMember(s);
+    } else {
+      isOverdue =
+          !s.operationIsYoungerThan(BLOCKED_LIMIT)
+              && s.observed().now().isAfter(candidate.createdAt().plus(BLOCKED_LIMIT));
+    }
+    // A stop ends by itself, because a Pod that lingers is fenced.
+    boolean waits = step instanceof Step.Wait && recovery.stage() != Stage.STOPPING;
+    return obstacle
+        .or(() -> Optional.of(step.reason()).filter(_ -> waits))
+        .filter(_ -> isOverdue)
+        .map(why ->
+            new Finding(
+                Reason.RECOVERY_BLOCKED,
+                why
+                    + "; the repair of the old members waits no longer, so fix that and try again"));
+  }
+
+  private static boolean needsMember(Situation s) {
+    return s.hasQuorum()
+        && (s.voters().size() < s.size()
+            || s.ownVoters().stream().anyMatch(voter -> MembershipRules.due(s, voter)));
+  }
+
+  /// Whether a replacement waits for the restore. One that was stuck before does not stop a Job
+  /// that runs, or a cluster without room for a successor could never be restored.
+  private static boolean delaysReplacement(Situation s) {
+    Instant start = s.operation().map(ClusterRecord.Operation::startedAt).orElse(Instant.EPOCH);
+    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    boolean lacksSuccessor =
+        s.hasQuorum()
+            && s.voters().size() < s.size()
+            && latest != null
+            && latest.at().plus(BLOCKED_LIMIT).isAfter(start);
+    return lacksSuccessor
+        || s.ownVoters().stream()
+            .filter(voter -> MembershipRules.due(s, voter))
+            .flatMap(voter -> Stream.ofNullable(voter.member()))
+            .flatMap(member ->
+                Optional.ofNullable(member.record().outage())
+                    .map(outage -> s.outlook(member).replacementTime().orElse(outage.since()))
+                    .stream())
+            .anyMatch(due -> due.plus(YIELD_LIMIT).isAfter(start));
   }
 
   private static Step begin(Situation s, OperationRequest request) {
@@ -101,9 +239,9 @@ public final class RecoveryRules {
       case STOPPING -> reasonToUndo(s, recovery).orElseGet(() -> stop(s, recovery));
       case COPYING -> reasonToUndo(s, recovery).orElseGet(() -> copy(s, recovery, candidate));
       case STARTING -> reasonToUndo(s, recovery).orElseGet(() -> start(s, recovery, candidate));
-      case UNDOING -> undo(s, candidate);
+      case UNDOING -> unlessRejected(s, undo(s, candidate));
       case SWITCHING, DONE, ACKNOWLEDGED ->
-          retire(s, recovery).orElseGet(() -> enlist(s, recovery, candidate));
+          retirements(s, recovery).findFirst().orElseGet(() -> enlist(s, recovery, candidate));
     };
   }
 
@@ -116,14 +254,14 @@ public final class RecoveryRules {
         .flatMap(
             _ -> RecoveryRequests.quorum(s).or(() -> RecoveryRequests.returnedNodes(s, recovery)))
         .or(() -> RecoveryRequests.endangeredVolume(s))
+        .or(() -> StandbyRules.liftsFence(s, RecoveryRequests.current(s).orElseThrow()))
         .or(() ->
             recovery.stage() == Stage.STARTING || recovery.inPlace()
                 ? Optional.empty()
                 : RecoveryRequests.unusable(s, recovery.survivor()))
         .map(why -> fail(s, recovery, why.reason(), why.message()))
         .or(() ->
-            recovery.stage() == Stage.STOPPING
-                    || (recovery.inPlace() && recovery.stage() == Stage.COPYING)
+            recovery.stage() == Stage.STOPPING || recovery.copiesInPlace()
                 ? Optional.empty()
                 : oldPods(s)
                     .findFirst()
@@ -178,14 +316,15 @@ public final class RecoveryRules {
   private static Step stop(ObservedState.Stray pod) {
     return pod.terminating()
         ? new Step.FencePod(pod.name(), pod.uid(), true, "the Pod belongs to no member")
-        : new Step.DeletePod(pod.name(), pod.uid(), true, "the Pod belongs to no member");
+        : new Step.DeletePod(pod.name(), pod.uid(), false, "the Pod belongs to no member");
   }
 
   /// Nobody confirms the end of a Pod on a lost node, so it is fenced instead. That does not do for
   /// the survivor, whose volume must be at rest.
   private static Step stop(RecoveryRecord recovery, ObservedMember member, PodState.Present pod) {
     if (!pod.terminating()) {
-      return DataSafety.withoutPod(member, pod, "the old members must stop; its volume is kept");
+      return new Step.DeletePod(
+          member.name(), pod.uid(), false, "the old members must stop; its volume is kept");
     }
     return lingers(pod) && (recovery.inPlace() || !member.name().equals(recovery.survivor()))
         ? new Step.FencePod(
@@ -212,20 +351,15 @@ public final class RecoveryRules {
   private static Step runJob(Situation s, RecoveryRecord recovery) {
     String job = "Job " + Naming.restoreJob(recovery.member());
     return switch (s.job()) {
-      case RestoreJobState.Absent() -> {
-        Step create =
-            new Step.CreateJob(
-                recovery.member(),
-                recovery.peerUrl(),
-                recovery.survivor(),
-                RecoveryRequests.current(s).orElseThrow().name(),
-                "copying " + what(recovery) + " to its volume");
-        // A restore that waited would hold up all repairs of a cluster that still serves.
-        yield s.objection(create)
-            .filter(_ -> recovery.inPlace())
-            .map(why -> fail(s, recovery, Reason.REQUEST_REJECTED, why))
-            .orElse(create);
-      }
+      case RestoreJobState.Absent() ->
+          new Step.CreateJob(
+              recovery.member(),
+              recovery.peerUrl(),
+              recovery.survivor(),
+              RecoveryRequests.current(s).orElseThrow().name(),
+              !recovery.inPlace() && StandbyRules.isFenced(s),
+              "copying " + what(recovery) + " to its volume");
+      case RestoreJobState.Unknown(String why) -> new Step.Wait(why);
       case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
       case RestoreJobState.Active _ -> new Step.Wait(job + " is copying " + what(recovery));
       case RestoreJobState.Succeeded(var _, RestoredData data) ->
@@ -234,7 +368,11 @@ public final class RecoveryRules {
               recovery.copied(
                   data.succeeding(
                       Stream.concat(
-                          Stream.of(recovery.formerClusterId()),
+                          Stream.of(
+                              recovery.formerClusterId()
+                                  + (s.standby().isReimport(recovery.requestUid())
+                                      ? "/reimported"
+                                      : "")),
                           s.origin().latestData().stream().flatMap(RestoredData::lineage))),
                   s.observed().recovery().highestRevision()),
               "revision " + data.revision() + " is copied");
@@ -324,14 +462,52 @@ public final class RecoveryRules {
         && !volume.terminating()) {
       return new Step.DeleteVolume(candidate.name(), volume.uid(), reason);
     }
-    return RecoveryRequests.current(s).isPresent()
+    return RecoveryRequests.current(s).isPresent() || s.job() instanceof RestoreJobState.Unknown
         ? new Step.Wait(reason)
         : new Step.UpdateClusterState(
             s.clusterRecord().recovering(null).finished(), reason + ", and the old members return");
   }
 
+  /// What Kubernetes will not delete is left behind when a member is needed. It stays fenced.
+  private static Step unlessRejected(Situation s, Step undo) {
+    return s.objection(undo)
+        .filter(_ -> needsMember(s) && RecoveryRequests.current(s).isEmpty())
+        .<Step>map(why ->
+            new Step.UpdateClusterState(
+                s.clusterRecord().recovering(null).finished(),
+                "the recovery is undone, but delete what is left of %s: %s"
+                    .formatted(undo.member(), why)))
+        .orElse(undo);
+  }
+
+  /// The writes that must pass a dry run before this step. Clients wait for them after the switch,
+  /// when the old members can no longer return.
+  public static List<Step> dryRuns(Situation s, Step step) {
+    ObservedMember first = s.observed().recovery().candidate();
+    RecoveryRecord next =
+        step instanceof Step.UpdateClusterState save
+            ? save.clusterRecord().origin().recovery()
+            : null;
+    if (!(next != null
+        && next.stage() == Stage.SWITCHING
+        && !next.equals(s.origin().recovery())
+        && first != null
+        && first.pod() instanceof PodState.Present pod)) {
+      return List.of();
+    }
+    var steps = new ArrayList<>(retirements(s, next).toList());
+    for (ObservedMember old : s.observed().members()) {
+      steps.add(new Step.RetireVolume(old.name(), next, ""));
+      // It stands in for the new StoreMember, which does not exist yet.
+      steps.add(new Step.UpdateMemberState(old.name(), old.record(), old.record(), ""));
+    }
+    steps.add(enlist(s, next, first));
+    steps.add(new Step.FencePod(first.name(), pod.uid(), false, ""));
+    return steps;
+  }
+
   /// The StoreMembers go first, because the operator restores the labels of their volumes.
-  private static Optional<Step> retire(Situation s, RecoveryRecord recovery) {
+  private static Stream<Step> retirements(Situation s, RecoveryRecord recovery) {
     int first = s.naming().serial(recovery.member()).orElse(0);
     String reason = "it belongs to the old cluster";
     Stream<Step> records =
@@ -342,9 +518,8 @@ public final class RecoveryRules {
         s.observed().leftovers().volumes().keySet().stream()
             .filter(name -> s.naming().serial(name).orElse(first) < first)
             .sorted(Comparator.comparing(recovery.survivor()::equals))
-            .map(name ->
-                new Step.RetireVolume(name, recovery.formerClusterId(), reason + " and is kept"));
-    return Stream.concat(records, volumes).findFirst();
+            .map(name -> new Step.RetireVolume(name, recovery, reason + " and is kept"));
+    return Stream.concat(records, volumes);
   }
 
   /// Clients reach the new member only after its volume is on record, like any other.

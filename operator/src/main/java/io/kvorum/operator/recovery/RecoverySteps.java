@@ -3,8 +3,11 @@ package io.kvorum.operator.recovery;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.KubernetesClients;
@@ -17,10 +20,11 @@ import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodTemplate;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Performs the steps of restores and recoveries .
+/// Performs the steps of restores and recoveries.
 public final class RecoverySteps {
 
   private final KubernetesClient client;
@@ -33,8 +37,8 @@ public final class RecoverySteps {
     this.namespace = settings.naming().namespace();
   }
 
-  public StepOutcome create(Step.CreateJob step) {
-    return switch (new VolumeJobs(client, settings).fill(step)) {
+  public StepOutcome create(Step.CreateJob step, List<StoreUser> users) {
+    return switch (new VolumeJobs(client, settings).fill(step, users)) {
       case VolumeJobs.Draft.Impossible(String why) -> new StepOutcome.Refused(why);
       case VolumeJobs.Draft.Ready(CtlJob job) -> {
         new Jobs(client, owner()).create(job.build(owner(), Naming.restoreJob(step.member())));
@@ -75,18 +79,36 @@ public final class RecoverySteps {
     return new StepOutcome.Made();
   }
 
-  public StepOutcome fence(Step.FencePod step) {
+  /// Throws if Kubernetes would reject one of [RecoveryRules#dryRuns].
+  public void dryRun(Step step) {
+    var member = client.resources(StoreMember.class).inNamespace(namespace).withName(step.member());
+    PatchContext options = KubernetesClients.patch(PatchType.JSON_MERGE);
+    options.setDryRun(List.of("All"));
+    switch (step) {
+      case Step.CreateStoreMember create ->
+          client.resource(ClusterObjects.record(settings, create)).dryRun().create();
+      case Step.UpdateMemberState _ ->
+          Optional.ofNullable(member.get())
+              .ifPresent(there -> client.resource(there).dryRun().update());
+      case Step.DeleteStoreMember _ -> member.dryRun().delete();
+      case Step.RetireVolume retire -> retire(retire, options);
+      case Step.FencePod fence -> fence(fence, options);
+      default -> throw new IllegalArgumentException(step + " has no dry run");
+    }
+  }
+
+  public StepOutcome fence(Step.FencePod step, PatchContext options) {
     var labels = new TreeMap<String, @Nullable String>();
     labels.put(Labels.CLUSTER, step.fenced() ? null : settings.naming().cluster());
     client
         .pods()
         .inNamespace(namespace)
         .withName(step.member())
-        .patch(KubernetesClients.patch(PatchType.JSON_MERGE), relabel(step.uid(), labels));
+        .patch(options, relabel(step.uid(), labels));
     return new StepOutcome.Made();
   }
 
-  public StepOutcome retire(Step.RetireVolume step) {
+  public StepOutcome retire(Step.RetireVolume step, PatchContext options) {
     var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(step.member());
     HasMetadata there = claim.get();
     if (there == null || !Labels.areOf(settings, there.getMetadata().getLabels())) {
@@ -96,10 +118,10 @@ public final class RecoverySteps {
     labels.put(Labels.CLUSTER, null);
     labels.put(Labels.CLUSTER_UID, null);
     labels.put(Labels.RETIRED_FROM, settings.naming().cluster());
-    labels.put(Labels.FORMER_CLUSTER_ID, step.formerClusterId());
-    claim.patch(
-        KubernetesClients.patch(PatchType.JSON_MERGE),
-        relabel(there.getMetadata().getUid(), labels));
+    labels.put(Labels.FORMER_CLUSTER_ID, step.recovery().formerClusterId());
+    labels.put(Labels.SURVIVOR, step.recovery().survivor());
+    labels.put(Labels.SUCCESSOR, step.recovery().member());
+    claim.patch(options, relabel(there.getMetadata().getUid(), labels));
     return new StepOutcome.Made();
   }
 

@@ -123,7 +123,13 @@ public final class RestoreRules {
     return switch (s.job()) {
       case RestoreJobState.Absent() ->
           new Step.CreateJob(
-              seed.name(), seed.record().peerUrl(), "", "", "restoring the backup to its volume");
+              seed.name(),
+              seed.record().peerUrl(),
+              "",
+              "",
+              false,
+              "restoring the backup to its volume");
+      case RestoreJobState.Unknown(String why) -> new Step.Wait(why);
       case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
       case RestoreJobState.Active _ ->
           new Step.Wait("Job " + Naming.restoreJob(seed.name()) + " is restoring the backup");

@@ -14,9 +14,12 @@ import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
+import io.kvorum.crds.StoreUser;
 import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.jobs.Witnesses;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.kubernetes.StoreStates;
+import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.RecoveryRecord;
@@ -26,6 +29,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodTemplate;
+import io.kvorum.operator.users.AuthRules;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -65,7 +69,7 @@ public final class VolumeJobs {
   }
 
   /// The Job that fills a new member's volume. It may be repeated, also after it has succeeded.
-  public Draft fill(Step.CreateJob step) {
+  public Draft fill(Step.CreateJob step, List<StoreUser> users) {
     Draft draft = step.request().isEmpty() ? bootstrap() : operation(step);
     if (!(draft instanceof Draft.Ready(CtlJob job))) {
       return draft;
@@ -99,6 +103,15 @@ public final class VolumeJobs {
       member.forEach((flag, value) -> words.add("--" + flag + "=" + value));
       job.thenInEtcdImage(words);
     }
+    // Only members with both always reject clients until the operator has updated the accounts.
+    if (!(settings.wantsAuth() && settings.hasAdminPort())) {
+      job.flag("drop-managed-users", true);
+      job.flag("declared-users", AuthRules.recreatable(settings.spec().auth(), users));
+    }
+    if (settings.wantsAuth() && !settings.hasAdminPort()) {
+      job.resetAccounts();
+    }
+    job.flag("fence", step.keepsFence() ? true : null);
     job.flag("if-missing", true);
     return job.refusal().<Draft>map(Draft.Impossible::new).orElse(draft);
   }
@@ -135,7 +148,11 @@ public final class VolumeJobs {
     }
     CtlJob job = restore(restore, Objects.requireNonNull(restore.destination()), restore.job());
     job.flag("cluster-id", restore.clusterID());
-    job.flag("or-empty", restore.ifEmpty() == BootstrapSpec.IfEmpty.START_EMPTY ? true : null);
+    job.flag(
+        "or-empty",
+        (restore.ifEmpty() == BootstrapSpec.IfEmpty.START_EMPTY && restore.clusterID() == null)
+            ? true
+            : null);
     return new Draft.Ready(job);
   }
 
@@ -156,7 +173,7 @@ public final class VolumeJobs {
             restore,
             backup.getSpec().destination(),
             restore.job() == null ? backup.getSpec().job() : restore.job());
-    job.flag("cluster-id", status.clusterID());
+    job.flag("cluster-id", status.timeline());
     job.flag("backup", restore.at() == null ? status.backupName() : null);
     return new Draft.Ready(job);
   }
@@ -199,6 +216,7 @@ public final class VolumeJobs {
             ? fromClaim(asked.claimName(), asked.job())
             : fromBackups(step, asked);
     if (draft instanceof Draft.Ready(CtlJob job)) {
+      job.flag("writer", settings.uid());
       job.flag(
           "bump-from",
           StoreStates.read(
@@ -266,6 +284,7 @@ public final class VolumeJobs {
         && asked.at() != null
         && !step.survivor().isEmpty()) {
       job.connect(List.of(step.survivor()));
+      Witnesses.addTo(job, client, namespace, settings.naming().cluster());
       job.flag("save-first", settings.runsEtcd() ? "full" : "delta");
       job.flag("owner", CtlJob.owner(schedule.get().getMetadata()));
     }
@@ -296,6 +315,7 @@ public final class VolumeJobs {
     BackupDestination saveTo = schedule.map(each -> each.destination()).orElse(asked.saveTo());
     if (saveTo != null) {
       job.flag("save-to", CtlJob.uri(saveTo));
+      job.flag("writer", settings.uid());
       job.reach(saveTo);
     }
 
@@ -311,12 +331,7 @@ public final class VolumeJobs {
 
   /// The cluster's schedules, by name.
   public static List<StoreBackupSchedule> schedules(KubernetesClient client, Naming naming) {
-    return client
-        .resources(StoreBackupSchedule.class)
-        .inNamespace(naming.namespace())
-        .list()
-        .getItems()
-        .stream()
+    return Stubs.paged(client.resources(StoreBackupSchedule.class).inNamespace(naming.namespace()))
         .filter(each -> new ObjectRef(naming.cluster()).equals(each.getSpec().clusterRef()))
         .sorted(Comparator.comparing(each -> each.getMetadata().getName()))
         .toList();

@@ -14,11 +14,13 @@ import io.kvorum.node.standby.CoordinatorRules.Next;
 import io.kvorum.node.standby.CoordinatorRules.Seen;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.model.DataOrigin.ImportStage;
+import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.ObservedStandby.Agent;
 import io.kvorum.operator.model.ObservedStandby.CutOver;
 import io.kvorum.operator.model.ObservedStandby.Source;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.OperationRequest.Progress;
+import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
@@ -184,21 +186,39 @@ final class CutOverRules {
     if (next instanceof Next.Write(StandbyRecord wanted, String message)) {
       return withSource(source ->
           rejected(source)
+              .or(() -> uncounted(record, source))
               .or(this::awaitAgents)
               .or(this::awaitMembers)
               .orElseGet(
                   () -> begin(source, message, new Step.UpdateStandby(state, wanted, message))));
     }
     // An earlier cut-over may have left the Service and the StatefulSet as they were.
-    if (Phases.takesWrites(record)
+    if (next instanceof Next.Failed
+        && Phases.takesWrites(record)
         && record.hasRequest()
         && (cutOver.spec().serviceRef() != null || cutOver.spec().statefulSetRef() != null)) {
       return withSource(source ->
           cutOver.request().runs()
               ? finish(state, source)
-              : rejected(source).orElseGet(() -> begin(source, "redirecting the clients", null)));
+              : rejected(source)
+                  .or(() -> uncounted(record, source))
+                  .orElseGet(() -> begin(source, "redirecting the clients", null)));
     }
     return next instanceof Next.Failed failed ? failed(failed, record) : waiting(next.message());
+  }
+
+  /// A stopped StatefulSet ends DRAINING, but only its replicas show that it has all members.
+  private Optional<Verdict> uncounted(StandbyRecord record, Source source) {
+    Step.RedirectClients redirect = source.redirect();
+    return record.getPhase() == Phase.DRAINING
+            && !cutOver.request().runs()
+            && cutOver.spec().statefulSetRef() != null
+            && (redirect == null || redirect.statefulSet() == null)
+        ? Optional.of(
+            failed(
+                Reason.REQUEST_REJECTED,
+                "the StatefulSet is scaled to 0 already, and members outside it may still renew leases; leave out statefulSetRef, and use fence: None once all are shut down"))
+        : Optional.empty();
   }
 
   private Optional<Verdict> rejected(Source source) {
@@ -209,6 +229,11 @@ final class CutOverRules {
     if (!s.observed().alarms().isEmpty() && (cutOver.fences() || source.redirect() != null)) {
       return Optional.of(
           "this cluster has an alarm, so the source's clients could not write here; see its status");
+    }
+    if (StandbyHealthRules.splitBrain(s).isPresent()
+        && !cutOver.spec().accepts(CutOverRisk.SPLIT_BRAIN)) {
+      return Optional.of(
+          "the source may have writes that this cluster lacks; to give them up, add SplitBrain to cutOver.accept");
     }
     return Optional.of(source.preflight().rejections())
         .filter(all -> !all.isEmpty())
@@ -233,10 +258,20 @@ final class CutOverRules {
             .orElseGet(() -> waiting("waiting for the agents to start")));
   }
 
-  /// With a voter down, one more loss would leave the source fenced.
+  /// With a voter down, one more loss would leave the source fenced. So would a deletion without
+  /// the finalizer and the recorded stage. Nobody expects a fence in a later maintenance window.
   private Optional<Verdict> awaitMembers() {
+    if (cutOver.fences() && hasOutdatedPod()) {
+      return Optional.of(
+          MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now())
+              ? waiting("waiting until all members run with the current spec")
+              : failed(
+                  Reason.REQUEST_REJECTED,
+                  "members run with an earlier spec; remove spec.maintenanceWindows until they are updated"));
+    }
     boolean isSettled =
         s.observed().supports().hasFinalizer()
+            && s.origin().importStage() == ImportStage.STANDBY
             && s.operation().isEmpty()
             && s.healthyVoters() >= Math.max(s.size(), s.voters().size());
     return isSettled || !cutOver.fences()
@@ -244,15 +279,20 @@ final class CutOverRules {
         : Optional.of(waiting("waiting until all members are healthy, and none is being changed"));
   }
 
-  private static Verdict begin(Source source, String message, @Nullable Step step) {
+  /// The preflight check reads TLS, limits and authentication from the spec.
+  private boolean hasOutdatedPod() {
+    return s.observed().members().stream()
+        .anyMatch(each -> each.pod() instanceof PodState.Present pod && s.isOutdated(each, pod));
+  }
+
+  private Verdict begin(Source source, String message, @Nullable Step step) {
+    var warnings = new ArrayList<>(source.preflight().warnings());
+    if (hasOutdatedPod()) {
+      warnings.add(
+          "Members run with an earlier spec, whose TLS, limits and authentication are not checked; see the cluster's status.");
+    }
     return new Verdict(
-        new Progress(
-            OperationRequest.Phase.RUNNING,
-            Reason.RUNNING,
-            message,
-            "",
-            "",
-            source.preflight().warnings()),
+        new Progress(OperationRequest.Phase.RUNNING, Reason.RUNNING, message, "", "", warnings),
         step);
   }
 

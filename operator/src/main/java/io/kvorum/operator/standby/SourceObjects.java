@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.PodSpec;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 record SourceObjects(
     String namespace,
     @Nullable StatefulSet statefulSet,
+    List<PersistentVolumeClaim> claims,
     List<Service> services,
     List<Pod> pods,
     Map<String, Map<String, String>> configMaps)
@@ -50,7 +52,14 @@ record SourceObjects(
         .toList();
   }
 
-  /// The Pod that the StatefulSet would create.
+  boolean isClaimOfStatefulSet(String claim) {
+    return podsOfStatefulSet().stream()
+        .flatMap(pod -> pod.getSpec().getVolumes().stream())
+        .map(volume -> volume.getPersistentVolumeClaim())
+        .anyMatch(source -> source != null && claim.equals(source.getClaimName()));
+  }
+
+  /// The Pod that the StatefulSet would create, without the volumes of its claims.
   Optional<Pod> template() {
     return Optional.ofNullable(statefulSet)
         .map(set ->
@@ -58,7 +67,11 @@ record SourceObjects(
                 .withNewMetadataLike(set.getSpec().getTemplate().getMetadata())
                 .withName(name(set) + "-0")
                 .endMetadata()
-                .withSpec(set.getSpec().getTemplate().getSpec())
+                .withNewSpecLike(set.getSpec().getTemplate().getSpec())
+                .removeMatchingFromVolumes(volume ->
+                    set.getSpec().getVolumeClaimTemplates().stream()
+                        .anyMatch(claim -> name(claim).equals(volume.getName())))
+                .endSpec()
                 .build());
   }
 
@@ -87,7 +100,30 @@ record SourceObjects(
   }
 
   private boolean isAddressOf(String host, Service service) {
-    return host.equals(service.getSpec().getClusterIP()) || host.matches(domain(name(service)));
+    return host.equals(service.getSpec().getClusterIP())
+        || service.getSpec().getClusterIPs().contains(host)
+        || service.getSpec().getExternalIPs().contains(host)
+        || Stream.ofNullable(service.getStatus())
+            .flatMap(status -> Stream.ofNullable(status.getLoadBalancer()))
+            .flatMap(balancer -> balancer.getIngress().stream())
+            .anyMatch(each -> host.equals(each.getIp()) || host.equals(each.getHostname()))
+        || host.matches(domain(name(service)));
+  }
+
+  /// The host behind a Service of the type ExternalName, or else the host itself.
+  String resolve(String host) {
+    return services.stream()
+        .filter(each -> each.getSpec().getExternalName() != null && isAddressOf(host, each))
+        .map(each -> each.getSpec().getExternalName())
+        .findFirst()
+        .orElse(host);
+  }
+
+  static boolean listensOnNode(Pod pod) {
+    return Boolean.TRUE.equals(pod.getSpec().getHostNetwork())
+        || pod.getSpec().getContainers().stream()
+            .flatMap(each -> each.getPorts().stream())
+            .anyMatch(port -> port.getHostPort() != null);
   }
 
   private String domain(String service) {
@@ -104,15 +140,22 @@ record SourceObjects(
         && pod.getMetadata().getLabels().entrySet().containsAll(selector.entrySet());
   }
 
-  /// The index of the port that clients use.
-  static int clientPort(Service service) {
+  /// The indexes of the ports that clients use. A headless Service cannot map one to another.
+  static List<Integer> clientPorts(Service service) {
     List<ServicePort> ports = service.getSpec().getPorts();
     return IntStream.range(0, ports.size())
         .filter(at ->
-            ports.get(at).getPort() == Naming.CLIENT_PORT
-                || String.valueOf(ports.get(at).getName()).contains("client"))
-        .findFirst()
-        .orElse(0);
+            !"None".equals(service.getSpec().getClusterIP())
+                || ports.get(at).getPort() == Naming.CLIENT_PORT)
+        .filter(at ->
+            ports.size() == 1
+                || ports.get(at).getPort() == Naming.CLIENT_PORT
+                || String.valueOf(ports.get(at).getName()).contains("client")
+                || Optional.ofNullable(ports.get(at).getTargetPort())
+                    .filter(target -> String.valueOf(target.getValue()).matches("2379|.*client.*"))
+                    .isPresent())
+        .boxed()
+        .toList();
   }
 
   static boolean isRedirected(Service service, ClusterSettings settings) {
@@ -124,10 +167,12 @@ record SourceObjects(
 
   /// A container's command, variables and ConfigMaps.
   String text(Pod pod, Container container) {
+    var budget = new StartCommand.Budget();
     return Stream.of(
             container.getCommand().stream(),
             container.getArgs().stream(),
-            container.getEnv().stream().map(each -> each.getName() + "=" + value(each)),
+            container.getEnv().stream()
+                .map(each -> each.getName() + "=" + budget.spend(value(each))),
             configMapsOf(pod.getSpec(), container)
                 .flatMap(name -> configMaps.getOrDefault(name, Map.of()).entrySet().stream())
                 .map(each -> each.getKey() + "=" + each.getValue()))
@@ -142,7 +187,15 @@ record SourceObjects(
         .orElseGet(() -> Objects.toString(variable.getValue(), ""));
   }
 
-  static Stream<String> configMapsOf(PodSpec pod, Container container) {
+  static Stream<String> configMapsOf(Stream<Pod> pods) {
+    return pods.map(Pod::getSpec)
+        .flatMap(pod ->
+            Stream.concat(pod.getContainers().stream(), pod.getInitContainers().stream())
+                .flatMap(each -> configMapsOf(pod, each)))
+        .distinct();
+  }
+
+  private static Stream<String> configMapsOf(PodSpec pod, Container container) {
     return Stream.of(
             container.getEnvFrom().stream()
                 .filter(each -> each.getConfigMapRef() != null)
@@ -153,11 +206,13 @@ record SourceObjects(
                 .map(each -> each.getValueFrom().getConfigMapKeyRef().getName()),
             pod.getVolumes().stream()
                 .filter(each ->
-                    each.getConfigMap() != null
-                        && container.getVolumeMounts().stream()
-                            .anyMatch(mount -> mount.getName().equals(each.getName())))
-                .map(each -> each.getConfigMap().getName()))
-        .flatMap(names -> names);
+                    container.getVolumeMounts().stream()
+                        .anyMatch(mount -> mount.getName().equals(each.getName())))
+                .flatMap(each -> JSON.valueToTree(each).findValues("configMap").stream())
+                .map(each -> each.path("name").asText()))
+        .flatMap(names -> names)
+        .filter(name -> name != null && !name.isEmpty())
+        .distinct();
   }
 
   SourceSettings settings(Pod pod) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -22,6 +23,7 @@ import java.util.stream.Stream;
 ///
 /// A value from a Secret counts as unknown, so no caller can print it.
 public final class SourceSettings {
+  static final String IMAGE = "(.*/)?etcd([:@][^/]*)?";
   private static final String CONFIG_FILE = "ETCD_CONFIG_FILE";
   private static final Pattern REFERENCE = Pattern.compile("\\$\\$|\\$\\(([\\w.-]+)\\)");
 
@@ -41,6 +43,7 @@ public final class SourceSettings {
   private final Map<String, String> settings = new TreeMap<>();
   private final Map<String, KeyRef> secrets = new HashMap<>();
   private final Set<String> notes = new LinkedHashSet<>();
+  private final Set<String> doubts = new LinkedHashSet<>();
   private final StartCommand.Budget budget = new StartCommand.Budget();
 
   /// @param pod the spec of a Pod, or of a StatefulSet's template
@@ -55,7 +58,12 @@ public final class SourceSettings {
             .flatMap(field -> container.path(field).valueStream())
             .map(word -> expand(word.asText()))
             .toList();
-    settings.putAll(new StartCommand(settings, this::file, notes).settings(words));
+    settings.putAll(new StartCommand(settings, this::file, doubts).settings(words));
+    notes.addAll(doubts);
+    // An empty flag leaves the variable in effect.
+    if (settings.containsKey(CONFIG_FILE)) {
+      doubts.add("the configuration file");
+    }
     settings.values().removeIf(String::isEmpty);
     if (settings.containsKey(CONFIG_FILE)) {
       readConfigFile();
@@ -68,7 +76,8 @@ public final class SourceSettings {
         .valueStream()
         .min(
             Comparator.comparing((JsonNode each) -> !each.path("name").asText().equals("etcd"))
-                .thenComparing(each -> !each.path("image").asText().matches("(.*/)?etcd([:@].*)?"))
+                .thenComparing(each -> !each.toString().contains("--listen-peer-urls"))
+                .thenComparing(each -> !each.path("image").asText().matches(IMAGE))
                 .thenComparing(each -> !each.path("name").asText().contains("etcd")))
         .orElse(pod.at("/containers/0"));
   }
@@ -93,12 +102,52 @@ public final class SourceSettings {
     return container.path("name").asText();
   }
 
-  /// A setting as an absolute path; empty if its beginning is unknown.
-  Optional<String> directory(String name) {
+  List<String> unknownParts() {
+    return SourceShape.unknownParts(pod, this);
+  }
+
+  /// Whether the data seems to be on no persistent volume. `false` does not mean that it is safe.
+  boolean losesData() {
+    Predicate<JsonNode> persists =
+        mount -> SourceShape.is("persistentVolumeClaim|hostPath|nfs", pod, mount);
+    return container.path("volumeMounts").valueStream().noneMatch(persists)
+        || Stream.of("ETCD_DATA_DIR", "ETCD_WAL_DIR")
+            .flatMap(name -> directory(name).stream())
+            .flatMap(path -> Stream.of(path + "/member/wal", path + "/member/snap"))
+            .anyMatch(path -> innermostMount(path).filter(persists).isEmpty());
+  }
+
+  private Optional<JsonNode> innermostMount(String path) {
+    return container
+        .path("volumeMounts")
+        .valueStream()
+        .filter(mount -> normalized(path).startsWith(mountPath(mount)))
+        .max(Comparator.comparingInt(mount -> mountPath(mount).length()));
+  }
+
+  /// A setting as an absolute path; empty if its beginning is unknown, or if it has `..`.
+  private Optional<String> directory(String name) {
     String path = partialValue(name);
     String base = container.path("workingDir").asText("?").replaceFirst("/*$", "/");
     return Optional.of(path.matches("[^/?].*") ? base + path.replaceFirst("^\\./", "") : path)
-        .filter(each -> each.matches("/[^?].*"));
+        .filter(each -> each.matches("/[^?].*") && !each.contains("/.."));
+  }
+
+  /// The kubelet resolves a relative mount from the root.
+  private static String normalized(String directory) {
+    return ("/" + directory + "/").replaceAll("/(\\.?/)++", "/");
+  }
+
+  /// Whether the container runtime decides which mount hides another.
+  private boolean hasAmbiguousMounts() {
+    List<String> paths =
+        container.path("volumeMounts").valueStream().map(SourceSettings::mountPath).toList();
+    return Set.copyOf(paths).size() < paths.size()
+        || paths.stream().anyMatch(path -> path.contains("/../"));
+  }
+
+  private static String mountPath(JsonNode mount) {
+    return normalized(mount.path("mountPath").asText());
   }
 
   /// The Secret that has a setting's value.
@@ -116,22 +165,31 @@ public final class SourceSettings {
     return List.copyOf(notes);
   }
 
+  /// Why etcd may have other directories than the settings say.
+  List<String> doubts() {
+    return doubts.stream().map(note -> note.replaceAll("^Not \\w+: |; its .*", "")).toList();
+  }
+
   private void readAll(JsonNode source) {
     String prefix = source.path("prefix").asText();
+    // These variables can only be root's credentials.
+    Set<String> unread = prefix.startsWith("ETCD_ROOT_") ? notes : doubts;
     if (source.has("secretRef")) {
       String name = source.at("/secretRef/name").asText();
       lookup
           .secretKeys(name)
           .ifPresentOrElse(
               keys -> keys.forEach(key -> setSecret(prefix + key, new KeyRef(name, key))),
-              () -> notes.add("Not read: the variables in the Secret " + name));
+              () -> unread.add("Not read: the variables in the Secret " + name));
     } else {
       String name = source.at("/configMapRef/name").asText();
       lookup
           .configMap(name)
+          .filter(
+              data -> data.keySet().stream().allMatch(key -> budget.take((prefix + key).length())))
           .ifPresentOrElse(
               data -> data.forEach((key, value) -> set(prefix + key, value)),
-              () -> notes.add("Not read: the variables in the ConfigMap " + name));
+              () -> unread.add("Not read: the variables in the ConfigMap " + name));
     }
   }
 
@@ -176,9 +234,12 @@ public final class SourceSettings {
   private void readConfigFile() {
     Optional<JsonNode> file = value(CONFIG_FILE).flatMap(this::file).flatMap(SourceSettings::parse);
     settings.remove(CONFIG_FILE);
-    // Bitnami's image reads root's password itself.
+    // Bitnami's image reads some variables itself.
     List<String> ignored =
-        names().stream().filter(name -> name.matches("ETCD_(?!ROOT_PASSWORD).*")).toList();
+        names().stream()
+            .filter(
+                name -> name.matches("ETCD_(?!ROOT_PASSWORD|DISASTER_RECOVERY|CLUSTER_DOMAIN).*"))
+            .toList();
     if (!ignored.isEmpty()) {
       ignored.forEach(settings::remove);
       notes.add("etcd has a configuration file, so it ignores " + String.join(", ", ignored));
@@ -202,6 +263,8 @@ public final class SourceSettings {
       String text = value.isContainerNode() ? value.toString() : value.asText("");
       if (field.getKey().matches("(client|peer)-transport-security")) {
         readFields(field.getKey().startsWith("peer") ? "peer-" : "", value);
+      } else if (field.getKey().contains("_")) {
+        notes.add("etcd ignores the fields of its configuration file that have an underscore");
       } else if (!text.isEmpty()) {
         set(StartCommand.variable(prefix + field.getKey()), text);
       }
@@ -219,13 +282,10 @@ public final class SourceSettings {
   /// The entry behind a file, if the innermost mount above it is a volume of this type.
   private Optional<KeyRef> mounted(String path, String type) {
     Path file = Path.of(path.replaceAll("[^ -~]", "?")).normalize();
-    return container
-        .path("volumeMounts")
-        .valueStream()
-        .filter(mount -> file.startsWith(mount.path("mountPath").asText()))
-        .max(Comparator.comparingInt(mount -> mount.path("mountPath").asText().length()))
+    return innermostMount(file.toString())
+        .filter(_ -> file.isAbsolute() && !hasAmbiguousMounts())
         .flatMap(mount -> {
-          Path below = Path.of(mount.path("mountPath").asText()).relativize(file);
+          Path below = Path.of(mountPath(mount)).relativize(file);
           String inVolume = Path.of(mount.path("subPath").asText()).resolve(below).toString();
           return pod.path("volumes")
               .valueStream()

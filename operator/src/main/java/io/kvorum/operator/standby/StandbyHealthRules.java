@@ -13,6 +13,7 @@ import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.objects.Labels;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +84,8 @@ public final class StandbyHealthRules {
       case SOURCE_UNFENCED ->
           new Finding(
               Reason.SPLIT_BRAIN,
-              "the source's fence was lifted, so both sides take writes; shut the source down now, then create a CutOver with fence None; its later writes are not copied");
+              message
+                  + "; then create a CutOver with fence None that accepts SplitBrain; the source's later writes are not copied");
     };
   }
 
@@ -126,13 +128,15 @@ public final class StandbyHealthRules {
         isKnown ? Math.max(0, lag(record, now).toSeconds()) : null,
         record.getSource().getVersion(),
         state.getAuthEnabled(),
+        state.getTenantsCount() == 0 ? null : List.copyOf(state.getTenantsList()),
         (int)
             record.getSource().getAlarmsList().stream()
                 .filter(id ->
                     !Phases.isFence(id)
                         || (id != record.getFence()
                             && !record.getAbandonedFencesList().contains(id)))
-                .count());
+                .count(),
+        record.getSource().getVoters());
   }
 
   private static Duration lag(StandbyRecord record, Instant now) {

@@ -15,6 +15,7 @@ import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedStandby;
@@ -66,6 +67,9 @@ public final class StandbyObserver {
 
   private List<Agent> agents = List.of();
 
+  /// Whether the last observation found the import over, and no agent.
+  private boolean isOver;
+
   public StandbyObserver(KubernetesClient client, ObjectCache caches, Clock clock) {
     this.client = client;
     this.caches = caches;
@@ -76,12 +80,19 @@ public final class StandbyObserver {
   public ObservedStandby observe(
       ClusterSettings settings, Cluster cluster, Supplier<Optional<StandbyState>> store) {
     boolean imports = settings.importFrom() != null;
-    if (imports || cluster.record().origin().importStage() != null || !agents.isEmpty()) {
+    DataOrigin origin = cluster.record().origin();
+    boolean isOpen =
+        origin.importStage() == DataOrigin.ImportStage.OPEN && origin.recovery() == null;
+    if (!(isOver && isOpen) && (imports || origin.importStage() != null || !agents.isEmpty())) {
       agents = agents(settings, cluster);
     }
     List<ReadResult<Found>> found =
         cluster.cutOvers().stream().map(each -> find(settings, spec(cluster, each), each)).toList();
     Seen seen = read(cluster.record().clusterId(), store);
+    isOver =
+        isOpen
+            && agents.isEmpty()
+            && (seen == null || seen.state().getRecord().getPhase() == Phase.OPEN);
     var cutOvers = new ArrayList<CutOver>();
     for (int i = 0; i < found.size(); i++) {
       OperationRequest request = cluster.cutOvers().get(i);
@@ -90,9 +101,7 @@ public final class StandbyObserver {
           switch (found.get(i)) {
             case ReadResult.Unknown<Found>(String why) -> new ReadResult.Unknown<>(why);
             case ReadResult.Known<Found>(Found each) ->
-                new ReadResult.Known<>(
-                    new PreflightRules(settings, spec, each.objects())
-                        .check(target(cluster, seen), each.denial()));
+                check(settings, spec, each, target(cluster, seen));
           };
       cutOvers.add(new CutOver(request, spec, source));
     }
@@ -103,6 +112,20 @@ public final class StandbyObserver {
         agents,
         cutOvers,
         reimports(cluster));
+  }
+
+  /// The source's objects may hold anything, and must not stop the standby's repairs.
+  private static ReadResult<ObservedStandby.Source> check(
+      ClusterSettings settings,
+      StoreOperationSpec.CutOver spec,
+      Found found,
+      PreflightRules.Target target) {
+    try {
+      return new ReadResult.Known<>(
+          new PreflightRules(settings, spec, found.objects()).check(target, found.denial()));
+    } catch (RuntimeException e) {
+      return new ReadResult.Unknown<>(e.toString());
+    }
   }
 
   private List<Agent> agents(ClusterSettings settings, Cluster cluster) {
@@ -149,6 +172,7 @@ public final class StandbyObserver {
   private PreflightRules.Target target(Cluster cluster, @Nullable Seen seen) {
     return new PreflightRules.Target(
         StandbyHealthRules.status(seen, clock.instant()),
+        seen == null ? 0 : seen.state().getRecord().getSource().getVoters(),
         cluster.members().stream()
             .filter(member -> member.record().phase().votes())
             .map(ObservedMember::node)
@@ -157,7 +181,7 @@ public final class StandbyObserver {
   }
 
   /// Once the request is in the record, clients may be waiting. Then only the source's Pods are
-  /// read.
+  /// read, until they are told to stop. One that has lost its labels may run on.
   private ReadResult<Found> find(
       ClusterSettings settings, StoreOperationSpec.CutOver spec, OperationRequest request) {
     boolean hasBegun =
@@ -177,11 +201,14 @@ public final class StandbyObserver {
           new SourceObjects(
               namespace,
               set,
+              set == null
+                  ? List.of()
+                  : client.persistentVolumeClaims().inNamespace(namespace).list().getItems(),
               client.services().inNamespace(namespace).list().getItems(),
               List.of(),
               Map.of());
       Optional<Map<String, String>> selector =
-          hasBegun
+          hasBegun && (set == null || !PreflightRules.isScaledDown(set))
               ? Optional.ofNullable(set)
                   .map(each -> each.getSpec().getSelector().getMatchLabels())
                   .or(() ->
@@ -197,6 +224,7 @@ public final class StandbyObserver {
               new SourceObjects(
                   namespace,
                   set,
+                  named.claims(),
                   named.services(),
                   pods,
                   configMaps(namespace, Stream.concat(named.template().stream(), pods.stream()))),
@@ -209,10 +237,7 @@ public final class StandbyObserver {
   }
 
   private Map<String, Map<String, String>> configMaps(String namespace, Stream<Pod> pods) {
-    return pods.map(Pod::getSpec)
-        .flatMap(pod ->
-            pod.getContainers().stream().flatMap(each -> SourceObjects.configMapsOf(pod, each)))
-        .distinct()
+    return SourceObjects.configMapsOf(pods)
         .limit(MAX_CONFIG_MAPS)
         .flatMap(name ->
             Stream.ofNullable(client.configMaps().inNamespace(namespace).withName(name).get()))

@@ -44,9 +44,30 @@ public final class StandbyRules {
   /// The other steps. None of them is a wait, so they hold up no repair.
   public static Stream<Step> next(Situation s) {
     return s.desired().paused()
-        ? CutOverRules.next(s)
-        : Stream.of(rememberStage(s), AgentPodRules.next(s), CutOverRules.next(s), reimport(s))
+        ? Stream.concat(rememberFence(s), CutOverRules.next(s))
+        : Stream.of(
+                rememberFence(s),
+                rememberStage(s),
+                AgentPodRules.next(s),
+                CutOverRules.next(s),
+                reimport(s))
             .flatMap(steps -> steps);
+  }
+
+  /// Whether this cluster is the fenced source of another. A minority may have missed the fence.
+  public static boolean isFenced(Situation s) {
+    return s.observed().alarms().stream().anyMatch(StoreAlarm::isFence)
+        || (s.origin().fenced() && !s.hasQuorum());
+  }
+
+  private static Stream<Step> rememberFence(Situation s) {
+    boolean fenced = isFenced(s);
+    return fenced == s.origin().fenced() || !s.clusterRecord().bootstrapped()
+        ? Stream.empty()
+        : Stream.of(
+            new Step.UpdateClusterState(
+                s.clusterRecord().with(s.origin().withFence(fenced)),
+                fenced ? "a cut-over has fenced this cluster" : "the fence is lifted"));
   }
 
   /// A recovery must know the stage when the store cannot tell it.
@@ -161,14 +182,7 @@ public final class StandbyRules {
   public static Optional<Finding> rejection(Situation s, OperationRequest request) {
     ObservedStandby standby = s.standby();
     if (s.importStage() != ImportStage.STANDBY) {
-      return Optional.of(
-              new Finding(
-                  Reason.REQUEST_REJECTED,
-                  "a cut-over has fenced this cluster, and a restore would lift the fence; shut its successor down, and run etcdctl alarm disarm first"))
-          .filter(_ ->
-              request.type() == OperationType.RESTORE
-                  && !standby.isReimport(request.uid())
-                  && s.observed().alarms().stream().anyMatch(StoreAlarm::isFence));
+      return liftsFence(s, request).or(() -> releasesLeases(s, request));
     }
     if (standby
         .record()
@@ -189,6 +203,43 @@ public final class StandbyRules {
                     + (recovers
                         ? "shut the source down and remove spec.bootstrap.importFrom"
                         : "cut over first")));
+  }
+
+  /// A backup has no fence. The source of a cut-over may get one while it is being restored.
+  public static Optional<Finding> liftsFence(Situation s, OperationRequest request) {
+    return Optional.of(
+            new Finding(
+                Reason.REQUEST_REJECTED,
+                "a cut-over has fenced this cluster, and a restore would lift the fence; shut its successor down, then run etcdctl alarm disarm, or restore into a new StoreCluster"))
+        .filter(_ -> restoresBackup(s, request) && isFenced(s));
+  }
+
+  /// A backup has no pinned leases. Without a quorum no CutOver can end DRAINING, but an edit can
+  /// say that the source is gone.
+  private static Optional<Finding> releasesLeases(Situation s, OperationRequest request) {
+    return Optional.of(
+            new Finding(
+                Reason.REQUEST_REJECTED,
+                "the source may still renew leases, so a restore could give a lock a second holder; shut the source down and remove spec.bootstrap.importFrom"))
+        .filter(_ ->
+            restoresBackup(s, request)
+                && s.importStage() == ImportStage.DRAINING
+                && s.standby().imports());
+  }
+
+  private static boolean restoresBackup(Situation s, OperationRequest request) {
+    return request.type() == OperationType.RESTORE && !s.standby().isReimport(request.uid());
+  }
+
+  /// A finalizer blocks a namespace that has lost its operator, so a standby has one only during a
+  /// cut-over. A record that cannot be read changes nothing.
+  public static boolean needsFinalizer(Situation s) {
+    return s.importStage() == ImportStage.STANDBY
+        && (!s.standby().cutOvers().isEmpty()
+            || s.standby()
+                .record()
+                .map(CutOverRules::isUnderWay)
+                .orElse(s.observed().supports().hasFinalizer()));
   }
 
   /// The next step of a standby that was deleted at this time. It is empty if the source is not

@@ -24,11 +24,14 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.store.StoreException;
 import java.net.HttpURLConnection;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 
 /// Performs the steps of an import and its cut-over.
@@ -149,17 +152,34 @@ public final class StandbySteps {
     if (service != null) {
       client
           .resource(service)
-          .patch(
-              patch(dryRun),
-              Serialization.asJson(
-                  List.of(
-                      add(
-                          "/spec/selector",
-                          ClusterObjects.clientService(settings).getSpec().getSelector()),
-                      add(
-                          "/spec/ports/" + SourceObjects.clientPort(service) + "/targetPort",
-                          Naming.CLIENT_PORT))));
+          .patch(patch(dryRun), Serialization.asJson(redirection(service, settings)));
     }
+  }
+
+  /// The patch records etcd's selector and ports for the way back. A further cut-over keeps that
+  /// record.
+  static List<Map<String, Object>> redirection(Service service, ClusterSettings settings) {
+    var edits = new ArrayList<Map<String, Object>>();
+    edits.add(
+        add("/spec/selector", ClusterObjects.clientService(settings).getSpec().getSelector()));
+    SourceObjects.clientPorts(service)
+        .forEach(at -> edits.add(add("/spec/ports/" + at + "/targetPort", Naming.CLIENT_PORT)));
+    Map<String, String> former = service.getSpec().getSelector();
+    if (!former.containsKey(Labels.CLUSTER)) {
+      if (service.getMetadata().getAnnotations().isEmpty()) {
+        edits.add(add("/metadata/annotations", Map.of()));
+      }
+      edits.add(
+          add("/metadata/annotations/kvorum.io~1former-selector", Serialization.asJson(former)));
+      var targets = new TreeMap<Integer, Object>();
+      service
+          .getSpec()
+          .getPorts()
+          .forEach(each -> targets.put(each.getPort(), each.getTargetPort()));
+      edits.add(
+          add("/metadata/annotations/kvorum.io~1former-ports", Serialization.asJson(targets)));
+    }
+    return edits;
   }
 
   /// With the object given, the client does not read it first.

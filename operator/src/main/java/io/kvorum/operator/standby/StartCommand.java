@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 
 /// Finds etcd's flags in a container's command, which may be a shell script.
 ///
-/// It understands assignments, variables and calls of etcd. Any other command gets a note. That
-/// command may be a condition, so later assignments are unknown.
+/// Only a direct start of etcd is understood. What it finds in a script is a guess, and always has
+/// a note. Any other command there may be a condition, so later assignments are unknown.
 final class StartCommand {
   /// Stands for an unknown part of a value. No argument or variable can have this character.
   static final String UNKNOWN = "\0";
@@ -33,20 +33,28 @@ final class StartCommand {
       Pattern.compile(
           "\\$(?<bare>\\w+|@)|\\$\\{(?<name>\\w+)(?::-(?<fallback>[\\w./-]*))?}|"
               + SUBSTITUTION
-              + "|\\$\\{[^}]*}|\\\\.|\\$");
+              + "|\\$\\{[^}]*+}?|\\\\.|\\$");
   private static final Pattern ASSIGNMENT = Pattern.compile("(?s)(\\w+)=(.*)");
   private static final Pattern FLAG = Pattern.compile("(?s)--?([a-z][a-z0-9-]*)(?:=(.*)|(\0+))?");
   private static final Pattern SETTING = Pattern.compile("(?<![\\w${])ETCD_\\w+");
 
   private static final int MAX_CALLS = 32;
 
+  /// The word after such a flag is not its value.
+  private static final String BOOLEAN =
+      ".*_(AUTO_TLS|CERT_AUTH|ENABLE_(V2|PPROF|GRPC_GATEWAY)|CORRUPT_CHECK|PRE_VOTE|DEBUG)";
+
   /// Bounds the text that variables expand to, so that no Pod can exhaust the operator's memory.
   static final class Budget {
     private long characters = 1 << 18;
 
     String spend(String value) {
-      characters -= value.length();
-      return characters < 0 ? UNKNOWN : value;
+      return take(value.length()) ? value : UNKNOWN;
+    }
+
+    boolean take(long count) {
+      characters -= count;
+      return characters >= 0;
     }
   }
 
@@ -79,7 +87,6 @@ final class StartCommand {
   Map<String, String> settings(List<String> words) {
     read(words);
     if (calls.isEmpty()) {
-      notes.add("Not understood: how the container's command starts etcd; it may add settings");
       call(words.stream().dropWhile(word -> !word.startsWith("--")).toList());
     }
     var all = new HashMap<String, String>();
@@ -92,7 +99,7 @@ final class StartCommand {
   private void read(List<String> words) {
     if (words.isEmpty() || words.getFirst().startsWith("-")) {
       call(words);
-    } else if (words.getFirst().matches(ETCD)) {
+    } else if (words.getFirst().matches("((/usr(/local)?|/opt/bitnami/etcd)?/bin/)?etcd")) {
       call(after(1, words));
     } else {
       List<String> rest =
@@ -108,6 +115,7 @@ final class StartCommand {
           .findFirst()
           .flatMap(first -> files.apply(first).or(() -> Optional.of(first).filter(_ -> isInline)))
           .ifPresent(this::script);
+      notes.add("Not understood: the command, which is not etcd itself; its settings are guesses");
     }
   }
 
@@ -137,14 +145,13 @@ final class StartCommand {
         && !exports
         && !command.isEmpty()
         && !String.join(" ", words).matches("set( [-+]\\w+| pipefail)+")) {
-      notes.add("Not understood: the other commands of the start script; they may change settings");
       isCertain = false;
       SETTING
           .matcher(String.join(" ", words))
           .results()
           .forEach(name -> variables.put(name.group(), UNKNOWN));
     }
-    prefix.forEach(word -> assign(word, exports || callsEtcd));
+    prefix.forEach(word -> assign(expand(word), exports || callsEtcd));
     if (callsEtcd) {
       call(after(1, command));
     } else if (exports) {
@@ -156,9 +163,9 @@ final class StartCommand {
     Matcher assignment = ASSIGNMENT.matcher(word);
     if (assignment.matches()) {
       String name = assignment.group(1);
-      String value = expand(assignment.group(2));
+      String value = assignment.group(2);
       // The words stay, because they may be flags that need a note.
-      String either = (variables.getOrDefault(name, "") + " " + value).strip();
+      String either = (budget.spend(variables.getOrDefault(name, "")) + " " + value).strip();
       List<String> distinct =
           Stream.of(either.replace(UNKNOWN, "").split("\\s+", -1)).distinct().toList();
       variables.put(name, isCertain ? value : String.join(UNKNOWN + " ", distinct) + UNKNOWN);
@@ -193,7 +200,7 @@ final class StartCommand {
     String fallback = expansion.group("fallback");
     if (fallback != null && (value == null || value.isEmpty())) {
       // Whatever was not read may have set the variable.
-      return notes.isEmpty() ? fallback : UNKNOWN;
+      return isCertain && notes.isEmpty() ? fallback : UNKNOWN;
     }
     return budget.spend(Objects.requireNonNullElse(value, UNKNOWN));
   }
@@ -205,16 +212,22 @@ final class StartCommand {
     Optional<String> awaitsValue = Optional.empty();
     for (String word : arguments) {
       Matcher flag = FLAG.matcher(word);
+      // etcd takes even a flag for the value that it awaits, and an unknown word may be a flag.
+      if (awaitsValue.isPresent()
+          ? word.startsWith("-")
+              || (word.startsWith(UNKNOWN) && !awaitsValue.orElseThrow().endsWith("_NAME"))
+          : !flag.matches() || flag.group(3) != null) {
+        notes.add("Not understood: some arguments of etcd; write each as --flag=value");
+      }
       if (flag.matches()) {
         String name = variable(flag.group(1));
-        settings.put(
-            name,
-            Objects.requireNonNullElse(flag.group(2), flag.group(3) == null ? "true" : UNKNOWN));
-        awaitsValue = Optional.of(name).filter(_ -> flag.group(2) == null);
+        String value =
+            Objects.requireNonNullElse(flag.group(2), flag.group(3) == null ? "true" : UNKNOWN);
+        settings.put(name, value);
+        awaitsValue =
+            Optional.of(name).filter(_ -> flag.group(2) == null && !name.matches(BOOLEAN));
       } else {
-        awaitsValue.ifPresentOrElse(
-            name -> settings.put(name, word),
-            () -> notes.add("Not understood: some arguments of etcd; they may be more settings"));
+        awaitsValue.ifPresent(name -> settings.put(name, word));
         awaitsValue = Optional.empty();
       }
     }

@@ -111,6 +111,7 @@ public final class AdminClient implements AutoCloseable {
   private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   private final SeenRevisions revisions;
+  private final Runnable guard;
   private final SpaceMemory memory =
       new SpaceMemory(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
   private @Nullable String accessDenied;
@@ -125,14 +126,22 @@ public final class AdminClient implements AutoCloseable {
     record Silent(String why) implements StatusOutcome {}
   }
 
-  /// `revisions` receives the revisions in the replies to [#statuses].
-  public AdminClient(SeenRevisions revisions) {
+  /// `revisions` receives the revisions in the replies to [#statuses]. `guard` runs before every
+  /// other call, and throws if the operator may not write.
+  public AdminClient(SeenRevisions revisions, Runnable guard) {
+    this.guard = guard;
     this.revisions = revisions;
   }
 
   /// Sets the passwords to try, in order, when a client port refuses a call.
   public void logInWith(Supplier<List<AuthenticateRequest>> passwords) {
     logins = passwords;
+  }
+
+  /// Forgets the token. It holds a Raft index, and a restored etcd blocks each call with that token
+  /// until its new log is as long.
+  public void logOut() {
+    login = Login.NONE;
   }
 
   public SpaceMemory memory() {
@@ -159,6 +168,9 @@ public final class AdminClient implements AutoCloseable {
     });
     calls.forEach((name, call) ->
         outcomes.put(name, await(endpoints.getOrDefault(name, NOWHERE), call, true)));
+    if (outcomes.values().stream().allMatch(StatusOutcome.Silent.class::isInstance)) {
+      logOut();
+    }
     return outcomes;
   }
 
@@ -395,6 +407,7 @@ public final class AdminClient implements AutoCloseable {
 
   private <T> T call(MemberEndpoint endpoint, String operation, Function<Channel, T> call) {
     for (boolean mayLogIn = true; ; mayLogIn = false) {
+      guard.run();
       try {
         return call.apply(channel(endpoint));
       } catch (StatusRuntimeException e) {
@@ -425,7 +438,7 @@ public final class AdminClient implements AutoCloseable {
 
   /// Gets a new token if a call was refused for lack of one. A learner logs nobody in, so the other
   /// members are asked too. Their tokens are valid for all.
-  private boolean maybeLogIn(MemberEndpoint refusing, Status status) {
+  private synchronized boolean maybeLogIn(MemberEndpoint refusing, Status status) {
     ErrorType why = ErrorType.of(status);
     if (!(NOT_ROOT.contains(why) || why == ErrorType.STALE_TOKEN)
         || System.nanoTime() - nextLoginNanos < 0) {
@@ -438,8 +451,9 @@ public final class AdminClient implements AutoCloseable {
               .distinct()
               .toList()) {
         try {
-          login = new Login(account.getName(), account.getPassword());
-          login.logIn(channel(endpoint), slowCall());
+          var next = new Login(account.getName(), account.getPassword());
+          login = next;
+          next.logIn(channel(endpoint), slowCall());
           // The user may have lost its role.
           var _ =
               unary(

@@ -3,26 +3,40 @@ package io.kvorum.operator.users;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthRoleGetRequest;
+import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.node.proto.etcd.AuthRoleListRequest;
+import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
 import io.kvorum.node.proto.etcd.AuthStatusRequest;
-import io.kvorum.node.proto.etcd.AuthStatusResponse;
+import io.kvorum.node.proto.etcd.AuthUserAddRequest;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthUserGetRequest;
 import io.kvorum.node.proto.etcd.AuthUserListRequest;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
-import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.tenancy.AccountsRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
+import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.StoreException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/// Reads the accounts of one store, and checks its passwords.
+/// Reads and changes the accounts of one store, and checks its passwords. Any thread may call it.
 final class AccountCalls {
   /// Upstream etcd does not tell when a password was set. So each is tried this often, and less
   /// often if there are many.
@@ -30,87 +44,135 @@ final class AccountCalls {
 
   private static final long CHECK_SECONDS_PER_USER = 2;
 
+  /// The users' loops share one read for this time, unless the operator changes the store.
+  private static final Duration CACHE_TTL = Duration.ofSeconds(2);
+
+  /// No call of a step begins after this time. A later step makes the rest.
+  private static final Duration MAX_STEP_TIME = Duration.ofSeconds(1);
+
+  /// Stands for the revision of a password that the operator has just set.
+  private static final long JUST_SET = -1;
+
   private final AdminClient stores;
+  private final AtomicLong writes = new AtomicLong();
+  private volatile @Nullable Read last;
 
-  /// Upstream etcd's accounts, and its auth revision and cluster ID then.
-  private AccountsResponse last = AccountsResponse.getDefaultInstance();
+  /// By user: the password that the store was seen to have. Trying one costs a member much.
+  private final Map<String, Password> passwords = new ConcurrentHashMap<>();
 
-  private String lastVersion = "";
+  /// By role of upstream etcd, as last read.
+  private final Map<String, List<Permission>> permissions = new ConcurrentHashMap<>();
+
+  private record Read(StoredAccounts accounts, long writes, Instant at) {}
+
+  private record Password(String text, long revision) {}
 
   AccountCalls(AdminClient stores) {
     this.stores = stores;
   }
 
-  StoredAccounts read(MemberEndpoint member, boolean isEtcd, Instant now) {
-    if (!isEtcd) {
-      return StoredAccounts.of(
-          stores.call(
-              member, TenancyGrpc.getAccountsMethod(), AccountsRequest.getDefaultInstance()));
+  StoredAccounts read(MemberEndpoint member, Instant now) {
+    long before = writes.get();
+    Read read = last;
+    if (read == null
+        || read.writes() != before
+        || Duration.between(read.at(), now).abs().compareTo(CACHE_TTL) >= 0) {
+      read =
+          new Read(
+              StoredAccounts.of(
+                  stores.call(
+                      member,
+                      TenancyGrpc.getAccountsMethod(),
+                      AccountsRequest.getDefaultInstance())),
+              before,
+              now);
+      last = read;
     }
-    boolean enabled;
-    String version = "";
+    return read.accounts();
+  }
+
+  /// Upstream etcd needs a call for each user and role. So only those of the caller's `own` names
+  /// are read in full, and the time does not grow with the number of users.
+  StoredAccounts readEtcd(MemberEndpoint member, Predicate<String> own, Instant now) {
+    var accounts = AccountsResponse.newBuilder().setEnabled(isEnabled(member)).setDecided(true);
+    List<String> users =
+        stores
+            .call(member, AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
+            .getUsersList();
+    long period = Math.max(MIN_CHECK_SECONDS, CHECK_SECONDS_PER_USER * users.size());
+    for (String name : users) {
+      ListedUser.Builder user =
+          accounts
+              .addUsersBuilder()
+              .setName(name)
+              .setPasswordRevision(accounts.getEnabled() ? now.getEpochSecond() / period : 0);
+      if (own.test(name.split("~", 2)[0])) {
+        user.addAllRoles(
+            stores
+                .call(
+                    member,
+                    AuthGrpc.getUserGetMethod(),
+                    AuthUserGetRequest.newBuilder().setName(name).build())
+                .getRolesList());
+      }
+    }
+    Set<String> roles =
+        Set.copyOf(
+            stores
+                .call(
+                    member, AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
+                .getRolesList());
+    for (String name : roles) {
+      // An imported user has no loop that reads its role and its mark.
+      boolean isImported =
+          name.startsWith(Grant.IMPORTED_ROLE) || roles.contains(Grant.IMPORTED_ROLE + name);
+      if ((isImported && !permissions.containsKey(name))
+          || (name.startsWith(Grant.USER_ROLE)
+              && own.test(name.substring(Grant.USER_ROLE.length())))) {
+        permissions.put(
+            name,
+            stores
+                .call(
+                    member,
+                    AuthGrpc.getRoleGetMethod(),
+                    AuthRoleGetRequest.newBuilder().setRole(name).build())
+                .getPermList());
+      }
+      accounts
+          .addRolesBuilder()
+          .setName(name)
+          .addAllPermissions(permissions.getOrDefault(name, List.of()));
+    }
+    return StoredAccounts.of(accounts.build());
+  }
+
+  private boolean isEnabled(MemberEndpoint member) {
     try {
-      AuthStatusResponse status =
-          stores.call(
-              member, AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
-      enabled = status.getEnabled();
-      version = status.getHeader().getClusterId() + "/" + status.getAuthRevision();
+      return stores
+          .call(member, AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance())
+          .getEnabled();
     } catch (StoreException e) {
       // etcd 3.4 lacks that call.
       if (e.type() != ErrorType.UNIMPLEMENTED) {
         throw e;
       }
-      enabled = !refusal(member, "", "").equals(Optional.of(ErrorType.AUTH_NOT_ENABLED));
+      return !refusal(member, "", "").equals(Optional.of(ErrorType.AUTH_NOT_ENABLED));
     }
-    if (version.isEmpty() || !version.equals(lastVersion)) {
-      last = list(member);
-      lastVersion = version;
-    }
-    long period = Math.max(MIN_CHECK_SECONDS, CHECK_SECONDS_PER_USER * last.getUsersCount());
-    long check = enabled ? now.getEpochSecond() / period : 0;
-    AccountsResponse.Builder accounts = last.toBuilder().setEnabled(enabled).setDecided(true);
-    accounts.getUsersBuilderList().forEach(user -> user.setPasswordRevision(check));
-    return StoredAccounts.of(accounts.build());
   }
 
-  private AccountsResponse list(MemberEndpoint member) {
-    var accounts = AccountsResponse.newBuilder();
-    for (String name :
-        stores
-            .call(member, AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
-            .getUsersList()) {
-      accounts
-          .addUsersBuilder()
-          .setName(name)
-          .addAllRoles(
-              stores
-                  .call(
-                      member,
-                      AuthGrpc.getUserGetMethod(),
-                      AuthUserGetRequest.newBuilder().setName(name).build())
-                  .getRolesList());
+  /// Whether the store has this password. It confirms none while authentication is disabled. An
+  /// empty one asks whether this operator has added the user without a password.
+  boolean accepts(MemberEndpoint member, ListedUser user, String password) {
+    var wanted = new Password(password, user.getPasswordRevision());
+    Password known = passwords.get(user.getName());
+    boolean accepts =
+        wanted.equals(known)
+            || new Password(password, JUST_SET).equals(known)
+            || (!password.isEmpty() && refusal(member, user.getName(), password).isEmpty());
+    if (accepts && !password.isEmpty()) {
+      passwords.put(user.getName(), wanted);
     }
-    for (String name :
-        stores
-            .call(member, AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())
-            .getRolesList()) {
-      accounts
-          .addRolesBuilder()
-          .setName(name)
-          .addAllPermissions(
-              stores
-                  .call(
-                      member,
-                      AuthGrpc.getRoleGetMethod(),
-                      AuthRoleGetRequest.newBuilder().setRole(name).build())
-                  .getPermList());
-    }
-    return accounts.build();
-  }
-
-  /// Whether the store accepts a password. It accepts none while authentication is disabled.
-  boolean accepts(MemberEndpoint member, String name, String password) {
-    return refusal(member, name, password).isEmpty();
+    return accepts;
   }
 
   private Optional<ErrorType> refusal(MemberEndpoint member, String name, String password) {
@@ -129,13 +191,40 @@ final class AccountCalls {
     }
   }
 
+  void perform(MemberEndpoint member, AccountStep.Update step) {
+    long beganNanos = System.nanoTime();
+    for (AccountRules.Change change : step.changes()) {
+      forget(change.request());
+      try {
+        call(member, change);
+      } finally {
+        writes.incrementAndGet();
+      }
+      if (change.request() instanceof AuthUserAddRequest add) {
+        passwords.put(add.getName(), new Password(add.getPassword(), JUST_SET));
+      } else if (change.request() instanceof AuthUserChangePasswordRequest set) {
+        passwords.put(set.getName(), new Password(set.getPassword(), JUST_SET));
+      }
+      if (System.nanoTime() - beganNanos > MAX_STEP_TIME.toNanos()) {
+        return;
+      }
+    }
+  }
+
+  private void forget(Message request) {
+    switch (request) {
+      case AuthUserDeleteRequest delete -> passwords.remove(delete.getName());
+      case AuthRoleDeleteRequest delete -> permissions.remove(delete.getRole());
+      case AuthRoleGrantPermissionRequest grant -> permissions.remove(grant.getName());
+      case AuthRoleRevokePermissionRequest revoke -> permissions.remove(revoke.getRole());
+      case Message _ -> {}
+    }
+  }
+
   @SuppressWarnings("unchecked") // The method is chosen by the request's class.
-  void perform(MemberEndpoint member, AccountRules.Change change) {
+  private void call(MemberEndpoint member, AccountRules.Change change) {
     MethodDescriptor<?, ?> method =
-        Stream.of(
-                AuthGrpc.getServiceDescriptor(),
-                TenancyGrpc.getServiceDescriptor(),
-                KVGrpc.getServiceDescriptor())
+        Stream.of(AuthGrpc.getServiceDescriptor(), TenancyGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .filter(each ->
                 ((MethodDescriptor.PrototypeMarshaller<?>) each.getRequestMarshaller())

@@ -13,29 +13,26 @@ import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
 import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
-import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.node.proto.tenancy.TenantLimits;
-import io.kvorum.operator.model.BuiltInUser;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The calls that bring a store's accounts to what is wanted. What is right needs none.
-final class AccountRules {
-  private static final int MAX_FORMER = 3;
+public final class AccountRules {
+  static final int MAX_FORMER = 3;
 
   private AccountRules() {}
 
   /// One call, by its request.
-  record Change(Message request) {
+  public record Change(Message request) {
     /// A request may hold a password.
     @Override
     public String toString() {
@@ -43,67 +40,68 @@ final class AccountRules {
     }
   }
 
-  /// Marks the accounts that a cut-over has brought, once, before the operator makes any of its
-  /// own.
-  ///
-  /// @param cutOver its ID; empty if there was none
-  /// @param isManaged whether the cluster has `spec.auth` or a StoreUser
-  static List<Change> markImported(StoredAccounts store, String cutOver, boolean isManaged) {
-    List<String> roles =
-        store.roles().keySet().stream()
-            .filter(role -> role.startsWith(Grant.USER_ROLE) || role.startsWith(Grant.TENANT_ROLE))
-            .toList();
-    if (cutOver.isEmpty()
-        || store.roles().containsKey(Grant.CUT_OVER_ROLE + cutOver)
-        || (roles.isEmpty() && !isManaged)) {
-      return List.of();
-    }
-    String root = Grant.USER_ROLE + BuiltInUser.ROOT.username();
-    Stream<String> marks =
-        Stream.concat(roles.stream(), Stream.of(root))
-            .distinct()
-            .filter(role -> store.enabled() || !role.equals(root))
-            .map(role -> Grant.IMPORTED_ROLE + role);
-    return Stream.concat(marks, Stream.of(Grant.CUT_OVER_ROLE + cutOver))
-        .flatMap(mark -> role(store, mark, List.of()).stream())
-        .toList();
+  static Optional<AccountStep> update(List<Change> changes, String reason) {
+    return changes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new AccountStep.Update(changes, reason));
   }
 
-  /// Deletes the operator's users and tenants that nothing asks for any more. The role goes last,
-  /// because it is the mark. Imported ones stay, and become the operator's once something asks for
-  /// them.
-  static List<Change> revoke(StoredAccounts store, Set<String> names, Set<String> tenantRoles) {
+  /// The next step that gives a user its rights and credentials. An old password never gets new
+  /// rights, and a Secret never gets credentials that do not work.
+  static Optional<AccountStep> provide(
+      ObservedAccounts seen, Grant grant, ObservedCredentials.Usable wanted) {
+    StoredAccounts store = seen.store();
+    String name = wanted.username();
+    ListedUser listed = store.users().get(name);
     var changes = new ArrayList<Change>();
-    for (String name : store.marked(Grant.USER_ROLE)) {
-      if (!names.contains(name)
-          && !store.isImported(Grant.USER_ROLE + name)
-          && !name.equals(BuiltInUser.ROOT.username())) {
-        store.family(name).forEach(user -> changes.add(deleteUser(user.getName())));
+    if (listed != null && !UserRules.isReserved(name)) {
+      // Upstream etcd does not tell whether a user that is being adopted can have a password.
+      boolean mayBeOfOtherKind =
+          seen.settings().runsEtcd()
+              ? !store.roles().containsKey(Grant.USER_ROLE + grant.name())
+              : listed.getNoPassword() != (wanted.password() == null);
+      if (mayBeOfOtherKind) {
+        return update(List.of(deleteUser(name)), name + " gets another kind of credentials");
+      }
+    }
+    // Setting a password ends the user's tokens and watches, so one that works is left alone.
+    if (listed != null && wanted.password() != null && !wanted.accepted()) {
+      changes.add(setPassword(name, wanted.password()));
+    }
+    // An adopted user becomes the operator's only once its foreign password has ended.
+    changes.addAll(takeOver(store, Grant.USER_ROLE + grant.name()));
+    changes.addAll(rights(store, grant));
+    if (listed == null) {
+      changes.addAll(addUser(grant, name, wanted.password()));
+    }
+    return update(changes, name + " differs from its declaration")
+        .or(() ->
+            wanted.saved() ? Optional.empty() : Optional.of(new AccountStep.WriteSecret(name)));
+  }
+
+  /// An imported role becomes the operator's once something declares it.
+  static List<Change> takeOver(StoredAccounts store, String role) {
+    return store.isImported(role) ? List.of(deleteRole(Grant.IMPORTED_ROLE + role)) : List.of();
+  }
+
+  /// Deletes users with their rotations. A role goes last, because it is the mark.
+  static List<Change> revoke(StoredAccounts store, Stream<String> names) {
+    var changes = new ArrayList<Change>();
+    for (String name : names.toList()) {
+      store.family(name).forEach(user -> changes.add(deleteUser(user.getName())));
+      if (store.roles().containsKey(Grant.USER_ROLE + name)) {
         changes.add(deleteRole(Grant.USER_ROLE + name));
       }
     }
-    store.marked(Grant.TENANT_ROLE).stream()
-        .map(rest -> Grant.TENANT_ROLE + rest)
-        .filter(role -> !tenantRoles.contains(role) && !store.isImported(role))
-        .forEach(role -> changes.add(deleteRole(role)));
-    Stream.concat(names.stream().map(name -> Grant.USER_ROLE + name), tenantRoles.stream())
-        .filter(store::isImported)
-        .sorted()
-        .forEach(role -> changes.add(deleteRole(Grant.IMPORTED_ROLE + role)));
     return changes;
   }
 
-  /// @param hasLimits false for upstream etcd, where a tenant is only a role
-  static List<Change> tenant(
-      StoredAccounts store, String name, TenantLimits wanted, boolean hasLimits) {
-    List<Change> changes = role(store, name, List.of());
-    if (hasLimits
-        && !wanted.equals(
-            store.roles().getOrDefault(name, ListedRole.getDefaultInstance()).getTenant())) {
-      changes.add(
-          new Change(SetTenantRequest.newBuilder().setRole(name).setTenant(wanted).build()));
-    }
-    return changes;
+  /// On upstream etcd a tenant is only a role.
+  static List<Change> limits(ObservedAccounts seen, String role, TenantLimits wanted) {
+    return seen.settings().runsEtcd() || wanted.equals(seen.store().role(role).getTenant())
+        ? List.of()
+        : List.of(
+            new Change(SetTenantRequest.newBuilder().setRole(role).setTenant(wanted).build()));
   }
 
   /// The role of a grant, and the roles of those of its users that exist.
@@ -113,7 +111,7 @@ final class AccountRules {
     return changes;
   }
 
-  private static List<Change> role(StoredAccounts store, String name, List<Permission> wanted) {
+  static List<Change> role(StoredAccounts store, String name, List<Permission> wanted) {
     var changes = new ArrayList<Change>();
     ListedRole role = store.roles().get(name);
     if (role == null) {
@@ -167,18 +165,17 @@ final class AccountRules {
     grant.roles().stream()
         .sorted()
         .filter(role -> !user.getRolesList().contains(role))
-        .forEach(role ->
-            changes.add(
-                new Change(
-                    AuthUserGrantRoleRequest.newBuilder()
-                        .setUser(user.getName())
-                        .setRole(role)
-                        .build())));
+        .forEach(role -> changes.add(grantRole(user, role)));
     return changes;
   }
 
+  static Change grantRole(ListedUser user, String role) {
+    return new Change(
+        AuthUserGrantRoleRequest.newBuilder().setUser(user.getName()).setRole(role).build());
+  }
+
   /// @param password null for a user with a certificate
-  static List<Change> addUser(Grant grant, String name, @Nullable String password) {
+  private static List<Change> addUser(Grant grant, String name, @Nullable String password) {
     var request =
         AuthUserAddRequest.newBuilder()
             .setName(name)
@@ -190,10 +187,10 @@ final class AccountRules {
   }
 
   /// Deletes the users of earlier rotations: all, or those beyond the newest few.
-  static List<Change> retire(StoredAccounts store, Grant grant, String current, boolean all) {
+  static List<Change> retire(StoredAccounts store, Grant grant, List<String> kept, boolean all) {
     return store.family(grant.name()).stream()
         .map(ListedUser::getName)
-        .filter(name -> !name.equals(current))
+        .filter(name -> !kept.contains(name))
         .sorted(
             Comparator.comparingInt(String::length)
                 .thenComparing(Comparator.naturalOrder())
@@ -203,7 +200,7 @@ final class AccountRules {
         .toList();
   }
 
-  static Change setPassword(String name, String password) {
+  private static Change setPassword(String name, String password) {
     return new Change(
         AuthUserChangePasswordRequest.newBuilder().setName(name).setPassword(password).build());
   }
@@ -212,7 +209,7 @@ final class AccountRules {
     return new Change(AuthUserDeleteRequest.newBuilder().setName(name).build());
   }
 
-  private static Change deleteRole(String name) {
+  static Change deleteRole(String name) {
     return new Change(AuthRoleDeleteRequest.newBuilder().setRole(name).build());
   }
 
@@ -220,18 +217,5 @@ final class AccountRules {
     return enabled
         ? new Change(AuthEnableRequest.getDefaultInstance())
         : new Change(AuthDisableRequest.getDefaultInstance());
-  }
-
-  /// Deletes the keys that a grant may write.
-  static List<Change> deleteKeys(Grant grant) {
-    return grant.permissions().stream()
-        .filter(each -> each.getPermType() != Permission.Type.READ)
-        .map(each ->
-            new Change(
-                DeleteRangeRequest.newBuilder()
-                    .setKey(each.getKey())
-                    .setRangeEnd(each.getRangeEnd())
-                    .build()))
-        .toList();
   }
 }

@@ -10,13 +10,14 @@ import java.util.stream.Stream;
 
 /// The users and roles of a store.
 ///
-/// @param decided whether authentication was ever enabled or disabled
-record StoredAccounts(
+/// @param decided whether authentication was enabled or disabled since the store was created or
+///   restored
+public record StoredAccounts(
     boolean enabled,
     boolean decided,
     NavigableMap<String, ListedUser> users,
     NavigableMap<String, ListedRole> roles) {
-  static StoredAccounts of(AccountsResponse response) {
+  public static StoredAccounts of(AccountsResponse response) {
     var stored =
         new StoredAccounts(
             response.getEnabled(), response.getDecided(), new TreeMap<>(), new TreeMap<>());
@@ -30,16 +31,44 @@ record StoredAccounts(
     return Stream.concat(
             Stream.ofNullable(users.get(name)),
             users.subMap(name + "~0", name + "~:").values().stream()
-                .filter(user -> user.getName().substring(name.length()).matches("~[0-9]+")))
+                .filter(user -> withoutRotation(user.getName()).equals(name)))
         .toList();
+  }
+
+  /// Built-in users have no rotations.
+  static String withoutRotation(String username) {
+    String name = username.replaceFirst("~[0-9]+$", "");
+    return UserRules.isReserved(name) ? username : name;
   }
 
   /// What follows the prefix in the names of roles.
   List<String> marked(String prefix) {
-    return roles.keySet().stream()
-        .filter(role -> role.startsWith(prefix))
+    return roles.tailMap(prefix).keySet().stream()
+        .takeWhile(role -> role.startsWith(prefix))
         .map(role -> role.substring(prefix.length()))
         .toList();
+  }
+
+  /// An empty role if there is none.
+  ListedRole role(String name) {
+    return roles.getOrDefault(name, ListedRole.getDefaultInstance());
+  }
+
+  /// Whether the operator has made or taken over the user of this name.
+  boolean isManaged(String name) {
+    return roles.containsKey(Grant.USER_ROLE + name) && !isImported(Grant.USER_ROLE + name);
+  }
+
+  /// Whether `spec.auth.tenants` rules this user. An imported one follows its tenant's role. A
+  /// restore's Job drops that role only if it was not imported.
+  boolean isOfManagedTenant(String name) {
+    int slash = name.indexOf('/');
+    if (slash < 0 || isManaged(name)) {
+      return slash >= 0;
+    }
+    String tenant = Grant.TENANT_ROLE + name.substring(0, slash);
+    return !isImported(tenant)
+        && marked(tenant + ":").stream().noneMatch(prefix -> isImported(tenant + ":" + prefix));
   }
 
   /// Whether this role of an operator came by an import, and nothing here has taken it over.

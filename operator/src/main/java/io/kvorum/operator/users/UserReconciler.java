@@ -1,7 +1,10 @@
 package io.kvorum.operator.users;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
@@ -9,71 +12,276 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
-import io.javaoperatorsdk.operator.processing.event.source.PrimaryToSecondaryMapper;
-import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.javaoperatorsdk.operator.processing.event.source.IndexerResourceCache;
+import io.javaoperatorsdk.operator.processing.event.source.inbound.SimpleInboundEventSource;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreUser;
-import io.kvorum.crds.StoreUserStatus;
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.proto.tenancy.TenantLimits;
+import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.KubernetesClients;
-import java.time.Instant;
+import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.StoreException;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.Lock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/// Looks after the StoreUsers whose cluster does not exist. [ManagedUsers] has all others.
-@ControllerConfiguration(
-    name = "storeuser",
-    fieldManager = KubernetesClients.FIELD_MANAGER,
-    generationAwareEventProcessing = false)
+/// The loop of one StoreUser: it observes, and performs the steps of [UserRules].
+///
+/// It must run on virtual threads of its own. Each namespace has one pass at a time, and namespaces
+/// take turns, so a tenant with many or slow users delays only itself.
+///
+/// A StoreUser has no finalizer. [AuthRules] revokes the user of a deleted one.
+@ControllerConfiguration(name = "storeuser", fieldManager = KubernetesClients.FIELD_MANAGER)
 public final class UserReconciler implements Reconciler<StoreUser> {
-  private final UserStatuses statuses;
+  private static final Logger LOG = LoggerFactory.getLogger(UserReconciler.class);
+
+  /// The operator may not watch Secrets, so each user reads its own this often.
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
+  /// Bounds the users' load on the API server and the members.
+  private static final int MAX_CONCURRENT_PASSES = 8;
+
+  /// A rotation takes four, and a restore up to seven.
+  private static final int MAX_STEPS_PER_PASS = 8;
+
+  /// The errors that say nothing about the request. Logins expire, and are renewed.
+  private static final Set<ErrorType> TRANSIENT =
+      Set.of(
+          ErrorType.NOT_LISTENING,
+          ErrorType.TLS_FAILED,
+          ErrorType.TIMED_OUT,
+          ErrorType.UNAVAILABLE,
+          ErrorType.TOO_MANY_REQUESTS,
+          ErrorType.STALE_TOKEN,
+          ErrorType.NO_USER,
+          ErrorType.PERMISSION_DENIED);
+
+  private static final String BY_NAME = "name";
+
+  private final KubernetesClient client;
+  private final InstantSource clock = InstantSource.system();
+  private final Map<ResourceID, ClusterAccounts> clusters = new ConcurrentHashMap<>();
+  private final Semaphore passes = new Semaphore(MAX_CONCURRENT_PASSES, true);
+  private final LoadingCache<String, Semaphore> namespaces =
+      CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(() -> new Semaphore(1, true)));
+  private final SimpleInboundEventSource<StoreUser> wakeUps = new SimpleInboundEventSource<>();
+  private volatile @Nullable IndexerResourceCache<StoreUser> cache;
 
   public UserReconciler(KubernetesClient client) {
-    statuses = new UserStatuses(client, _ -> {});
+    this.client = client;
   }
 
   public static ResourceID clusterOf(StoreUser user) {
     return new ResourceID(user.getSpec().clusterRef().name(), user.clusterNamespace());
   }
 
-  @Override
-  public List<EventSource<?, StoreUser>> prepareEventSources(
-      EventSourceContext<StoreUser> context) {
-    PrimaryToSecondaryMapper<StoreUser> cluster = user -> Set.of(clusterOf(user));
-    return List.of(
-        new InformerEventSource<>(
-            InformerEventSourceConfiguration.from(StoreCluster.class, StoreUser.class)
-                .withNamespacesInheritedFromController()
-                .withPrimaryToSecondaryMapper(cluster)
-                .withSecondaryToPrimaryMapper((StoreCluster changed) ->
-                    context
-                        .getPrimaryCache()
-                        .list(user -> clusterOf(user).equals(ResourceID.fromResource(changed)))
-                        .map(ResourceID::fromResource)
-                        .collect(Collectors.toSet()))
-                .withOnUpdateFilter((_, _) -> false)
-                .build(),
-            context));
+  /// Serves a cluster's users until [#detach].
+  ///
+  /// @param stores a client that the cluster's loop does not use
+  public ClusterAccounts attach(
+      StoreCluster cluster, AdminClient stores, CertificateObserver certificates) {
+    ResourceID id = ResourceID.fromResource(cluster);
+    var accounts = new ClusterAccounts(client, stores, certificates, clock, () -> wake(id));
+    accounts.resume(cluster);
+    clusters.put(id, accounts);
+    return accounts;
+  }
+
+  public void detach(ResourceID cluster) {
+    Optional.ofNullable(clusters.remove(cluster)).ifPresent(ClusterAccounts::close);
+  }
+
+  private void wake(ResourceID cluster) {
+    IndexerResourceCache<StoreUser> users = cache;
+    if (users != null && wakeUps.isRunning()) {
+      users
+          .list(user -> clusterOf(user).equals(cluster))
+          .map(ResourceID::fromResource)
+          .forEach(wakeUps::propagateEvent);
+    }
   }
 
   @Override
-  public UpdateControl<StoreUser> reconcile(StoreUser user, Context<StoreUser> context) {
-    if (context.getSecondaryResource(StoreCluster.class).isEmpty()) {
-      if (user.isMarkedForDeletion()) {
-        var _ = statuses.setFinalizer(user, false);
-      } else {
-        statuses.write(
-            user,
+  public List<EventSource<?, StoreUser>> prepareEventSources(
+      EventSourceContext<StoreUser> context) {
+    context.getPrimaryCache().addIndexer(BY_NAME, user -> List.of(indexKey(user)));
+    cache = context.getPrimaryCache();
+    return List.of(wakeUps);
+  }
+
+  private static String indexKey(StoreUser user) {
+    return String.join(
+        "/", user.clusterNamespace(), user.getSpec().clusterRef().name(), UserRules.name(user));
+  }
+
+  @Override
+  public UpdateControl<StoreUser> reconcile(StoreUser queued, Context<StoreUser> context) {
+    Semaphore namespace = namespaces.getUnchecked(queued.getMetadata().getNamespace());
+    namespace.acquireUninterruptibly();
+    passes.acquireUninterruptibly();
+    Duration delay = RETRY_DELAY;
+    try {
+      // The object may have changed while it waited for its turn.
+      StoreUser user =
+          context
+              .getPrimaryCache()
+              .get(ResourceID.fromResource(queued))
+              .flatMap(cached -> Stubs.whole(client, cached))
+              .orElse(null);
+      if (user == null
+          || user.isMarkedForDeletion()
+          || pass(user, context.getPrimaryCache().byIndex(BY_NAME, indexKey(user)))) {
+        delay = INTERVAL;
+      }
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT
+          && e.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+        throw e;
+      }
+    } finally {
+      passes.release();
+      namespace.release();
+    }
+    return UpdateControl.<StoreUser>noUpdate().rescheduleAfter(delay);
+  }
+
+  /// Returns false if it must be repeated soon.
+  boolean pass(StoreUser user, List<StoreUser> namesakes) {
+    var status = new UserStatuses(client, user, clock.instant());
+    ClusterAccounts accounts = clusters.get(clusterOf(user));
+    ClusterAccounts.Session session = accounts == null ? null : accounts.session().orElse(null);
+    if (accounts == null || session == null) {
+      if (isClusterGone(user)) {
+        status.report(
             new Finding(
                 Reason.NO_SUCH_CLUSTER,
                 "the operator sees no StoreCluster %s in namespace %s; create it, or delete this StoreUser"
-                    .formatted(user.getSpec().clusterRef().name(), user.clusterNamespace())),
-            StoreUserStatus.EMPTY,
-            Instant.now());
+                    .formatted(user.getSpec().clusterRef().name(), user.clusterNamespace())));
+      }
+      return true;
+    }
+    Finding obstacle = session.cluster().obstacle().orElse(null);
+    if (obstacle != null) {
+      if (!status.isSettled() || (obstacle.reason() == Reason.NO_QUORUM && accounts.isStalled())) {
+        status.report(obstacle);
+      }
+      return true;
+    }
+    try {
+      return takeSteps(accounts, session, status, namesakes);
+    } catch (StoreException e) {
+      boolean isRejected = !TRANSIENT.contains(e.type());
+      if (isRejected || !status.isSettled() || accounts.isStalled()) {
+        status.report(
+            new Finding(
+                isRejected ? Reason.REQUEST_REJECTED : Reason.PROGRESSING,
+                "cannot update the user in the store: " + e.getMessage()));
+      }
+      return isRejected;
+    }
+  }
+
+  /// Secrets are read and written without the lock, because a tenant's admission policies may be
+  /// slow.
+  private boolean takeSteps(
+      ClusterAccounts accounts,
+      ClusterAccounts.Session session,
+      UserStatuses status,
+      List<StoreUser> namesakes) {
+    StoreUser user = status.user();
+    String name = UserRules.name(user);
+    ObservedAccounts seen = session.observe(name::equals, clock.instant());
+    Optional<Finding> obstacle = new UserRules(seen, user).obstacle(namesakes);
+    if (obstacle.isPresent()) {
+      status.report(obstacle.get());
+      return true;
+    }
+    TenantLimits tenant = seen.tenant(user.getMetadata().getNamespace());
+    UserCredentials secret =
+        accounts.read(
+            seen.settings(),
+            UserSecret.of(
+                user, tenant == null ? "" : tenant.getPrefix().toStringUtf8(), clock.instant()));
+    for (int steps = 0; steps < MAX_STEPS_PER_PASS; steps++) {
+      ObservedCredentials credentials;
+      AccountStep step;
+      Lock lock = accounts.sharedLock();
+      lock.lock();
+      try {
+        if (!accounts.session().equals(Optional.of(session))) {
+          return false;
+        }
+        seen = session.observe(name::equals, clock.instant());
+        credentials = secret.observe(session.calls(), session.leader(), seen.store());
+        step = new UserRules(seen, user).next(namesakes, credentials, clock.instant());
+        if (step instanceof AccountStep.Update update) {
+          if (!isCurrent(user)) {
+            return false;
+          }
+          LOG.info(
+              "{}/{} UpdateAccounts: {}",
+              user.clusterNamespace(),
+              user.getSpec().clusterRef().name(),
+              update.reason());
+          session.calls().perform(session.leader(), update);
+        } else if (step instanceof AccountStep.Report report
+            && report.verified()
+            && seen.closed()) {
+          session.verified().add(name);
+        }
+      } finally {
+        lock.unlock();
+      }
+      if (step instanceof AccountStep.Report report) {
+        status.report(report, seen, credentials, secret.createdAt().orElseGet(clock::instant));
+        return true;
+      }
+      Optional<Finding> failure =
+          step instanceof AccountStep.WriteSecret ? secret.write() : Optional.empty();
+      if (failure.isPresent()) {
+        status.report(failure.get());
+        return true;
       }
     }
-    return UpdateControl.noUpdate();
+    return false;
+  }
+
+  /// A stale cache must not bring back a deleted user, or a revoked permission.
+  private boolean isCurrent(StoreUser user) {
+    StoreUser there = client.resource(user).get();
+    return there != null
+        && there.getMetadata().getResourceVersion().equals(user.getMetadata().getResourceVersion());
+  }
+
+  /// After a start of the operator, a cluster may only not have been observed yet.
+  private boolean isClusterGone(StoreUser user) {
+    try {
+      StoreCluster there =
+          client
+              .resources(StoreCluster.class)
+              .inNamespace(user.clusterNamespace())
+              .withName(user.getSpec().clusterRef().name())
+              .get();
+      return there == null || there.isMarkedForDeletion();
+    } catch (KubernetesClientException e) {
+      // The operator has no rights in a namespace that it does not watch.
+      return e.getCode() == HttpURLConnection.HTTP_FORBIDDEN && !UserRules.hadUser(user);
+    }
   }
 }

@@ -1,31 +1,35 @@
 package io.kvorum.operator.users;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
+import io.kvorum.crds.StoreUserStatus;
+import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Plane;
-import io.kvorum.operator.objects.ClusterSettings;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Decides what each StoreUser of a cluster gets. A message names no other tenant.
-final class UserRules {
+/// Chooses the next step for one StoreUser. An invalid edit revokes nothing, and a message names no
+/// other tenant.
+public final class UserRules {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   /// With the number of a rotation, it must fit into a certificate's common name.
@@ -37,222 +41,315 @@ final class UserRules {
 
   private static final int USER_COST = 500;
 
-  private final ClusterSettings settings;
+  private static final Finding TOO_MANY =
+      new Finding(
+          Reason.NOT_ALLOWED,
+          "this namespace has too many StoreUsers or permissions; delete or shorten some");
+
+  /// Of two objects for one user, the one that has it wins, and otherwise the older.
+  private static final Comparator<StoreUser> PRECEDENCE =
+      Comparator.comparing((StoreUser each) -> !hadUser(each))
+          .thenComparing(each -> String.valueOf(each.getMetadata().getCreationTimestamp()))
+          .thenComparing(each -> each.getMetadata().getName());
+
+  private final ObservedAccounts seen;
   private final StoredAccounts store;
-  private final Map<String, TenantLimits> tenants = new TreeMap<>();
-  private final Set<String> refusedTenants = new HashSet<>();
-  private final Map<String, String> holders = new HashMap<>();
-  private final Map<String, Integer> costs = new HashMap<>();
-  private @Nullable Finding fault;
+  private final StoreUser user;
+  private final String name;
+  private final String namespace;
+  private final @Nullable TenantLimits tenant;
 
-  /// @param grant null if the user gets nothing
-  /// @param fault why it gets less than it asks for
-  record Verdict(@Nullable Grant grant, @Nullable Finding fault) {}
+  /// @param fault why the grant differs from the spec
+  record Verdict(Grant grant, @Nullable Finding fault) {}
 
-  UserRules(ClusterSettings settings, StoredAccounts store) {
-    this.settings = settings;
-    this.store = store;
-    // Of two that overlap, a tenant that has its prefix already keeps it.
-    Optional.ofNullable(settings.spec().auth()).map(AuthSpec::tenants).stream()
-        .flatMap(List::stream)
-        .sorted(Comparator.comparing(each -> !isEstablished(each)))
-        .forEach(this::admit);
+  public UserRules(ObservedAccounts seen, StoreUser user) {
+    this.seen = seen;
+    this.store = seen.store();
+    this.user = user;
+    this.name = name(user);
+    this.namespace = user.getMetadata().getNamespace();
+    this.tenant = seen.tenant(namespace);
   }
 
-  private boolean isEstablished(AuthSpec.Allotment allotment) {
-    return store.roles().containsKey(Grant.tenantRole(allotment.namespace(), allotment.prefix()));
+  /// The name in the store, without the number of a rotation.
+  public static String name(StoreUser user) {
+    String own = user.getMetadata().getName();
+    return isOfTenant(user)
+        ? user.getMetadata().getNamespace() + "/" + own
+        : Objects.requireNonNullElse(user.getSpec().username(), own);
   }
 
-  private void admit(AuthSpec.Allotment allotment) {
-    String namespace = allotment.namespace();
-    ByteString prefix = ByteString.copyFromUtf8(allotment.prefix());
-    long quota = allotment.quotaBytes() == null ? 0 : ClusterSettings.bytes(allotment.quotaBytes());
-    String why =
-        tenants.containsKey(namespace)
-            ? "is listed twice"
-            : namespace.equals(settings.naming().namespace())
-                ? "is the cluster's own namespace"
-                : allotment.quotaBytes() != null && quota <= 0
-                    ? "has a quota of less than one byte"
-                    : quota > 0 && settings.runsEtcd()
-                        ? "has a quota, which upstream etcd cannot enforce"
-                        : tenants.entrySet().stream()
-                            .filter(other ->
-                                other.getValue().getPrefix().startsWith(prefix)
-                                    || prefix.startsWith(other.getValue().getPrefix()))
-                            .map(other -> "has a prefix that overlaps that of " + other.getKey())
-                            .findFirst()
-                            .orElse(null);
-    if (why == null) {
-      tenants.put(
-          namespace, TenantLimits.newBuilder().setPrefix(prefix).setQuotaBytes(quota).build());
-    } else {
-      refusedTenants.add(namespace);
-      fault =
-          new Finding(
-              Reason.INVALID_TENANT,
-              "spec.auth.tenants: %s %s, so that entry is ignored".formatted(namespace, why));
-    }
+  /// The name of the current rotation.
+  public static String username(StoreUser user) {
+    int rotation = user.getSpec().credentials().rotation();
+    return name(user) + (rotation == 0 ? "" : "~" + rotation);
   }
 
-  /// By namespace.
-  Map<String, TenantLimits> tenants() {
-    return tenants;
+  /// The names that these objects keep from being revoked.
+  public static Set<String> declared(Stream<StoreUser> users) {
+    return users
+        .filter(user -> !user.isMarkedForDeletion())
+        .map(UserRules::name)
+        .filter(name -> !isReserved(name))
+        .collect(Collectors.toSet());
   }
 
-  /// The same, by the names of their roles.
-  Map<String, TenantLimits> tenantRoles() {
-    return tenants.entrySet().stream()
-        .collect(
-            Collectors.toMap(
-                each -> Grant.tenantRole(each.getKey(), each.getValue().getPrefix().toStringUtf8()),
-                Map.Entry::getValue));
+  private static boolean isOfTenant(StoreUser user) {
+    return !user.clusterNamespace().equals(user.getMetadata().getNamespace());
   }
 
-  /// An imported root keeps its password until the spec names one.
-  static boolean managesRoot(@Nullable AuthSpec auth, StoredAccounts store) {
-    return auth != null
-        && (auth.rootPasswordSecretRef() != null
-            || !store.enabled()
-            || !store.isImported(Grant.USER_ROLE + BuiltInUser.ROOT.username()));
+  static boolean isReserved(String name) {
+    return name.equals(BuiltInUser.ROOT.username())
+        || (name.startsWith(BuiltInUser.RESERVED) && !name.contains("/"));
   }
 
-  /// What is wrong with the list of tenants.
-  @Nullable Finding fault() {
-    return fault;
-  }
-
-  /// Of two objects for one user, the one that has it goes first, and else the older.
-  static List<StoreUser> inOrder(List<StoreUser> users) {
-    return users.stream()
-        .sorted(
-            Comparator.comparing((StoreUser user) -> !hadUser(user))
-                .thenComparing(user -> String.valueOf(user.getMetadata().getCreationTimestamp()))
-                .thenComparing(user -> user.getMetadata().getName()))
-        .toList();
-  }
-
-  static boolean hadUser(StoreUser user) {
+  public static boolean hadUser(StoreUser user) {
     return user.getStatus() != null && user.getStatus().username() != null;
   }
 
-  /// Call it once for each user, [#inOrder].
-  Verdict judge(StoreUser user) {
-    String namespace = user.getMetadata().getNamespace();
-    boolean isTenant = !namespace.equals(settings.naming().namespace());
-    TenantLimits tenant = tenants.get(namespace);
-    if (isTenant && tenant == null) {
-      return refused(
-          Reason.NOT_ALLOWED,
-          "StoreCluster %s in namespace %s does not allow this namespace; ask its owner to %s spec.auth.tenants"
-              .formatted(
-                  settings.naming().cluster(),
-                  settings.naming().namespace(),
-                  refusedTenants.contains(namespace) ? "correct its entry in" : "add it to"));
+  /// Returns the first step that is due.
+  ///
+  /// @param others StoreUsers of the cluster, with all that have this name
+  public AccountStep next(List<StoreUser> others, ObservedCredentials credentials, Instant now) {
+    Optional<Finding> obstacle = obstacle(others);
+    if (obstacle.isPresent()) {
+      return new AccountStep.Report(obstacle.get(), false);
     }
-    String own = user.getMetadata().getName();
-    String name =
-        isTenant
-            ? namespace + "/" + own
-            : Objects.requireNonNullElse(user.getSpec().username(), own);
-    Verdict refusal = refusal(user, name, isTenant);
-    if (refusal != null) {
-      return refusal;
+    Verdict verdict = judge();
+    Finding rejection = rejection(verdict).orElse(null);
+    ObservedCredentials.Usable usable = credentials.usable();
+    List<AccountRules.Change> overdue = overdue(now);
+    if (!overdue.isEmpty() && (usable == null || rejection != null || !usable.saved())) {
+      return new AccountStep.Update(overdue, "the overlap of " + name + " has ended");
     }
-    if (!user.isMarkedForDeletion() || hadUser(user)) {
-      holders.put(name, own);
+    if (usable == null || rejection != null) {
+      return withoutCredentials(
+          verdict.grant(),
+          rejection != null ? rejection : Objects.requireNonNull(credentials.fault()));
     }
-    Verdict verdict = grant(user.getSpec(), name, namespace, tenant);
-    int cost =
-        Objects.requireNonNull(verdict.grant()).permissions().stream()
-            .mapToInt(Permission::getSerializedSize)
-            .reduce(USER_COST, Integer::sum);
-    return isTenant && costs.merge(namespace, cost, Integer::sum) > MAX_TENANT_COST
-        ? refused(
-            Reason.NOT_ALLOWED,
-            "this namespace has too many StoreUsers or permissions; delete or shorten some")
-        : verdict;
+    boolean hasEnded =
+        Duration.between(usable.rotatedAt(), now).abs().compareTo(overlap(user)) >= 0;
+    // A restored password may have been revoked, so the Secret says which earlier rotations work. A
+    // restore may also drop them all. The current one comes last, because its absence tells that.
+    var wanted = new ArrayList<ObservedCredentials.Usable>();
+    boolean mayBeRestored = seen.closed() || !store.isManaged(name);
+    if (!hasEnded && (mayBeRestored || !store.users().containsKey(usable.username()))) {
+      credentials.previous().stream()
+          .filter(each -> stillWorks(each.username(), now))
+          .forEach(wanted::add);
+    }
+    boolean endsOthers = hasEnded || mayBeRestored || !wanted.isEmpty();
+    wanted.add(usable);
+    Finding fault =
+        Optional.ofNullable(credentials.fault())
+            .or(() -> Optional.ofNullable(verdict.fault()))
+            .or(() -> seen.closed() ? awaitCluster() : Optional.empty())
+            .orElse(null);
+    // The first rotation marks them all as the operator's, so no foreign one may be left by then.
+    List<String> kept =
+        store.isManaged(name) || store.users().containsKey(usable.username())
+            ? wanted.stream().map(ObservedCredentials.Usable::username).toList()
+            : List.of();
+    // Revoking comes first, so that a Secret that cannot be written does not prevent it.
+    return AccountRules.update(
+            AccountRules.retire(store, verdict.grant(), kept, endsOthers),
+            "earlier credentials of " + name + " end")
+        .or(() ->
+            AccountRules.update(inherited(usable), name + " has credentials of another object"))
+        .or(() ->
+            wanted.stream()
+                .flatMap(each -> AccountRules.provide(seen, verdict.grant(), each).stream())
+                .findFirst())
+        .orElse(new AccountStep.Report(fault, true));
   }
 
-  private @Nullable Verdict refusal(StoreUser user, String name, boolean isTenant) {
-    if (!isTenant
-        && (name.equals(BuiltInUser.ROOT.username()) || name.startsWith(BuiltInUser.RESERVED))) {
-      return refused(
+  /// A deleted StoreUser may have had another kind of credentials. Upstream etcd can neither tell
+  /// nor change that.
+  private List<AccountRules.Change> inherited(ObservedCredentials.Usable usable) {
+    boolean isOwn = hadUser(user) || usable.saved() || usable.accepted();
+    return !isOwn && seen.settings().runsEtcd() && store.users().containsKey(usable.username())
+        ? List.of(AccountRules.deleteUser(usable.username()))
+        : List.of();
+  }
+
+  /// Only the status knows of an earlier rotation that was deleted by hand.
+  private boolean stillWorks(String username, Instant now) {
+    StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
+    List<String> previous = status.previousUsernames();
+    Instant until = status.previousExpirationTime();
+    return (!hadUser(user) && status.secretName() == null)
+        || (previous != null
+            && until != null
+            && previous.contains(username)
+            && now.isBefore(until));
+  }
+
+  /// Ends an overlap when the status says, for a user whose Secret cannot tell.
+  private List<AccountRules.Change> overdue(Instant now) {
+    StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
+    List<String> previous = status.previousUsernames();
+    Instant until = status.previousExpirationTime();
+    if (previous == null || until == null || now.isBefore(until)) {
+      return List.of();
+    }
+    return store.family(name).stream()
+        .map(ListedUser::getName)
+        .filter(previous::contains)
+        .map(AccountRules::deleteUser)
+        .toList();
+  }
+
+  /// When the overlap began, for a Secret that is created again. A new object has no overlap.
+  static Optional<Instant> rotatedAt(StoreUser user, Instant now) {
+    if (!hadUser(user)) {
+      return Optional.empty();
+    }
+    return username(user).equals(user.getStatus().username())
+        ? Optional.ofNullable(user.getStatus().previousExpirationTime())
+            .map(until -> until.minus(overlap(user)))
+        : Optional.of(now.truncatedTo(ChronoUnit.SECONDS));
+  }
+
+  static Duration overlap(StoreUser user) {
+    return GoDuration.parse(user.getSpec().credentials().overlap());
+  }
+
+  /// A user keeps its last credentials, but not those of a deleted StoreUser with its name.
+  private AccountStep withoutCredentials(Grant grant, Finding why) {
+    List<AccountRules.Change> changes = List.of();
+    if (store.isManaged(name) && (hadUser(user) || why.reason() != Reason.PROGRESSING)) {
+      changes =
+          hadUser(user)
+              ? AccountRules.rights(store, grant)
+              : AccountRules.revoke(store, Stream.of(name));
+    }
+    return AccountRules.update(changes, name + " differs from its declaration")
+        .orElse(new AccountStep.Report(why, false));
+  }
+
+  /// Why this object may not change the store. Its Secrets need not be read then.
+  Optional<Finding> obstacle(List<StoreUser> others) {
+    if (tenant != null) {
+      String role = Grant.tenantRole(namespace, tenant);
+      if (!(store.enabled() || seen.closed())
+          || !store.roles().containsKey(role)
+          || !AccountRules.limits(seen, role, tenant).isEmpty()) {
+        return awaitCluster();
+      }
+    } else if (isOfTenant(user)) {
+      return store.isManaged(name)
+          ? awaitCluster()
+          : because(
+              Reason.NOT_ALLOWED,
+              "StoreCluster %s in namespace %s does not allow this namespace; ask its owner for a valid entry in spec.auth.tenants"
+                  .formatted(seen.settings().naming().cluster(), user.clusterNamespace()));
+    }
+    if (isReserved(name)) {
+      return because(
           Reason.INVALID_USER,
           "the name %s is reserved; create a StoreUser with another spec.username".formatted(name));
     }
+    return others.stream()
+        .filter(other ->
+            !other.isMarkedForDeletion()
+                && name(other).equals(name)
+                && !other.getMetadata().getName().equals(user.getMetadata().getName())
+                && PRECEDENCE.compare(other, user) < 0)
+        .min(PRECEDENCE)
+        .flatMap(other ->
+            because(
+                Reason.USER_EXISTS,
+                "StoreUser %s has the user %s already; delete one of the two"
+                    .formatted(other.getMetadata().getName(), name)))
+        .or(this::foreignUser);
+  }
+
+  private Optional<Finding> foreignUser() {
+    StoreUserSpec spec = user.getSpec();
+    if (store.family(name).isEmpty()
+        || store.isManaged(name)
+        || hadUser(user)
+        || (tenant == null && spec.existingUser() == StoreUserSpec.ExistingUser.ADOPT)) {
+      return Optional.empty();
+    }
+    if (!store.isImported(Grant.USER_ROLE + name)) {
+      return because(
+          Reason.USER_EXISTS,
+          "the store has a user %s that the operator did not make; %s"
+              .formatted(
+                  name,
+                  tenant != null
+                      ? "choose another name"
+                      : "set spec.existingUser to Adopt to take it over"));
+    }
+    boolean hasPassword = spec.credentials().type() == StoreUserSpec.CredentialType.PASSWORD;
+    ListedUser imported = store.users().get(username(user));
+    return imported == null
+            || (!seen.settings().runsEtcd() && imported.getNoPassword() == hasPassword)
+            || (hasPassword && spec.credentials().passwordSecretRef() == null)
+        ? because(
+            Reason.USER_EXISTS,
+            "the user %s was imported, and new credentials would lock its clients out; give spec.credentials its type, rotation and passwordSecretRef"
+                .formatted(name))
+        : Optional.empty();
+  }
+
+  /// Why the user gets no new credentials.
+  private Optional<Finding> rejection(Verdict verdict) {
     if (user.getSpec().credentials().type() == StoreUserSpec.CredentialType.CERTIFICATE) {
-      if (!settings.asksForCertificates(Plane.CLIENT)) {
-        return refused(
+      if (!seen.settings().asksForCertificates(Plane.CLIENT)) {
+        return because(
             Reason.INVALID_USER,
             "StoreCluster %s asks for no client certificates; set its spec.tls.client, or use a password"
-                .formatted(settings.naming().cluster()));
+                .formatted(seen.settings().naming().cluster()));
       }
       if (name.length() > MAX_CERTIFIED_NAME) {
-        return refused(
+        return because(
             Reason.INVALID_USER,
             "the name %s is too long for a certificate; create a StoreUser with a shorter one"
                 .formatted(name));
       }
     }
-    if (holders.containsKey(name)) {
-      return refused(
-          Reason.USER_EXISTS,
-          "StoreUser %s has the user %s already; delete one of the two"
-              .formatted(holders.get(name), name));
-    }
-    if (store.isImported(Grant.USER_ROLE + name)
-        && !store.family(name).isEmpty()
-        && !hadUser(user)
-        && user.getSpec().credentials().type() == StoreUserSpec.CredentialType.PASSWORD
-        && user.getSpec().credentials().passwordSecretRef() == null
-        && (isTenant || user.getSpec().existingUser() != StoreUserSpec.ExistingUser.ADOPT)) {
-      return refused(
-          Reason.USER_EXISTS,
-          "the user %s was imported, and a new password would lock its clients out; name its password in spec.credentials.passwordSecretRef"
-              .formatted(name));
-    }
-    boolean isOwn =
-        store.roles().containsKey(Grant.USER_ROLE + name)
-            || hadUser(user)
-            || (!isTenant && user.getSpec().existingUser() == StoreUserSpec.ExistingUser.ADOPT);
-    return isOwn || store.family(name).isEmpty()
-        ? null
-        : refused(
-            Reason.USER_EXISTS,
-            "the store has a user %s that the operator did not make; %s"
-                .formatted(
-                    name,
-                    isTenant
-                        ? "choose another name"
-                        : "set spec.existingUser to Adopt to take it over"));
+    return Optional.of(TOO_MANY)
+        .filter(why -> why.equals(verdict.fault()) && !store.isManaged(name));
   }
 
-  private static Verdict refused(Reason reason, String why) {
-    return new Verdict(null, new Finding(reason, why));
+  private Optional<Finding> awaitCluster() {
+    return because(
+        Reason.PROGRESSING,
+        "StoreCluster %s is applying its spec.auth".formatted(seen.settings().naming().cluster()));
   }
 
-  /// A field that asks for too much is ignored, so that a mistake stops no application.
-  private static Verdict grant(
-      StoreUserSpec spec, String name, String namespace, @Nullable TenantLimits tenant) {
-    Permission allotted = ofPrefix(tenant == null ? ByteString.EMPTY : tenant.getPrefix());
-    List<StoreUserSpec.KeyPermission> asked =
-        Objects.requireNonNullElse(spec.permissions(), List.of());
+  private static Optional<Finding> because(Reason reason, String why) {
+    return Optional.of(new Finding(reason, why));
+  }
+
+  /// While a permission is invalid, the user keeps those that it has, so that a mistake stops no
+  /// application. Restored ones may have been revoked, and are not kept.
+  Verdict judge() {
+    StoreUserSpec spec = user.getSpec();
     var granted = new LinkedHashMap<Permission, Permission>();
+    List<StoreUserSpec.KeyPermission> asked =
+        Objects.requireNonNullElse(
+            spec.permissions(),
+            tenant == null
+                ? List.of()
+                : List.of(
+                    new StoreUserSpec.KeyPermission(
+                        tenant.getPrefix().toStringUtf8(), null, null, null)));
     Finding fault = null;
     for (int i = 0; i < asked.size(); i++) {
       Permission range = range(asked.get(i));
+      String invalid = "spec.permissions[" + i + "] is invalid, so earlier permissions stay: ";
       if (!range.getRangeEnd().isEmpty() && !endsAfter(range, range.getKey())) {
-        fault =
-            new Finding(
-                Reason.INVALID_USER,
-                "spec.permissions[%d] is ignored: rangeEnd must come after key".formatted(i));
-      } else if (tenant != null && !isWithin(range, allotted)) {
+        fault = new Finding(Reason.INVALID_USER, invalid + "rangeEnd must come after key");
+      } else if (tenant != null && !isWithin(range, ofPrefix(tenant.getPrefix()))) {
         fault =
             new Finding(
                 Reason.NOT_ALLOWED,
-                "spec.permissions[%d] is ignored: this namespace has only the prefix %s"
-                    .formatted(i, tenant.getPrefix().toStringUtf8()));
+                invalid
+                    + "this namespace has only the prefix "
+                    + tenant.getPrefix().toStringUtf8());
       } else {
         granted.merge(
             range,
@@ -263,26 +360,58 @@ final class UserRules {
                     : one.toBuilder().setPermType(Permission.Type.READWRITE).build());
       }
     }
+    List<Permission> has = stored(store, name, tenant);
+    if (tenant != null
+        && exceedsLimit(granted.values().stream().filter(each -> !has.contains(each)).toList())) {
+      granted.values().retainAll(has);
+      fault = TOO_MANY;
+    }
+    if (fault != null && hadUser(user) && !seen.closed()) {
+      has.forEach(each -> granted.putIfAbsent(each.toBuilder().clearPermType().build(), each));
+    }
     if (tenant == null) {
       return new Verdict(new Grant(name, spec.root(), List.copyOf(granted.values()), null), fault);
     }
-    if (spec.root()
-        || spec.username() != null
-        || spec.existingUser() == StoreUserSpec.ExistingUser.ADOPT) {
+    if (fault == null
+        && (spec.root()
+            || spec.username() != null
+            || spec.existingUser() == StoreUserSpec.ExistingUser.ADOPT)) {
       fault =
           new Finding(
               Reason.NOT_ALLOWED,
               "spec.root, spec.username and spec.existingUser are ignored outside the cluster's namespace");
     }
     return new Verdict(
-        new Grant(
-            name,
-            false,
-            spec.permissions() == null
-                ? List.of(allotted.toBuilder().setPermType(Permission.Type.READWRITE).build())
-                : List.copyOf(granted.values()),
-            Grant.tenantRole(namespace, tenant.getPrefix().toStringUtf8())),
+        new Grant(name, false, List.copyOf(granted.values()), Grant.tenantRole(namespace, tenant)),
         fault);
+  }
+
+  /// The permissions that a user has in the store, as far as its tenant may have them.
+  static List<Permission> stored(StoredAccounts store, String name, @Nullable TenantLimits tenant) {
+    return within(store.role(Grant.USER_ROLE + name).getPermissionsList(), tenant);
+  }
+
+  static List<Permission> within(Collection<Permission> all, @Nullable TenantLimits tenant) {
+    return all.stream()
+        .filter(each -> tenant == null || isWithin(each, ofPrefix(tenant.getPrefix())))
+        .toList();
+  }
+
+  /// It counts what the store has, so no order of edits gets past the limit.
+  private boolean exceedsLimit(List<Permission> added) {
+    String roles = Grant.USER_ROLE + namespace + "/";
+    int more = bytes(added) + (store.roles().containsKey(Grant.USER_ROLE + name) ? 0 : USER_COST);
+    return more > 0
+        && more
+                + store.marked(roles).stream()
+                    .mapToInt(
+                        rest -> USER_COST + bytes(store.role(roles + rest).getPermissionsList()))
+                    .sum()
+            > MAX_TENANT_COST;
+  }
+
+  private static int bytes(List<Permission> permissions) {
+    return permissions.stream().mapToInt(Permission::getSerializedSize).sum();
   }
 
   private static Permission.Type type(StoreUserSpec.@Nullable KeyAccess access) {

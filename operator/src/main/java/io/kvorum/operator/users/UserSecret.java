@@ -1,5 +1,6 @@
 package io.kvorum.operator.users;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
@@ -7,7 +8,9 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.DataPolicy;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.MetadataSpec;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.SecretKeyRef;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
@@ -22,15 +25,21 @@ import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.store.MemberEndpoint;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The Secret that the operator writes for one user: all that an application needs to connect.
@@ -45,9 +54,16 @@ record UserSecret(
     String username,
     boolean hasPassword,
     @Nullable SecretKeyRef given,
-    String prefix) {
+    String prefix,
+    Duration overlap) {
   /// bcrypt reads no more.
   private static final int MAX_PASSWORD_BYTES = 72;
+
+  /// A longer value counts as missing, and is never parsed. The operator's are below 2 KiB.
+  private static final int MAX_ENCODED_VALUE_BYTES = 8_192;
+
+  /// With a number, the key of `USERNAME:PASSWORD` of an earlier rotation. A restore needs them.
+  private static final String PREVIOUS = "previous-";
 
   /// The Secret cannot be made until somebody acts.
   static final class Unusable extends Exception {
@@ -61,10 +77,28 @@ record UserSecret(
   /// A Secret as it should be.
   ///
   /// @param before as it is
-  record Draft(@Nullable Secret before, Secret wanted) {
+  /// @param fault why it keeps its last password
+  record Draft(@Nullable Secret before, Secret wanted, @Nullable Finding fault) {
     /// Null for a user with a certificate.
     @Nullable String password() {
       return text(wanted, "password").orElse(null);
+    }
+
+    boolean isRotated() {
+      return !text(before, "username").equals(text(wanted, "username"));
+    }
+
+    /// Keeps the earlier rotations whose name and password pass the test.
+    void keepPrevious(BiPredicate<String, String> test) {
+      wanted
+          .getData()
+          .keySet()
+          .removeIf(key ->
+              key.startsWith(PREVIOUS)
+                  && text(wanted, key)
+                      .map(line -> line.split(":", 2))
+                      .filter(parts -> test.test(parts[0], parts[1]))
+                      .isEmpty());
     }
 
     /// When these credentials took the place of others.
@@ -77,16 +111,18 @@ record UserSecret(
       }
     }
 
-    void write(KubernetesClient client) {
+    /// Returns the draft as it is afterwards.
+    Draft write(KubernetesClient client) {
       if (before == null) {
         client.resource(wanted).create();
-      } else if (!before.equals(wanted)) {
+      } else {
         client.resource(wanted).update();
       }
+      return new Draft(wanted, wanted, fault);
     }
   }
 
-  static UserSecret of(StoreUser user, Grant grant, String prefix) {
+  static UserSecret of(StoreUser user, String prefix, Instant now) {
     StoreUserSpec.Credentials credentials = user.getSpec().credentials();
     ObjectMeta metadata =
         new ObjectMetaBuilder()
@@ -95,13 +131,16 @@ record UserSecret(
             .addToAnnotations(Labels.USER, user.getMetadata().getName())
             .withOwnerReferences(CtlJob.reference(user))
             .build();
+    UserRules.rotatedAt(user, now)
+        .ifPresent(at -> metadata.getAnnotations().put(Labels.ROTATED_AT, at.toString()));
     return new UserSecret(
         metadata,
         MetadataSpec.NONE.and(user.getSpec().secretMetadata()),
-        grant.username(credentials.rotation()),
+        UserRules.username(user),
         credentials.type() == StoreUserSpec.CredentialType.PASSWORD,
         credentials.passwordSecretRef(),
-        prefix);
+        prefix,
+        UserRules.overlap(user));
   }
 
   /// Without an admin port only these passwords open the volumes that a deleted cluster leaves, so
@@ -126,7 +165,8 @@ record UserSecret(
         user.username(),
         true,
         user == BuiltInUser.ROOT && auth != null ? auth.rootPasswordSecretRef() : null,
-        "");
+        "",
+        Duration.ZERO);
   }
 
   /// Reads the Secrets, and keeps what is still right in this one.
@@ -145,7 +185,8 @@ record UserSecret(
           "Secret %s exists and was not made for this user; delete it or use another name"
               .formatted(metadata.getName()));
     }
-    boolean isSameUser = text(before, "username").equals(Optional.of(username));
+    Secret own = before == null || isOfDeletedUser(before) ? null : before;
+    boolean isSameUser = text(own, "username").equals(Optional.of(username));
     Secret kept = isSameUser ? before : null;
     var data =
         new TreeMap<String, String>(
@@ -153,12 +194,17 @@ record UserSecret(
     if (!prefix.isEmpty()) {
       data.put("prefix", prefix);
     }
+    Finding fault = null;
     if (hasPassword) {
-      data.put(
-          "password",
-          given != null
-              ? givenPassword(client, given)
-              : text(kept, "password").filter(UserSecret::fits).orElseGet(Secrets::newPassword));
+      Optional<String> last = text(kept, "password").filter(UserSecret::fits);
+      try {
+        data.put(
+            "password",
+            given != null ? givenPassword(client, given) : last.orElseGet(Secrets::newPassword));
+      } catch (Unusable e) {
+        data.put("password", last.orElseThrow(() -> e));
+        fault = new Finding(Reason.INVALID_SECRET, String.valueOf(e.getMessage()));
+      }
     }
     if (settings.encrypts(Plane.CLIENT)) {
       var stored = new TreeMap<String, String>();
@@ -176,16 +222,55 @@ record UserSecret(
     Secret wanted = before == null ? new Secret() : before.edit().build();
     wanted.setMetadata(Labels.inherit(before == null ? metadata : before.getMetadata(), extra));
     wanted.getMetadata().setOwnerReferences(metadata.getOwnerReferences());
-    if (before != null && !isSameUser) {
+    if (before != null && own == null) {
+      wanted.getMetadata().getAnnotations().remove(Labels.ROTATED_AT);
+    } else if (own != null && !isSameUser) {
       wanted
           .getMetadata()
           .getAnnotations()
           .put(Labels.ROTATED_AT, now.truncatedTo(ChronoUnit.SECONDS).toString());
     }
+    var draft = new Draft(before, wanted, fault);
+    if (Duration.between(draft.rotatedAt(), now).abs().compareTo(overlap) < 0) {
+      int number = 0;
+      for (Map.Entry<String, String> each : previous(own).entrySet()) {
+        data.put(PREVIOUS + ++number, each.getKey() + ":" + each.getValue());
+      }
+    }
     data.replaceAll(
         (_, value) -> Base64.getEncoder().encodeToString(value.getBytes(StandardCharsets.UTF_8)));
     wanted.setData(data);
-    return new Draft(before, wanted);
+    return draft;
+  }
+
+  /// Kubernetes may not have collected the Secret of a deleted StoreUser with this name yet.
+  private boolean isOfDeletedUser(Secret secret) {
+    return secret.getMetadata().getOwnerReferences().stream()
+        .filter(owner -> owner.getKind().equals(HasMetadata.getKind(StoreUser.class)))
+        .anyMatch(owner ->
+            metadata.getOwnerReferences().stream()
+                .noneMatch(own -> Objects.equals(own.getUid(), owner.getUid())));
+  }
+
+  /// The passwords of other rotations in a Secret, newest first; empty ones for certificates. A
+  /// tenant can write anything there, so only names of this user count.
+  Map<String, String> previous(@Nullable Secret secret) {
+    String family = Pattern.quote(username.split("~", 2)[0]) + "(~[0-9]{1,8})?";
+    var found = new LinkedHashMap<String, String>();
+    Stream.concat(
+            text(secret, "username")
+                .map(name -> name + ":" + text(secret, "password").orElse(""))
+                .stream(),
+            IntStream.rangeClosed(1, AccountRules.MAX_FORMER)
+                .boxed()
+                .flatMap(number -> text(secret, PREVIOUS + number).stream()))
+        .map(line -> line.split(":", 2))
+        .filter(
+            parts -> parts.length == 2 && parts[0].matches(family) && !parts[0].equals(username))
+        .filter(parts -> hasPassword ? fits(parts[1]) : parts[1].isEmpty())
+        .limit(AccountRules.MAX_FORMER)
+        .forEach(parts -> found.putIfAbsent(parts[0], parts[1]));
+    return found;
   }
 
   /// `echo` and editors end a file with a line break, which nobody means as part of a password.
@@ -227,6 +312,8 @@ record UserSecret(
   private static Optional<String> text(@Nullable Secret secret, String key) {
     return Optional.ofNullable(secret)
         .map(each -> each.getData().get(key))
+        // The CAs are replaced without being parsed, and there may be many.
+        .filter(value -> value.length() <= MAX_ENCODED_VALUE_BYTES || key.equals("ca.crt"))
         .map(value -> new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8));
   }
 }

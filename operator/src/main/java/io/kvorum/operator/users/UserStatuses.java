@@ -1,35 +1,122 @@
 package io.kvorum.operator.users;
 
+import com.google.common.collect.Comparators;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserStatus;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.node.proto.tenancy.ListedRole;
+import io.kvorum.node.proto.tenancy.ListedUser;
+import io.kvorum.node.proto.tenancy.TenantLimits;
+import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.kubernetes.ConditionList;
-import io.kvorum.operator.kubernetes.KubernetesClients;
-import io.kvorum.operator.kubernetes.RecentWrites;
-import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.concurrent.ThreadLocalRandom;
 
-/// Writes the status and the finalizer of StoreUsers.
-record UserStatuses(KubernetesClient client, RecentWrites recent) {
+/// Writes the status of a StoreUser.
+record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
   /// The reasons for which nobody has to act on the StoreUser.
   private static final Set<Reason> PASSING =
       Set.of(Reason.PROGRESSING, Reason.NO_QUORUM, Reason.PAUSED);
 
-  static StoreUserStatus of(StoreUser user) {
+  /// A tenant's usage changes all the time. About this many of its users get it in each interval.
+  private static final int USAGE_UPDATES = 16;
+
+  private StoreUserStatus before() {
     return Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
   }
 
+  /// Whether the status is about this spec and an existing cluster.
+  boolean isSettled() {
+    return Objects.equals(before().observedGeneration(), user.getMetadata().getGeneration())
+        && !ConditionList.hasReason(
+            before().conditions(), ConditionType.READY, Reason.NO_SUCH_CLUSTER);
+  }
+
+  /// Reports why nothing was compared with the store. The rest of the status stays, because it
+  /// tells a restore what was revoked.
+  void report(Finding why) {
+    write(why, before());
+  }
+
+  void report(
+      AccountStep.Report report,
+      ObservedAccounts seen,
+      ObservedCredentials credentials,
+      Instant secretCreatedAt) {
+    if (!report.verified()) {
+      report(Objects.requireNonNull(report.finding()));
+      return;
+    }
+    ObservedCredentials.Usable usable = Objects.requireNonNull(credentials.usable());
+    List<String> previous =
+        seen.store().family(UserRules.name(user)).stream()
+            .map(ListedUser::getName)
+            .filter(name -> !name.equals(usable.username()))
+            .toList();
+    Instant until = previous.isEmpty() ? null : usable.rotatedAt().plus(UserRules.overlap(user));
+    String ready =
+        "Secret %s has the credentials%s%s%s"
+            .formatted(
+                user.secretName(),
+                seen.store().enabled() ? "" : "; the cluster does not ask for them yet",
+                until == null
+                    ? ""
+                    : "; those of %s still work until %s"
+                        .formatted(String.join(", ", previous), until),
+                earlierCertificates(seen.settings(), secretCreatedAt));
+    String namespace = user.getMetadata().getNamespace();
+    TenantLimits tenant = seen.tenant(namespace);
+    ListedRole role = seen.store().role(tenant == null ? "" : Grant.tenantRole(namespace, tenant));
+    int users = seen.store().marked(Grant.USER_ROLE + namespace + "/").size();
+    boolean updatesUsage =
+        role.hasTenant()
+            && (before().keys() == null
+                || ThreadLocalRandom.current().nextInt(users + 1) <= USAGE_UPDATES);
+    long quota = role.getTenant().getQuotaBytes();
+    write(
+        Objects.requireNonNullElse(report.finding(), new Finding(Reason.AS_EXPECTED, ready)),
+        new StoreUserStatus(
+            null,
+            null,
+            usable.username(),
+            user.secretName(),
+            until == null ? null : previous,
+            until,
+            updatesUsage ? Long.valueOf(role.getKeys()) : before().keys(),
+            updatesUsage ? Long.valueOf(role.getBytes()) : before().bytes(),
+            quota == 0 ? null : quota));
+  }
+
+  /// A certificate holds only a name, so it also logs in as a user with a password. Nothing tells
+  /// whether a deleted StoreUser had the name. It got no certificate once this object and its
+  /// Secret existed.
+  private String earlierCertificates(ClusterSettings settings, Instant secretCreatedAt) {
+    if (!settings.asksForCertificates(Plane.CLIENT)) {
+      return "";
+    }
+    Instant until =
+        Comparators.max(secretCreatedAt, Instant.parse(user.getMetadata().getCreationTimestamp()))
+            .plus(CertificateObserver.LEAF_VALIDITY)
+            .truncatedTo(ChronoUnit.SECONDS);
+    boolean isOwnCa = settings.tls(Plane.CLIENT).source() == TlsSpec.Source.OPERATOR;
+    return isOwnCa && now.isAfter(until)
+        ? ""
+        : "; if a deleted StoreUser had a certificate for %s, that works too until %s, or until you rotate the credentials"
+            .formatted(UserRules.username(user), isOwnCa ? until + " at the latest" : "it expires");
+  }
+
   /// Sets the conditions, and takes the other fields from `rest`.
-  void write(StoreUser user, Finding finding, StoreUserStatus rest, Instant now) {
+  private void write(Finding finding, StoreUserStatus rest) {
     Long generation = user.getMetadata().getGeneration();
     ConditionList.Readiness readiness =
         finding.reason() == Reason.AS_EXPECTED
@@ -37,14 +124,19 @@ record UserStatuses(KubernetesClient client, RecentWrites recent) {
             : PASSING.contains(finding.reason())
                 ? ConditionList.Readiness.RECONCILING
                 : ConditionList.Readiness.STALLED;
+    // The next cluster with this name may have somebody else's user.
+    boolean hasNoUser =
+        Set.of(Reason.NO_SUCH_CLUSTER, Reason.USER_EXISTS).contains(finding.reason());
     var status =
         new StoreUserStatus(
             generation,
-            new ConditionList(of(user).conditions(), generation, now)
+            new ConditionList(before().conditions(), generation, now)
                 .add(readiness, finding)
                 .list(),
-            rest.username(),
+            hasNoUser ? null : rest.username(),
             rest.secretName(),
+            rest.previousUsernames(),
+            rest.previousExpirationTime(),
             rest.keys(),
             rest.bytes(),
             rest.quotaBytes());
@@ -53,36 +145,7 @@ record UserStatuses(KubernetesClient client, RecentWrites recent) {
       changed.setMetadata(user.getMetadata());
       changed.setSpec(user.getSpec());
       changed.setStatus(status);
-      recent.wrote(client.resource(changed).updateStatus());
+      client.resource(changed).updateStatus();
     }
-  }
-
-  /// Returns the object as it is afterwards.
-  StoreUser setFinalizer(StoreUser user, boolean wanted) {
-    if (user.hasFinalizer(Labels.KEYS_FINALIZER) == wanted) {
-      return user;
-    }
-    List<String> finalizers =
-        Stream.concat(
-                user.getFinalizers().stream().filter(each -> !each.equals(Labels.KEYS_FINALIZER)),
-                Stream.of(Labels.KEYS_FINALIZER).filter(_ -> wanted))
-            .toList();
-    StoreUser changed =
-        client
-            .resource(user)
-            .patch(
-                KubernetesClients.patch(PatchType.JSON_MERGE),
-                Serialization.asJson(
-                    Map.of(
-                        "metadata",
-                        Map.of(
-                            "resourceVersion",
-                            user.getMetadata().getResourceVersion(),
-                            "finalizers",
-                            finalizers))));
-    if (!user.isMarkedForDeletion()) {
-      recent.wrote(changed);
-    }
-    return changed;
   }
 }

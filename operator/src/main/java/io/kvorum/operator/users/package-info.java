@@ -1,5 +1,5 @@
-/// Authentication, users and tenants. `UserRules` decides who gets what, `AccountRules` which calls
-/// bring the store there, and `ManagedUsers` makes them and writes the Secrets.
+/// Authentication, users and tenants. `AuthRules` decides for `ClusterAccounts`, in a cluster's
+/// loop. `UserRules` decides for `UserReconciler`, in the loop of one StoreUser.
 @NullMarked
 package io.kvorum.operator.users;
 

@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreState;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Golden;
@@ -55,7 +59,71 @@ final class BackupReconcilerTest {
 
     Golden.file(
         Path.of("src/test/resources/backup/job.yaml"),
-        Serialization.asYaml(world.job().getSpec()).replace(backup.getMetadata().getUid(), "UID"));
+        Serialization.asYaml(world.job().getSpec())
+            .replace(backup.getMetadata().getUid(), "UID")
+            .replace(
+                world
+                    .client
+                    .resources(StoreCluster.class)
+                    .withName("demo")
+                    .get()
+                    .getMetadata()
+                    .getUid(),
+                "CLUSTER-UID"));
+  }
+
+  @Test
+  void witnesses_areTheSpanOfAvailability_andTheProcessesOfHealthyMembers() {
+    world
+        .client
+        .resource(world.cluster(""))
+        .patch(
+            PatchContext.of(PatchType.JSON),
+            """
+            [{"op": "add", "path": "/status/conditions", "value": [{"type": "Available", "status": "True",
+              "reason": "AsExpected", "message": "", "lastTransitionTime": "2027-01-01T00:00:00Z"}]}]
+            """);
+    List.of(1, 3).forEach(world::restart);
+    world.backup("once", BUCKET);
+    world.reconcile();
+
+    assertThat(world.arguments())
+        .anyMatch(flag -> flag.matches("--witnessed-at=\\d{13}"))
+        .anyMatch(flag -> flag.matches("--witnesses=[^,]+@2027-01-01T00:00:00Z,[^,]+@t1"));
+  }
+
+  @Test
+  void witnesses_omitAPodOnALostNode_thoughAStaleStatusCallsItHealthy() {
+    world.cluster("");
+    world.restart(1);
+    String lost =
+        """
+        metadata: {name: demo-2}
+        status:
+          conditions: [{type: Ready, status: "False"}]
+          containerStatuses: [{name: store, ready: true, state: {running: {startedAt: t2}}}]
+        """;
+    world.client.resource(Serialization.unmarshal(lost, Pod.class)).create();
+    world.backup("once", BUCKET);
+    world.reconcile();
+
+    assertThat(world.witnesses()).singleElement().asString().endsWith("@t1");
+  }
+
+  @Test
+  void witnesses_ofAPendingJob_areRenewedOnceAllHaveEnded() {
+    world.cluster("");
+    List.of(1, 2).forEach(world::restart);
+    world.backup("once", BUCKET);
+    world.reconcile();
+    List<String> first = world.witnesses();
+
+    world.restart(1);
+    world.reconcile();
+    assertThat(world.witnesses()).isEqualTo(first);
+    world.restart(2);
+    world.reconcile();
+    assertThat(world.witnesses()).hasSize(2).doesNotContainAnyElementsOf(first);
   }
 
   @Test
@@ -210,7 +278,8 @@ final class BackupReconcilerTest {
     world.reconcile();
     if (outcome.startsWith("deleted")) {
       assertThat(world.arguments())
-          .startsWith("backup", "delete", "s3://safe", "--cluster-id=c1", "--name=7-a");
+          .startsWith("backup", "delete", "s3://safe", "--cluster-id=c1-2", "--name=7-a")
+          .anyMatch(word -> word.startsWith("--id="));
       world.end(0, "{}");
     } else if (outcome.equals("stuck")) {
       world.later = Duration.ofHours(1);
@@ -223,6 +292,29 @@ final class BackupReconcilerTest {
 
     assertThat(world.list(StoreBackup.class)).isEmpty();
     assertThat(world.warnings()).hasSize(outcome.startsWith("deleted") ? 0 : 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"seen early", "seen late", "no state"})
+  void deletionThatOrphans_keepsTheData(String how) {
+    world.cluster("");
+    world.forbidden = how.equals("no state") ? "POST .*/storestates" : "";
+    StoreBackup backup = world.backup("once", BUCKET + ", whenDeleted: Delete");
+    world.reconcile();
+    world.end(0, BackupWorld.RESULT);
+    if (how.equals("seen early")) {
+      world.replace(backup, "/metadata/finalizers", "[\"kvorum.io/backups\", \"orphan\"]");
+    } else {
+      world
+          .list(StoreState.class)
+          .forEach(each -> world.replace(each, "/metadata/ownerReferences", "[]"));
+    }
+    world.client.resource(backup).delete();
+    world.reconcile();
+
+    assertThat(world.list(Job.class).size()).isZero();
+    assertThat(world.list(StoreBackup.class))
+        .noneMatch(each -> each.hasFinalizer(BackupObjects.FINALIZER));
   }
 
   @Test

@@ -7,10 +7,13 @@ import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -34,6 +37,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +46,7 @@ final class BackupWorld implements AutoCloseable {
 
   static final String RESULT =
       """
-      {"kind": "Full", "name": "7-a", "uri": "s3://safe/c1/full/7-a.db", "clusterID": "00c1", "revision": 7, "sizeBytes": 4096}
+      {"kind": "Full", "name": "7-a", "uri": "s3://safe/c1/full/7-a.db", "clusterID": "00c1", "timeline": "c1-2", "revision": 7, "sizeBytes": 4096}
       """;
 
   final SeenRevisions revisions = new SeenRevisions();
@@ -53,7 +57,14 @@ final class BackupWorld implements AutoCloseable {
   /// The API server forbids the requests that match.
   volatile String forbidden = "";
 
-  private final InstantSource clock = () -> Instant.now().plus(later);
+  /// Runs in the middle of a pass, when it reads the clock.
+  Runnable meanwhile = () -> {};
+
+  private final InstantSource clock =
+      () -> {
+        meanwhile.run();
+        return Instant.now().plus(later);
+      };
   final OperatorMetrics metrics = new OperatorMetrics(clock);
   private final BackupMetrics backupMetrics = new BackupMetrics(metrics.registry());
   private final KubernetesMockServer server =
@@ -102,6 +113,23 @@ final class BackupWorld implements AutoCloseable {
             .formatted(spec));
   }
 
+  /// Gives a member a new Pod, which the operator has not reached yet.
+  void restart(int member) {
+    client.pods().withName("demo-" + member).delete();
+    create(
+        Pod.class,
+        "metadata: {name: demo-%d}\nstatus: {containerStatuses: [{name: store, state: {running: {startedAt: t%d}}}]}"
+            .formatted(member, member));
+  }
+
+  /// The witnesses of the only Job.
+  List<String> witnesses() {
+    return arguments().stream()
+        .filter(flag -> flag.startsWith("--witnesses="))
+        .flatMap(flag -> Stream.of(flag.split("[=,]", -1)).skip(1))
+        .toList();
+  }
+
   StoreBackup backup(String name, String spec) {
     return create(
         StoreBackup.class,
@@ -129,7 +157,7 @@ final class BackupWorld implements AutoCloseable {
   private BackupReconciler backups() {
     return new BackupReconciler(
         client,
-        new BackupClusters(client, policy, revisions),
+        new BackupClusters(client, policy, revisions, () -> Optional.of("here")),
         new EventRecorder(client, "test"),
         clock);
   }
@@ -137,7 +165,7 @@ final class BackupWorld implements AutoCloseable {
   ScheduleReconciler schedules() {
     return new ScheduleReconciler(
         client,
-        new BackupClusters(client, policy, revisions),
+        new BackupClusters(client, policy, revisions, () -> Optional.of("here")),
         new EventRecorder(client, "test"),
         backupMetrics,
         clock);
@@ -145,6 +173,14 @@ final class BackupWorld implements AutoCloseable {
 
   <T extends HasMetadata> List<T> list(Class<T> type) {
     return client.resources(type).list().getItems();
+  }
+
+  void replace(HasMetadata object, String path, String json) {
+    client
+        .resource(object)
+        .patch(
+            PatchContext.of(PatchType.JSON),
+            "[{\"op\": \"replace\", \"path\": \"%s\", \"value\": %s}]".formatted(path, json));
   }
 
   /// The only Job.

@@ -12,6 +12,7 @@ import io.kvorum.crds.BackupType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SchedulePlannerTest {
 
   private static final String DAILY = "schedule: '0 0 * * *', firstBackup: Immediate";
-  private static final String EVERY_MINUTE = "schedule: '* * * * *'";
+  private static final String EVERY_MINUTE = "schedule: '* * * * *', firstBackup: Scheduled";
   private static final Finding NO_QUORUM = new Finding(Reason.NO_QUORUM, "");
 
   /// A daily schedule that has made and verified its first backup.
@@ -46,6 +47,13 @@ final class SchedulePlannerTest {
   }
 
   @Test
+  void newSchedule_savesAtOnce() {
+    var world = new ScheduleSimulation("schedule: '0 2 * * *'");
+    world.run(Duration.ofMinutes(1));
+    assertThat(world.starts(BackupType.FULL)).hasSize(1);
+  }
+
+  @Test
   void aDay_hasOneFullBackup_oneVerification_andDeltas() {
     ScheduleSimulation world = settled();
     world.run(ofDays(1), 300);
@@ -59,11 +67,47 @@ final class SchedulePlannerTest {
 
   @Test
   void withoutImmediate_nothingRunsBeforeTheFirstTime() {
-    var world = new ScheduleSimulation("schedule: '0 0 * * *'");
+    var world = new ScheduleSimulation("schedule: '0 0 * * *', firstBackup: Scheduled");
     world.run(ofHours(11), 3600);
 
     assertThat(world.starts).isEmpty();
     assertThat(world.condition(ConditionType.READY)).isEqualTo("True Scheduled");
+  }
+
+  @Test
+  void restoredCluster_isSavedAtOnce_whateverTheScheduleSays() {
+    var world = new ScheduleSimulation("schedule: '0 2 * * *', firstBackup: Scheduled");
+    world.restoredFrom = new RestoredData("s3://safe", 1, null, "a", "1s", null, null);
+    world.run(ofMinutes(1));
+
+    assertThat(world.starts(FULL)).hasSize(1);
+  }
+
+  @Test
+  void oldVolumes_areSavedAtOnce_andTheForkIsShownUntilAPersonChooses() {
+    ScheduleSimulation world = settled();
+    world.hasDeltas = false;
+    world.writes = false;
+    world.revision = 0;
+    world.fork = "the newest may be b-1";
+    world.run(ofMinutes(10));
+    assertThat(world.starts(FULL)).hasSize(1);
+    assertThat(world.condition(ConditionType.READY)).isEqualTo("False Forked");
+    assertThat(world.condition(ConditionType.CONTINUOUS)).isEqualTo("False Forked");
+
+    world.fork = null;
+    world.edit(DAILY + ", supersede: {timelines: [b-1/3/4], by: a-1}");
+    world.run(ofMinutes(1));
+    assertThat(world.condition(ConditionType.READY)).isEqualTo("True BackedUp");
+  }
+
+  @Test
+  void supersede_isSavedAtOnce_alsoIfOnlyAnotherBackupSawTheFork() {
+    ScheduleSimulation world = settled();
+    world.edit(DAILY + ", supersede: {timelines: [b-1/3/4], by: a-1}");
+    world.run(ofMinutes(10));
+
+    assertThat(world.starts(FULL)).hasSize(1);
   }
 
   @Test
@@ -135,7 +179,7 @@ final class SchedulePlannerTest {
   @Test
   void newClusterId_isNotCovered_andGetsAFullBackupAtOnce() {
     ScheduleSimulation world = settled();
-    world.edit("schedule: '0 0 * * *'");
+    world.edit("schedule: '0 0 * * *', firstBackup: Scheduled");
     world.clusterId = "b";
     world.obstacle = NO_QUORUM;
     world.run(ofMinutes(1));

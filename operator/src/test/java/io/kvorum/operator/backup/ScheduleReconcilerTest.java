@@ -2,13 +2,19 @@ package io.kvorum.operator.backup;
 
 import static io.kvorum.operator.backup.BackupReconcilerTest.BUCKET;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreState;
+import io.kvorum.operator.Demo;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +24,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A schedule and the objects that it makes.
 final class ScheduleReconcilerTest {
@@ -80,6 +88,32 @@ final class ScheduleReconcilerTest {
         .map(line -> line.split(" ", -1))
         .allSatisfy(
             words -> assertThat(docs).contains("| `%s` | %s |".formatted(words[2], words[3])));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"in turn", "at once", "unreached"})
+  void witnesses_outlastOnlyARollingRestart(String how) {
+    for (int member : List.of(1, 2)) {
+      world.restart(member);
+      if (member == 1 || !how.equals("unreached")) {
+        world.revisions.note("demo-" + member + ".demo-peer.test.svc", "c1", 7);
+      }
+    }
+    world.schedule("nightly", UNVERIFIED);
+    world.reconcile();
+    List<String> first = world.witnesses();
+    world.end(0, BackupWorld.RESULT);
+
+    world.restart(1);
+    if (!how.equals("at once")) {
+      world.reconcile();
+    }
+    world.restart(2);
+    world.backup("once", BUCKET);
+    world.reconcile();
+
+    assertThat(world.witnesses().stream().anyMatch(first::contains))
+        .isEqualTo(how.equals("in turn"));
   }
 
   @Test
@@ -164,6 +198,115 @@ final class ScheduleReconcilerTest {
     assertThat(metrics()).isEmpty();
   }
 
+  /// Each letter deletes the cluster, the schedule, the StoreState or the StoreBackups. A namespace
+  /// that is being deleted does so in any order, and accepts no new object.
+  @ParameterizedTest
+  @ValueSource(strings = {"cstb", "sbct", "tcbs", "btsc"})
+  void deletionOfTheNamespace_ends(String order) {
+    afterFirstBackup(UNVERIFIED + ", whenDeleted: Delete");
+    world.backup("once", BUCKET + ", whenDeleted: Delete");
+    world.reconcile();
+    world.end(0, BackupWorld.RESULT);
+    List<Class<? extends HasMetadata>> types =
+        List.of(StoreCluster.class, StoreBackupSchedule.class, StoreState.class, StoreBackup.class);
+    world.forbidden = "POST .*";
+
+    order
+        .chars()
+        .forEach(letter -> {
+          world
+              .list(types.get("cstb".indexOf(letter)))
+              .forEach(each -> world.client.resource(each).delete());
+          try {
+            world.reconcile();
+          } catch (KubernetesClientException e) {
+            assertThat(e)
+                .as("a living schedule cannot save its state")
+                .hasMessageContaining("storestates");
+          }
+        });
+
+    types.forEach(type -> assertThat(world.list(type)).isEmpty());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void deletionThatIsTakenBack_leavesNoJobThatDeletesLater(boolean byTheSpec) {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED + ", whenDeleted: Delete");
+    world.client.resource(schedule).delete();
+    world.reconcile();
+    String job = world.job().getMetadata().getName();
+
+    if (byTheSpec) {
+      world.replace(schedule, "/spec/whenDeleted", "\"Retain\"");
+      world.reconcile();
+    } else {
+      world.replace(schedule, "/metadata/finalizers", "[]");
+      world.schedules().forget(schedule);
+    }
+
+    assertThat(world.list(StoreBackupSchedule.class)).isEmpty();
+    assertThat(world.list(Job.class)).map(each -> each.getMetadata().getName()).doesNotContain(job);
+  }
+
+  /// Kubernetes sets a finalizer, removes the owner references, and then removes the finalizer.
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void deletionThatOrphans_keepsTheData(boolean isSeenEarly) {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED + ", whenDeleted: Delete");
+    if (isSeenEarly) {
+      world.replace(schedule, "/metadata/finalizers", "[\"kvorum.io/backups\", \"orphan\"]");
+    } else {
+      world.replace(world.list(StoreState.class).getFirst(), "/metadata/ownerReferences", "[]");
+    }
+    world.client.resource(schedule).delete();
+    world.reconcile();
+
+    assertThat(world.list(Job.class).size()).isZero();
+    assertThat(world.list(StoreBackupSchedule.class))
+        .noneMatch(each -> each.hasFinalizer(BackupObjects.FINALIZER));
+  }
+
+  @Test
+  void deletionThatOrphans_isNotUndoneByARunningPass() {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED + ", whenDeleted: Delete");
+    world.later = Duration.ofHours(2);
+    world.meanwhile =
+        () -> {
+          world.meanwhile = () -> {};
+          world.client.resource(schedule).delete();
+          world.replace(world.list(StoreState.class).getFirst(), "/metadata/ownerReferences", "[]");
+        };
+    assertThatThrownBy(() -> world.schedules().pass(schedule))
+        .isInstanceOf(KubernetesClientException.class);
+    world.reconcile();
+
+    assertThat(world.list(Job.class).size()).isZero();
+  }
+
+  /// A foreground deletion takes the StoreState first.
+  @ParameterizedTest
+  @ValueSource(strings = {"original", "copy", "redirected"})
+  void deletionThatFindsNoState_takesOnlyOwnBackups(String which) {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED + ", whenDeleted: Delete");
+    world.client.resource(world.list(StoreState.class).getFirst()).delete();
+    if (which.equals("copy")) {
+      world.replace(schedule, "/metadata/finalizers", "[]");
+      world.client.resource(schedule).delete();
+      StoreBackupSchedule copy = Demo.restored(schedule, "nightly");
+      copy.addFinalizer(BackupObjects.FINALIZER);
+      copy = world.client.resource(copy).create();
+      copy.setStatus(schedule.getStatus());
+      world.client.resource(copy).updateStatus();
+    } else if (which.equals("redirected")) {
+      world.replace(schedule, "/spec/destination/s3/bucket", "\"mirror\"");
+    }
+    world.client.resource(schedule).delete();
+    world.reconcile();
+
+    assertThat(world.list(Job.class).size()).isEqualTo(which.equals("original") ? 1 : 0);
+  }
+
   @Test
   void whenDeleted_stopsTheRun_andThenDeletesTheData() {
     StoreBackupSchedule schedule = afterFirstBackup(BUCKET + ", whenDeleted: Delete");
@@ -173,7 +316,7 @@ final class ScheduleReconcilerTest {
 
     world.reconcile();
     assertThat(world.arguments())
-        .startsWith("backup", "delete", "s3://safe", "--cluster-id=c1", "--all=true");
+        .startsWith("backup", "delete", "s3://safe", "--cluster-id=c1-2", "--all=true");
     world.end(0, "{}");
     assertThat(world.list(StoreBackupSchedule.class)).isEmpty();
   }

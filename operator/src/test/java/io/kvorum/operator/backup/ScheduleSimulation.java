@@ -9,6 +9,7 @@ import io.kvorum.crds.BackupType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupScheduleStatus;
@@ -45,6 +46,8 @@ final class ScheduleSimulation {
   boolean diesBeforeCreating;
   @Nullable Finding obstacle;
   @Nullable String gap;
+  @Nullable String fork;
+  @Nullable RestoredData restoredFrom;
   long oldestRevision = 1;
   int runSeconds = 10;
 
@@ -80,6 +83,12 @@ final class ScheduleSimulation {
     settings = settings(spec, ++generation);
   }
 
+  ScheduleSettings edit(StoreBackupSchedule schedule) {
+    schedule.getMetadata().setGeneration(++generation);
+    settings = new ScheduleSettings(schedule);
+    return settings;
+  }
+
   /// Lets time pass. The operator looks when it asked to, when a run ends, and every `poll`
   /// seconds.
   void run(Duration time, int poll) {
@@ -102,7 +111,7 @@ final class ScheduleSimulation {
   }
 
   private ScheduleDecision pass() {
-    var source = new BackupSource(clusterId, List.of("demo-1"), hasDeltas, obstacle, List.of());
+    var source = new BackupSource(clusterId, List.of("demo-1"), hasDeltas, obstacle, restoredFrom);
     var observed =
         new ObservedSchedule(
             now,
@@ -171,7 +180,9 @@ final class ScheduleSimulation {
               oldestRevision,
               null,
               proofs.get(clusterId),
-              null);
+              null,
+              clusterId + "-1",
+              fork);
     }
     return new Run(run.name(), run.spec(), result.in(phase, conditions.list(), null, null));
   }

@@ -31,6 +31,14 @@ final class BuggyPlanners {
 
   private BuggyPlanners() {}
 
+  /// No Pod is repaired beside a restore.
+  static Step waitsForRestore(DesiredState desired, ObservedState o) {
+    Step step = PlannerSimulationTest.sound(desired, o);
+    return step instanceof Step.CreatePod && o.clusterRecord().origin().recovery() != null
+        ? new Step.Wait("the restore goes first")
+        : step;
+  }
+
   private static Step next(
       DesiredState desired, ObservedState o, UnaryOperator<ObservedMember> seen) {
     return PlannerSimulationTest.sound(desired, withMembers(o, seen));

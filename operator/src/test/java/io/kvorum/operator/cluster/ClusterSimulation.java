@@ -23,6 +23,7 @@ import io.kvorum.operator.model.ObservedState.BootstrapState;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Spread;
@@ -30,6 +31,7 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
+import io.kvorum.operator.recovery.RecoveryRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,6 +44,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +70,7 @@ public final class ClusterSimulation {
   /// one scheme, and talk as long as one of two reaches the other.
   private final boolean upstream;
 
-  private final RejectedSteps refusals = new RejectedSteps();
+  final RejectedSteps refusals = new RejectedSteps();
   private final Map<String, Instant> silentSince = new HashMap<>();
 
   /// Who answered again at the last look, and since when they had been silent.
@@ -82,10 +85,27 @@ public final class ClusterSimulation {
   public DesiredState desired;
 
   /// What [CutOverSimulation] shows of an import.
-  ObservedStandby standby = ObservedStandby.NONE;
+  public ObservedStandby standby = ObservedStandby.NONE;
 
   /// The latest spec whose Pods Kubernetes took.
   private DesiredState accepted;
+
+  /// The specs that Pods were made from, by their Pod settings.
+  private final Map<String, DesiredState> podSpecs = new HashMap<>();
+
+  private @Nullable ObservedState lastObserved;
+
+  /// Whether each template has Pod settings of its own. The golden files do without those steps.
+  boolean namesPodSettings;
+
+  /// The steps that an admission policy rejects.
+  Predicate<Step> forbidden = _ -> false;
+
+  /// Since when a policy rejects Pods with the settings that worked.
+  @Nullable Instant rejectsOldSettingsSince;
+
+  /// What else lives by this clock.
+  Runnable afterTick = () -> {};
 
   /// What the members take, whatever the operator believes.
   int maxLearners;
@@ -170,7 +190,7 @@ public final class ClusterSimulation {
         desired.failurePolicy(),
         desired.restore(),
         desired.runsEtcd(),
-        desired.podSettings(),
+        namesPodSettings ? templates.http() : desired.podSettings(),
         desired.suspendedMembers(),
         desired.dataLossAcknowledgedFor());
   }
@@ -357,6 +377,7 @@ public final class ClusterSimulation {
     certificates.tick(now);
     store.elect(runningVoters(Duration.ZERO));
     space.tick(time);
+    afterTick.run();
   }
 
   private void run(String name, Pod pod) {
@@ -387,6 +408,10 @@ public final class ClusterSimulation {
   }
 
   private void start(String name, Pod pod, Volume volume) {
+    if (pod.exitsWith != 0) {
+      stop(pod, pod.exitsWith);
+      return;
+    }
     if (volume.identity == null && !takeIdentity(name, pod, volume)) {
       return;
     }
@@ -462,15 +487,24 @@ public final class ClusterSimulation {
 
   /// The IDs of voters that run and are linked with a quorum of them.
   private List<String> runningVoters(Duration since) {
-    List<String> running =
-        kubernetes.volumes.keySet().stream().filter(name -> runsAsVoter(name, since)).toList();
+    var running = new ArrayList<Peer>();
+    for (String name : kubernetes.volumes.keySet()) {
+      if (runsAsVoter(name, since)) {
+        running.add(peer(name));
+      }
+    }
     int quorum = Situation.quorum(store.voters().size());
-    return running.stream()
-        .filter(name ->
-            running.stream().filter(other -> areLinked(name, other)).limit(quorum).count()
-                >= quorum)
-        .map(this::identity)
-        .toList();
+    var ids = new ArrayList<String>();
+    for (Peer one : running) {
+      int links = 0;
+      for (Peer other : running) {
+        links += areLinked(one, other) ? 1 : 0;
+      }
+      if (links >= quorum) {
+        ids.add(identity(one.name()));
+      }
+    }
+    return ids;
   }
 
   private boolean runsAsVoter(String name, Duration since) {
@@ -481,24 +515,29 @@ public final class ClusterSimulation {
         && store.byId(identity(name)).filter(e -> !e.learner()).isPresent();
   }
 
+  /// A member is dialled with the scheme of its URL in the list. `pod` is null if it is cut off.
+  private record Peer(String name, @Nullable Pod pod, Scheme scheme) {}
+
+  private Peer peer(String name) {
+    return new Peer(name, isCutOff(name) ? null : kubernetes.pods.get(name), Scheme.of(url(name)));
+  }
+
   private boolean areLinked(String one, String other) {
-    return one.equals(other)
+    return areLinked(peer(one), peer(other));
+  }
+
+  private boolean areLinked(Peer one, Peer other) {
+    return one.name().equals(other.name())
         || (upstream
             ? canDial(one, other) || canDial(other, one)
             : canDial(one, other) && canDial(other, one));
   }
 
-  /// A member is dialled as its URL in the list says.
-  private boolean canDial(String from, String to) {
-    Pod dialling = kubernetes.pods.get(from);
-    Pod dialled = kubernetes.pods.get(to);
-    Scheme scheme = Scheme.of(url(to));
-    return dialling != null
-        && dialled != null
-        && !isCutOff(from)
-        && !isCutOff(to)
-        && (dialled.scheme == scheme || (!upstream && scheme == Scheme.HTTPS))
-        && (scheme == Scheme.HTTP || (dialling.hasFiles && dialled.hasFiles));
+  private boolean canDial(Peer from, Peer to) {
+    return from.pod() != null
+        && to.pod() != null
+        && (to.pod().scheme == to.scheme() || (!upstream && to.scheme() == Scheme.HTTPS))
+        && (to.scheme() == Scheme.HTTP || (from.pod().hasFiles && to.pod().hasFiles));
   }
 
   private boolean isCutOff(String name) {
@@ -528,12 +567,10 @@ public final class ClusterSimulation {
   }
 
   String url(String name) {
-    for (FakeStore.Entry entry : store.entries()) {
-      if (desired.naming().isPeerUrlOf(name, entry.url())) {
-        return entry.url();
-      }
-    }
-    return desired.naming().peerUrl(name, desired.peerScheme());
+    return store
+        .find(entry -> entry.member().equals(name))
+        .map(FakeStore.Entry::url)
+        .orElseGet(() -> desired.naming().peerUrl(name, desired.peerScheme()));
   }
 
   // ---- what is seen
@@ -553,33 +590,36 @@ public final class ClusterSimulation {
             ? new ReadResult.Unknown<>("no member answers a linearizable read")
             : new ReadResult.Known<>(store.entries().stream().map(this::listed).toList());
 
-    return new ObservedState(
-        now.plus(skew),
-        kubernetes.clusterRecord,
-        new ObservedState.Supports(
-            kubernetes.peerService,
-            kubernetes.clientService,
-            List.of(),
-            kubernetes.budget,
-            kubernetes.bootstrapState,
-            kubernetes.hasFinalizer,
-            kubernetes.volumesAreOwned || !recoveries.unlabelled().isEmpty()
-                ? List.of(
-                    new ObservedState.ObjectName(ObservedState.ObjectName.Kind.VOLUME, "a volume"))
-                : List.of(),
-            kubernetes.reportedAsFormed),
-        members,
-        list,
-        clusterId(),
-        leftovers(),
-        new ObservedState.Refused(
-            kubernetes.refused.contains(desired.templates().http()) ? "invalid label" : null,
-            refusals.at(now.plus(skew))),
-        unfinishedRequests(),
-        recoveries.observe(kubernetes.clusterRecord),
-        certificates.observe(),
-        kubernetes.views(now),
-        standby);
+    lastObserved =
+        new ObservedState(
+            now.plus(skew),
+            kubernetes.clusterRecord,
+            new ObservedState.Supports(
+                kubernetes.peerService,
+                kubernetes.clientService,
+                List.of(),
+                kubernetes.budget,
+                kubernetes.bootstrapState,
+                kubernetes.hasFinalizer,
+                kubernetes.volumesAreOwned || !recoveries.unlabelled().isEmpty()
+                    ? List.of(
+                        new ObservedState.ObjectName(
+                            ObservedState.ObjectName.Kind.VOLUME, "a volume"))
+                    : List.of(),
+                kubernetes.reportedAsFormed),
+            members,
+            list,
+            clusterId(),
+            leftovers(),
+            new ObservedState.Refused(
+                kubernetes.refused.contains(desired.templates().http()) ? "invalid label" : null,
+                refusals.at(now.plus(skew))),
+            unfinishedRequests(),
+            recoveries.observe(kubernetes.clusterRecord),
+            certificates.observe(),
+            kubernetes.views(now),
+            standby);
+    return lastObserved;
   }
 
   public List<OperationRequest> unfinishedRequests() {
@@ -658,6 +698,34 @@ public final class ClusterSimulation {
         .isTrue();
   }
 
+  boolean serves(String name) {
+    return runningVoters(Duration.ZERO).contains(identity(name));
+  }
+
+  /// The operator never rests while it could give a voter its missing Pod. `observed` is fresh.
+  void checkRepairs(ObservedState observed, Step step) {
+    RecoveryRecord recovery = kubernetes.clusterRecord.origin().recovery();
+    if (!(step instanceof Step.Wait || step instanceof Step.Done)
+        || desired.replicas() == 0
+        || desired.paused()
+        || (kubernetes.clusterRecord.clusterId() == null
+            && !(hasQuorum() && kubernetes.earlier.isEmpty()))
+        || (recovery != null && !FakeRecovery.keepsOldMembers(recovery))) {
+      return;
+    }
+    for (ObservedMember member : observed.members()) {
+      String name = member.name();
+      if (member.record().phase().votes()
+          && !kubernetes.pods.containsKey(name)
+          && !losesItsVolume(name)
+          && store.byId(identity(name)).isPresent()) {
+        assertThat(observed.refused().steps().keySet())
+            .as("a repair is delayed: %s has no Pod at %s", name, step)
+            .anyMatch(rejected -> rejected instanceof Step.CreatePod);
+      }
+    }
+  }
+
   /// The name that the next member is to have.
   String nextName() {
     return desired.naming().member(kubernetes.clusterRecord.lastSerial() + 1);
@@ -695,8 +763,7 @@ public final class ClusterSimulation {
   }
 
   private MemberListEntry listed(FakeStore.Entry e) {
-    int serial = desired.naming().serialOfPeerUrl(e.url()).orElse(0);
-    String name = desired.naming().member(serial);
+    String name = e.member();
     return new MemberListEntry(e.id(), e.started() ? name : "", e.url(), e.learner(), health(name));
   }
 
@@ -832,6 +899,12 @@ public final class ClusterSimulation {
     boolean quorumBefore = hasQuorum();
     boolean dataBefore = copies() >= Situation.quorum(store.voters().size());
     try {
+      if (forbidden.test(step)
+          || (lastObserved != null
+              && RecoveryRules.dryRuns(new Situation(desired, lastObserved), step).stream()
+                  .anyMatch(forbidden))) {
+        throw new FakeKubernetes.Forbidden("a policy forbids it");
+      }
       write(step, stateVersion);
     } catch (FakeKubernetes.Forbidden refusal) {
       refusals.add(step, String.valueOf(refusal.getMessage()), now.plus(skew));
@@ -887,7 +960,7 @@ public final class ClusterSimulation {
       case Step.CreateFencedVolume(var volume) -> recoveries.createFenced(volume);
       case Step.CreateFencedPod(var pod) -> create(pod, recoveries.fencedPods);
       case Step.FencePod fence -> recoveries.fence(fence);
-      case Step.RetireVolume retire -> recoveries.retire(retire.member());
+      case Step.RetireVolume retire -> recoveries.retire(retire.member(), retire.recovery());
       case Step.DeletePod delete -> deletePod(delete);
       case Step.LabelPod(var name, var uid, var role, var _) -> label(name, uid, role);
       case Step.AddLearner(var name, var url, var _) -> addLearner(name, url);
@@ -942,6 +1015,7 @@ public final class ClusterSimulation {
         && stateVersion == kubernetes.stateVersion
         && next.operation() != null
         && next.operation().type() == ChangeType.UPDATE_MEMBER
+        && runs(next.operation().target())
         && !next.operation().equals(kubernetes.clusterRecord.operation())) {
       assertThat(MaintenanceWindow.isOpen(desired.maintenanceWindows(), now) || space.isFull())
           .as("a window is open for %s", step)
@@ -1031,6 +1105,16 @@ public final class ClusterSimulation {
   private void create(Step.CreatePod create, Map<String, Pod> pods) {
     DesiredState spec =
         kubernetes.refused.contains(desired.templates().http()) ? accepted : desired;
+    podSpecs.put(spec.podSettings(), spec);
+    if (lastObserved != null
+        && new Situation(desired, lastObserved).awaitsCanary(create.member())) {
+      if (rejectsOldSettingsSince == null) {
+        spec = podSpecs.getOrDefault(lastObserved.clusterRecord().lastSeen().podSettings(), spec);
+      } else if (!new Situation(desired, lastObserved)
+          .givesUpOldSettings(create.member(), rejectsOldSettingsSince)) {
+        throw new FakeKubernetes.Forbidden("a policy forbids it");
+      }
+    }
     String template = spec.templates().of(create.peerScheme());
     boolean hasFiles = spec.peerScheme() == Scheme.HTTPS || create.peerScheme() == Scheme.HTTPS;
     if (kubernetes.pods.size() >= kubernetes.mostPods) {
@@ -1085,11 +1169,12 @@ public final class ClusterSimulation {
   }
 
   String nameOf(String id) {
-    return kubernetes.volumes.entrySet().stream()
-        .filter(named -> id.equals(named.getValue().identity))
-        .map(Map.Entry::getKey)
-        .findFirst()
-        .orElse("");
+    for (var named : kubernetes.volumes.entrySet()) {
+      if (id.equals(named.getValue().identity)) {
+        return named.getKey();
+      }
+    }
+    return "";
   }
 
   private boolean follows(String id) {

@@ -55,6 +55,7 @@ final class CutOverSimulation {
   boolean recordIsReadable = true;
   boolean fenced;
   boolean sourceRuns = true;
+  boolean hasMembersElsewhere;
   boolean redirected;
   boolean scaledDown;
   boolean gone;
@@ -175,16 +176,17 @@ final class CutOverSimulation {
 
   private ReadResult<ObservedStandby.Source> source(StoreOperationSpec.CutOver spec) {
     boolean redirects = spec.statefulSetRef() != null;
-    List<String> pods = redirects && sourceRuns ? List.of("etcd-0") : List.of();
+    boolean setRuns = sourceRuns && !(hasMembersElsewhere && scaledDown);
+    List<String> pods = redirects && setRuns ? List.of("etcd-0") : List.of();
     List<String> found = redirects ? damage : List.of();
     return new ReadResult.Known<>(
         new ObservedStandby.Source(
             new ObservedStandby.Preflight(found, found, List.of("a warning")),
             redirects && !(redirected && scaledDown)
-                ? new Step.RedirectClients("etcd", pods, "etcd", "clients move")
+                ? new Step.RedirectClients("etcd", pods, scaledDown ? null : "etcd", "clients move")
                 : null,
             pods,
-            redirects && scaledDown && !sourceRuns));
+            redirects && scaledDown && !setRuns));
   }
 
   void loseAgent(int index) {
@@ -208,7 +210,7 @@ final class CutOverSimulation {
     if (second == world.now.getEpochSecond() || gone) {
       return;
     }
-    sourceRuns &= !(sourceTerminates && scaledDown);
+    sourceRuns &= hasMembersElsewhere || !(sourceTerminates && scaledDown);
     agents.replaceAll(each ->
         agentsFit && each.state() == Agent.State.STARTING ? in(each, Agent.State.RUNNING) : each);
     long working =
@@ -233,7 +235,7 @@ final class CutOverSimulation {
       case PREPARED -> {
         fenced = hasWitness;
         fencedAt = world.now;
-        yield next.setPhase(hasWitness ? Phase.FENCED : Phase.PREPARED).build();
+        yield (hasWitness ? next.setPhase(Phase.FENCED).setFence(version) : next).build();
       }
       case FENCED ->
           isLate
@@ -351,7 +353,13 @@ final class CutOverSimulation {
           .as("clients have moved")
           .isTrue();
     } else if (phase == OperationRequest.Phase.FAILED && before.owns(record)) {
-      assertThat(record.getPhase()).isEqualTo(Phase.FOLLOWING);
+      boolean liftsEarlierFence =
+          !before.fences()
+              && record.getPhase() == Phase.UNFENCING
+              && record.getAbandonedFencesList().contains(record.getFence());
+      assertThat(record.getPhase() == Phase.FOLLOWING || liftsEarlierFence)
+          .as("a failed request is rolled back: %s", record)
+          .isTrue();
     }
     operations.put(
         save.request().name(),

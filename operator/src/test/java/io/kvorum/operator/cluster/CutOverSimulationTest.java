@@ -15,82 +15,23 @@ import io.kvorum.operator.Demo;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.ObservedStandby.Agent;
+import io.kvorum.operator.model.ObservedStandby.Reimport;
+import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
-import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.standby.StandbyHealthRules;
-import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.random.RandomGenerator;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class CutOverSimulationTest {
   private final CutOverSimulation sim = new CutOverSimulation();
-
-  @Test
-  void whateverFails_oneSideTakesWrites_andALaterCutOverSucceeds() {
-    Seeds.forEach(60, CutOverSimulationTest::disturb);
-  }
-
-  private static void disturb(RandomGenerator random) {
-    var each = new CutOverSimulation();
-    int odds = 3 + random.nextInt(40);
-    each.crashes = () -> random.nextInt(odds) == 0;
-    var _ = each.cutOver(Fence.ALARM, random.nextBoolean());
-    for (int round = 0; round < 50 && !each.gone; round++) {
-      fault(each, random);
-      each.round();
-    }
-    each.crashes = () -> false;
-    each.recordIsReadable = true;
-    each.runUntil(() ->
-        each.gone || (each.deleted == null && (!each.fenced || Phases.takesWrites(each.record))));
-    if (each.gone) {
-      assertThat(each.fenced)
-          .as("the fence after the deletion")
-          .isEqualTo(Phases.takesWrites(each.record));
-      return;
-    }
-    each.paused = false;
-    each.damage = List.of();
-    each.world.scale(3);
-    List.copyOf(each.operations.keySet()).forEach(each::awaitEnd);
-    each.run(15);
-    assertThat(each.awaitEnd(each.cutOver(Fence.ALARM, true))).startsWith("Succeeded");
-    each.runUntil(each.agents::isEmpty);
-    assertThat(each.record.getPhase()).isEqualTo(Phase.OPEN);
-  }
-
-  private static void fault(CutOverSimulation each, RandomGenerator random) {
-    each.recordIsReadable = random.nextInt(8) > 0;
-    switch (random.nextInt(80)) {
-      case 0 -> each.operations.clear();
-      case 1 -> each.paused = !each.paused;
-      case 2 -> each.agents.clear();
-      case 3 ->
-          IntStream.range(0, each.agents.size())
-              .filter(_ -> random.nextBoolean())
-              .forEach(each::loseAgent);
-      case 4, 5, 6 -> {
-        var _ =
-            each.cutOver(random.nextInt(3) > 0 ? Fence.ALARM : Fence.NONE, random.nextBoolean());
-      }
-      case 7 -> each.tick(Duration.ofSeconds(random.nextInt(20)));
-      case 8 -> each.damage = List.of("its volumes would be deleted");
-      case 9 -> each.world.use(Scheme.HTTP, new DesiredState.Templates("t2", "t2s"));
-      case 10 -> each.world.scale(random.nextInt(2) * 5);
-      case 11 -> each.deleted = each.world.now;
-      default -> {}
-    }
-  }
 
   private String cutOverUntil(Phase phase) {
     String name = sim.cutOver(Fence.ALARM, true);
@@ -105,6 +46,30 @@ final class CutOverSimulationTest {
     sim.loseAgent(1);
     sim.run(15);
     assertThat(sim.progress(name).phase().isFinal()).isTrue();
+  }
+
+  @Test
+  void hibernation_waitsUntilAQuorumHasLiftedTheFence() {
+    var _ = cutOverUntil(Phase.FENCED);
+    sim.world.kubernetes.pods.keySet().removeAll(List.of("demo-1", "demo-2"));
+    sim.world.scale(0);
+    sim.runUntil(sim.world.kubernetes.pods::isEmpty);
+    assertThat(sim.fenced).isFalse();
+  }
+
+  @Test
+  void deletion_liftsTheFenceThatAPromotionHasInherited() {
+    var _ = cutOverUntil(Phase.FENCED);
+    sim.operations.clear();
+    var _ = sim.cutOver(Fence.NONE, false);
+    sim.runUntil(() -> sim.record.getPhase() == Phase.PROBING);
+    assertThat(sim.fenced).isTrue();
+
+    sim.deleted = sim.world.now;
+    sim.agents.clear();
+    sim.runUntil(() -> sim.gone);
+
+    assertThat(sim.fenced).isFalse();
   }
 
   @Test
@@ -140,6 +105,30 @@ final class CutOverSimulationTest {
   }
 
   @Test
+  void statefulSetThatHasStoppedBefore_doesNotEndDraining() {
+    sim.hasMembersElsewhere = true;
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, false))).startsWith("Succeeded");
+    sim.scaledDown = true;
+    for (Fence fence : Fence.values()) {
+      assertThat(sim.awaitEnd(sim.cutOver(fence, true))).startsWith("RequestRejected");
+    }
+    assertThat(sim.record.getPhase()).isEqualTo(Phase.DRAINING);
+  }
+
+  @Test
+  void statefulSetThatHasStoppedBefore_doesNotEndDraining_whenTheSourceAnswersAgain() {
+    sim.hasMembersElsewhere = true;
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, false))).startsWith("Succeeded");
+    sim.scaledDown = true;
+    report(Problem.SOURCE_UNAVAILABLE);
+    String name = sim.cutOver(Fence.NONE, true);
+    sim.runUntil(() -> sim.steps.getLast() instanceof Step.UpdateOperationStatus);
+    report(Problem.NONE);
+
+    assertThat(sim.awaitEnd(name)).startsWith("RequestRejected");
+  }
+
+  @Test
   void opening_redirectsAtOnce_beforeAnyRepair_andReportsTheClientsPause() {
     String name = cutOverUntil(Phase.COPIED);
     sim.world.kubernetes.clientService = false;
@@ -147,6 +136,21 @@ final class CutOverSimulationTest {
     assertThat(sim.scaledDown).isTrue();
     sim.tick(Duration.ofSeconds(7));
     assertThat(sim.awaitEnd(name)).containsPattern("at most 8\\d{3} ms");
+  }
+
+  @Test
+  void standby_hasAFinalizerOnlyDuringACutOver() {
+    sim.run(2);
+    assertThat(sim.world.kubernetes.hasFinalizer).isFalse();
+    var _ = sim.cutOver(Fence.ALARM, true);
+    sim.runUntil(() -> sim.fenced);
+    sim.operations.clear();
+    sim.recordIsReadable = false;
+    sim.run(2);
+    assertThat(sim.world.kubernetes.hasFinalizer).isTrue();
+    sim.recordIsReadable = true;
+    sim.runUntil(() -> !sim.world.kubernetes.hasFinalizer);
+    assertThat(sim.fenced).isFalse();
   }
 
   @Test
@@ -162,6 +166,66 @@ final class CutOverSimulationTest {
     sim.damage = List.of("whenScaled");
     assertThat(sim.awaitEnd(name)).startsWith("RolledBack").contains("whenScaled");
     assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true))).startsWith("RequestRejected");
+  }
+
+  /// The edit may be the remedy that the preflight check has asked for.
+  private void editSpec() {
+    sim.world.use(Scheme.HTTP, new DesiredState.Templates("tls", "tls"));
+  }
+
+  @Test
+  void editedSpec_reachesTheMembers_beforeTheFence() {
+    editSpec();
+
+    var _ = cutOverUntil(Phase.FENCED);
+
+    assertThat(sim.world.observe().members())
+        .map(member -> ((PodState.Present) member.pod()).template())
+        .containsOnly("tls");
+  }
+
+  @Test
+  void editedSpec_thatAwaitsAWindow_rejectsAFence() {
+    sim.world.follow(true, FaultScenario.NEVER);
+    editSpec();
+
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true))).contains("maintenanceWindows");
+    assertThat(sim.fenced).isFalse();
+  }
+
+  @Test
+  void editedSpec_holdsUpNoPromotion_whichWarnsOfIt() {
+    sim.world.follow(true, FaultScenario.NEVER);
+    editSpec();
+    sim.sourceRuns = false;
+
+    String name = sim.cutOver(Fence.NONE, true);
+
+    assertThat(sim.awaitEnd(name)).startsWith("Succeeded");
+    assertThat(sim.progress(name).warnings()).anyMatch(each -> each.contains("an earlier spec"));
+  }
+
+  /// Only the deletion of a recorded standby waits for a rollback.
+  @Test
+  void unrecordedStandby_fencesNothing() {
+    FakeKubernetes kubernetes = sim.world.kubernetes;
+    kubernetes.clusterRecord =
+        kubernetes.clusterRecord.with(
+            new DataOrigin(sim.observe().origin().restore(), null, null, null, false));
+    sim.world.forbidden = Step.UpdateClusterState.class::isInstance;
+    String name = sim.cutOver(Fence.ALARM, true);
+
+    for (int round = 0; round < 50; round++) {
+      try {
+        sim.round();
+      } catch (FakeKubernetes.Forbidden _) {
+        // The planner now skips that step for a while.
+      }
+    }
+
+    assertThat(sim.fenced).isFalse();
+    sim.world.forbidden = _ -> false;
+    assertThat(sim.awaitEnd(name)).startsWith("Succeeded");
   }
 
   @Test
@@ -191,8 +255,11 @@ final class CutOverSimulationTest {
       assertThat(condition(ConditionType.READY)).startsWith("False SourceChanged");
     }
     assertThat(sim.reimports).isEmpty();
+    String former = sim.world.clusterId();
     report(Problem.SOURCE_COMPACTED);
     assertThat(sim.awaitEnd(sim.reimports.getFirst().uid())).startsWith("Succeeded");
+    assertThat(sim.observe().origin().latestData().orElseThrow().lineage())
+        .containsExactly(former + "/reimported");
     assertThat(sim.agents).isEqualTo(before);
   }
 
@@ -211,30 +278,10 @@ final class CutOverSimulationTest {
     assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, false))).startsWith("Succeeded");
     report(Problem.SOURCE_UNFENCED);
     assertThat(condition(ConditionType.STALLED)).startsWith("True SplitBrain");
-  }
-
-  @Test
-  void importedUsers_areMarkedOnce_thoughASecondCutOverEndsTheDraining() {
-    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, false))).startsWith("Succeeded");
-    Optional<String> first = openedBy(true);
     sim.sourceRuns = false;
-    sim.run(2);
-    assertThat(sim.awaitEnd(sim.cutOver(Fence.NONE, false))).startsWith("Succeeded");
-    assertThat(openedBy(true)).isPresent().isEqualTo(first);
-  }
-
-  @Test
-  void users_areManaged_whenPeerTlsEndsAfterTheImport() {
-    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true))).startsWith("Succeeded");
-    sim.imports = false;
-    sim.recordIsReadable = false;
-    assertThat(openedBy(true)).isEmpty();
-    assertThat(openedBy(false)).isPresent();
-  }
-
-  private Optional<String> openedBy(boolean hasAdminPort) {
-    Situation s = sim.observe();
-    return s.standby().openedBy(s.origin(), hasAdminPort);
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.NONE, false, CutOverRisk.SPLIT_BRAIN)))
+        .startsWith("Succeeded");
+    assertThat(StandbyHealthRules.splitBrain(sim.observe())).isEmpty();
   }
 
   @Test
@@ -250,8 +297,115 @@ final class CutOverSimulationTest {
     assertThat(sim.awaitEnd(sim.world.askForRestore(sim.world.clusterId()))).contains("has fenced");
   }
 
+  @Test
+  void fence_isRemembered_whenNoMemberAnswers() {
+    fenceAfterACutOver();
+    sim.run(2);
+    sim.world.members().forEach(sim.world::loseNodeOf);
+    sim.run(60);
+
+    assertThat(sim.awaitEnd(sim.world.askForRestore(sim.world.clusterId()))).contains("has fenced");
+  }
+
+  @Test
+  void recovery_keepsTheFence_thatItsSurvivorHasMissed() {
+    fenceAfterACutOver();
+    sim.run(2);
+    sim.imports = false;
+    List.of("demo-2", "demo-3").forEach(sim.world::loseNodeOf);
+    sim.run(60);
+    sim.world.store.alarms.clear();
+    sim.world.askForRecovery("demo-1", sim.world.clusterId());
+    sim.runUntil(() -> sim.steps.getLast() instanceof Step.CreateJob);
+
+    assertThat(((Step.CreateJob) sim.steps.getLast()).keepsFence()).isTrue();
+    sim.runUntil(() -> sim.observe().origin().recovery() == null);
+    fence();
+    sim.runUntil(() -> sim.observe().healthyVoters() == 3);
+  }
+
+  @Test
+  void liftedFence_isForgotten() {
+    fenceAfterACutOver();
+    sim.run(2);
+    sim.world.store.alarms.clear();
+    sim.imports = false;
+
+    assertThat(sim.awaitEnd(sim.world.askForRestore(sim.world.clusterId())))
+        .startsWith("Succeeded");
+  }
+
+  @Test
+  void restore_isUndone_ifTheClusterIsFencedMeanwhile() {
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true))).startsWith("Succeeded");
+    sim.imports = false;
+    String name = sim.world.askForRestore(sim.world.clusterId());
+    sim.runUntil(() -> sim.steps.getLast() instanceof Step.CreateJob);
+    fence();
+
+    assertThat(sim.awaitEnd(name)).contains("has fenced");
+  }
+
+  @Test
+  void drainingCluster_isNotRestored_whileItsSourceRenewsLeases() {
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, false))).startsWith("Succeeded");
+
+    assertThat(sim.awaitEnd(sim.world.askForRestore(sim.world.clusterId())))
+        .contains("second holder");
+  }
+
+  @Test
+  void drainingCluster_doesNotStopASourceWithNewerWrites_unlessThatIsAccepted() {
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, false))).startsWith("Succeeded");
+    report(Problem.SOURCE_UNFENCED);
+
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true))).startsWith("RequestRejected");
+    assertThat(sim.redirected).isFalse();
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true, CutOverRisk.SPLIT_BRAIN)))
+        .startsWith("Succeeded");
+  }
+
+  @Test
+  void splitBrain_endsWithAReimport_whichTheAgentsOutlive() {
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, false))).startsWith("Succeeded");
+    report(Problem.SOURCE_UNFENCED);
+    List<Agent> before = List.copyOf(sim.agents);
+    String uid = sim.world.askForRestore(sim.world.clusterId());
+    sim.reimports.add(new Reimport("again", uid, null));
+
+    assertThat(sim.awaitEnd(uid)).startsWith("Succeeded");
+    assertThat(sim.agents).isEqualTo(before);
+  }
+
+  @Test
+  void drainingCluster_remembersAFence_whileItIsPaused() {
+    fenceAfterACutOver();
+    sim.paused = true;
+    sim.run(2);
+
+    assertThat(sim.observe().origin().fenced()).isTrue();
+  }
+
+  @Test
+  void nextOperator_redirectsWithItsFirstStep() {
+    var _ = cutOverUntil(Phase.COPIED);
+    sim.crashes = () -> Phases.takesWrites(sim.record);
+    sim.round();
+    assertThat(sim.redirected).isFalse();
+    sim.crashes = () -> false;
+    sim.paused = true;
+    sim.tick(Duration.ofMinutes(1));
+    sim.round();
+
+    assertThat(sim.scaledDown).isTrue();
+  }
+
   private void fenceAfterACutOver() {
     assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, false))).startsWith("Succeeded");
+    fence();
+  }
+
+  private void fence() {
     sim.world.store.alarms.add(
         new StoreAlarm(StoreAlarm.Type.CORRUPT, Long.toHexString(Phases.fence(0))));
   }

@@ -45,7 +45,7 @@ final class FakeKubernetes {
   /// A Pod; mutable, because it lives.
   static final class Pod {
     final String uid;
-    final String template;
+    String template;
     final Step.StartsAs startsAs;
     final Scheme scheme;
 
@@ -68,6 +68,12 @@ final class FakeKubernetes {
     int restarts;
     OptionalInt exitCode = OptionalInt.empty();
     PodState.Trouble trouble = PodState.Trouble.NONE;
+
+    /// What its spec causes on any node.
+    PodState.Trouble defect = PodState.Trouble.NONE;
+
+    /// Its spec makes the member exit at once, with this code; 0 if it does not.
+    int exitsWith;
 
     Pod(String uid, String template, boolean hasFiles, Step.CreatePod step, Instant now) {
       this.uid = uid;
@@ -117,6 +123,9 @@ final class FakeKubernetes {
     /// No node can mount it.
     boolean unmountable;
 
+    /// Its class does not exist, so it is never bound.
+    boolean lacksClass;
+
     int node = -1;
     @Nullable String identity;
 
@@ -148,6 +157,8 @@ final class FakeKubernetes {
   final Map<String, OperationRequest> requests = new LinkedHashMap<>();
 
   final Map<Integer, Instant> deadNodes = new HashMap<>();
+  boolean deletesLostNodes;
+  boolean hidesNodes;
   final Set<Integer> cordoned = new HashSet<>();
   int nodes = 5;
 
@@ -179,6 +190,7 @@ final class FakeKubernetes {
   /// What a quota allows.
   int mostPods = Integer.MAX_VALUE;
 
+  long largestVolume = LARGEST_VOLUME;
   boolean volumesGrow = true;
 
   /// As an earlier operator left them: Kubernetes would delete them with the cluster.
@@ -257,6 +269,7 @@ final class FakeKubernetes {
           new NodeView(
               zone(node), ready, cordoned.contains(node), ready && !cordoned.contains(node)));
     }
+    views.values().removeIf(view -> hidesNodes || (deletesLostNodes && !view.ready()));
     return views;
   }
 
@@ -267,7 +280,7 @@ final class FakeKubernetes {
   /// Scheduling, eviction from dead nodes, and the end of what is terminating.
   void tick(Instant now) {
     volumes.values().stream()
-        .filter(volume -> volume.bytes <= LARGEST_VOLUME)
+        .filter(volume -> volume.bytes <= largestVolume && !volume.lacksClass)
         .forEach(volume -> volume.capacity = volume.bytes);
     for (var named : pods.entrySet()) {
       schedule(named.getKey(), named.getValue(), now);
@@ -299,6 +312,7 @@ final class FakeKubernetes {
     boolean nowhere =
         node < 0
             || unplaceable.contains(pod.template)
+            || pod.defect == PodState.Trouble.UNSCHEDULABLE
             || volume.terminating
             || volume.capacity == 0;
     if (nowhere) {
@@ -314,9 +328,13 @@ final class FakeKubernetes {
   private void mount(String name, Pod pod, Instant now) {
     Volume volume = volumes.get(name);
     if (pod.node >= 0 && !pod.mounted && volume != null) {
-      pod.mounted = !volume.unmountable;
+      pod.mounted =
+          !volume.unmountable && (pod.defect == PodState.Trouble.NONE || pod.exitsWith != 0);
       boolean stuck = !pod.mounted && now.isAfter(pod.scheduledAt.plus(STUCK_AFTER));
       pod.trouble = stuck ? PodState.Trouble.STUCK : PodState.Trouble.NONE;
+      if (pod.defect != PodState.Trouble.NONE && pod.defect != PodState.Trouble.STUCK) {
+        pod.trouble = pod.defect;
+      }
     }
   }
 

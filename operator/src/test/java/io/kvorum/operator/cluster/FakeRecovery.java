@@ -20,6 +20,7 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -68,12 +69,23 @@ final class FakeRecovery {
   final Map<String, Pod> fencedPods = new TreeMap<>();
   final Map<String, Volume> fencedVolumes = new TreeMap<>();
   final Map<String, Volume> retired = new TreeMap<>();
+  private final List<RecoveryState.RetiredVolume> retirements = new ArrayList<>();
 
   /// The volumes that a Job has filled and no member has started on, with their source.
   private final Map<Volume, String> filled = new HashMap<>();
 
   String clusterId = "c1";
   boolean nextJobFails;
+  boolean readsFail;
+
+  /// No Job starts, as with a mistyped Secret.
+  boolean jobsAreBlocked;
+
+  /// No Job ends, as with a destination that hardly answers.
+  boolean jobsAreSlow;
+
+  /// No fenced Pod becomes ready, and Kubernetes reports no error, as with a readiness gate.
+  boolean podsAreGated;
 
   /// Whether the cluster was created with a restore.
   boolean mustRestore;
@@ -102,8 +114,9 @@ final class FakeRecovery {
     var ready =
         new TreeSet<>(recovery == null ? List.<String>of() : recovery.shortfall().lostNodes());
     kubernetes.deadNodes.keySet().forEach(node -> ready.remove("node-" + node));
+    RestoreJobState state = job == null ? new RestoreJobState.Absent() : job.state;
     return new RecoveryState(
-        job == null ? new RestoreJobState.Absent() : job.state,
+        readsFail ? new RestoreJobState.Unknown("the call timed out") : state,
         recovery == null ? null : candidate(recovery),
         0,
         nodes,
@@ -112,7 +125,8 @@ final class FakeRecovery {
             .filter(name ->
                 clusterRecord.equals(ClusterRecord.NONE)
                     && !Objects.requireNonNull(fencedVolumes.get(name)).terminating)
-            .toList());
+            .toList(),
+        clusterRecord.bootstrapped() ? List.of() : List.copyOf(retirements));
   }
 
   private ObservedMember candidate(RecoveryRecord recovery) {
@@ -174,10 +188,10 @@ final class FakeRecovery {
     Volume target = volume(job.step.member());
     boolean recovers = !job.step.request().isEmpty() && !job.source.equals(BACKUP);
     Volume survivor = recovers ? volume(job.step.survivor()) : null;
-    if (!canMount(target) || (recovers && !canMount(survivor))) {
+    if (jobsAreBlocked || !canMount(target) || (recovers && !canMount(survivor))) {
       return new RestoreJobState.Active(job.uid, "its volume cannot be mounted");
     }
-    if (world.now.isBefore(job.end)) {
+    if (jobsAreSlow || world.now.isBefore(job.end)) {
       return new RestoreJobState.Active(job.uid, null);
     }
     if (nextJobFails
@@ -211,7 +225,11 @@ final class FakeRecovery {
 
   private void runFenced(String name, Pod pod) {
     Volume volume = volume(name);
-    if (pod.terminating || pod.running || volume == null || world.now.isBefore(pod.next)) {
+    if (podsAreGated
+        || pod.terminating
+        || pod.running
+        || volume == null
+        || world.now.isBefore(pod.next)) {
       return;
     }
     pod.node = kubernetes.bestNode(pod, volume);
@@ -259,7 +277,7 @@ final class FakeRecovery {
 
   void createFenced(Step.CreateVolume step) {
     var volume = new Volume(kubernetes.newUid(), step.bytes(), step.peerScheme());
-    volume.capacity = step.bytes() <= FakeKubernetes.LARGEST_VOLUME ? step.bytes() : 0;
+    volume.capacity = step.bytes() <= kubernetes.largestVolume ? step.bytes() : 0;
     fencedVolumes.putIfAbsent(step.member(), volume);
   }
 
@@ -272,13 +290,18 @@ final class FakeRecovery {
     }
   }
 
-  void retire(String name) {
+  void retire(String name, RecoveryRecord recovery) {
     Volume volume = kubernetes.volumes.remove(name);
     if (volume != null) {
       assertThat(kubernetes.records)
           .as("the StoreMembers of retired volumes")
           .doesNotContainKey(name);
       retired.put(name, volume);
+      retirements.add(
+          new RecoveryState.RetiredVolume(
+              name,
+              recovery.survivor(),
+              world.desired.naming().serial(recovery.member()).orElseThrow()));
     }
   }
 
@@ -319,13 +342,29 @@ final class FakeRecovery {
     }
   }
 
+  /// Whether the old members are meant to run.
+  static boolean keepsOldMembers(RecoveryRecord recovery) {
+    return recovery.stage() == RecoveryRecord.Stage.UNDOING
+        || (recovery.inPlace() && recovery.data() == null);
+  }
+
+  private boolean isRepair(RecoveryRecord recovery, String member) {
+    return keepsOldMembers(recovery)
+        && (!world.serves(member) || world.desired.suspendedMembers().contains(member));
+  }
+
   /// Checks a step of the operator that leads.
   void check(Step step) {
     RecoveryRecord recovery = kubernetes.clusterRecord.origin().recovery();
     if (recovery != null
-        && step instanceof Step.DeletePod
+        && step instanceof Step.DeletePod delete
         && kubernetes.pods.containsKey(step.member())
-        && world.desired.replicas() > 0) {
+        && world.desired.replicas() > 0
+        && !isRepair(recovery, step.member())) {
+      Volume held = kubernetes.volumes.get(step.member());
+      assertThat(delete.withVolume() && held != null && held.terminating)
+          .as("an old volume goes with %s", step)
+          .isFalse();
       if (recovery.inPlace()) {
         assertThat(recovery.data()).as("the restored data at %s", step).isNotNull();
       } else {

@@ -20,7 +20,7 @@ import java.util.TreeMap;
 /// shrink by themselves.
 final class FakeSpace {
   static final long QUOTA_BYTES = 100_000;
-  private static final long DISK_BYTES = 4 * QUOTA_BYTES;
+
   private static final Duration RETENTION = Duration.ofMinutes(2);
 
   private final ClusterSimulation world;
@@ -29,7 +29,7 @@ final class FakeSpace {
   private final Map<String, Long> files = new HashMap<>();
 
   /// The quota that each Pod has, by its UID.
-  private final Map<String, Long> quotas = new HashMap<>();
+  final Map<String, Long> quotas = new HashMap<>();
 
   private final TreeMap<Instant, Long> revisions = new TreeMap<>(Map.of(Instant.MIN, 0L));
   private SpaceMemory memory;
@@ -41,6 +41,7 @@ final class FakeSpace {
   long writeBytes;
 
   boolean clientWrites;
+  long diskBytes = 4 * QUOTA_BYTES;
   long liveBytes;
   long refusedWrites;
 
@@ -109,7 +110,7 @@ final class FakeSpace {
         world.desired.runsEtcd()
             ? new SpaceUsage(file(id), usedBytes(), 0, 0)
             : new SpaceUsage(
-                file(id), liveBytes, id.equals(fullDisk) ? 0 : DISK_BYTES - file(id), DISK_BYTES);
+                file(id), liveBytes, id.equals(fullDisk) ? 0 : diskBytes - file(id), diskBytes);
     return memory.complete(reported, id, quota(id), memory.oldRevision(revision, RETENTION));
   }
 

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The replicated part of a store as far as an operator sees it: the member list and the rules of
@@ -26,7 +27,10 @@ final class FakeStore {
   }
 
   /// A member by the committed list. `started`: a process has taken this identity.
-  record Entry(String id, String url, boolean learner, boolean started) {
+  record Entry(String id, String url, boolean learner, boolean started, String member) {
+    Entry(String id, String url, boolean learner, boolean started) {
+      this(id, url, learner, started, url.replaceAll(".*//|[.:].*", ""));
+    }
 
     Entry start() {
       return new Entry(id, url, learner, true);
@@ -74,15 +78,27 @@ final class FakeStore {
   }
 
   List<Entry> voters() {
-    return list.values().stream().filter(e -> !e.learner()).toList();
+    var voters = new ArrayList<>(list.values());
+    voters.removeIf(Entry::learner);
+    return voters;
   }
 
   Optional<Entry> byId(String id) {
-    return list.values().stream().filter(e -> e.id().equals(id)).findFirst();
+    return find(e -> e.id().equals(id));
   }
 
   Optional<Entry> byUrl(String url) {
-    return list.values().stream().filter(e -> e.url().equals(url)).findFirst();
+    return find(e -> e.url().equals(url));
+  }
+
+  /// A stream here would take a tenth of a simulation's time.
+  Optional<Entry> find(Predicate<Entry> wanted) {
+    for (Entry entry : list.values()) {
+      if (wanted.test(entry)) {
+        return Optional.of(entry);
+      }
+    }
+    return Optional.empty();
   }
 
   boolean wasRemoved(String id) {

@@ -49,6 +49,7 @@ final class FaultScenario {
   private static final int TURBULENT_PASSES = 150;
   private static final int CALM_PASSES = 2_000;
   private static final int CACHE_DEPTH = 5;
+  private static final Duration LONG_STEP = Duration.ofSeconds(55);
   static final List<MaintenanceWindow> NEVER =
       List.of(new MaintenanceWindow(Set.of(), LocalTime.NOON, Duration.ofHours(1), ZoneOffset.UTC));
 
@@ -59,6 +60,7 @@ final class FaultScenario {
   private final Deque<Seen> cache = new ArrayDeque<>();
   private final double faultRate;
   private int template = 1;
+  private boolean hurries;
 
   /// How much time passes while the planner waits.
   Duration idle = Duration.ofSeconds(20);
@@ -68,6 +70,12 @@ final class FaultScenario {
   /// Whether the owner deletes neither claims nor the StoreCluster. Without a quorum, or under a
   /// suspended Pod, that would destroy the data.
   boolean keepsClaims;
+
+  /// Whether the owner deletes the data that the status calls damaged.
+  boolean discardsDamage = true;
+
+  /// False plants a bug: the operator believes what its caches lack.
+  boolean confirmsAbsences = true;
 
   private record Seen(ObservedState observed, long version) {}
 
@@ -81,11 +89,19 @@ final class FaultScenario {
     this.random = random;
     this.planner = planner;
     this.world = new ClusterSimulation(1 + 2 * random.nextInt(3), random.nextBoolean());
+    world.namesPodSettings = true;
+    world.scale(world.desired.replicas());
     if (random.nextInt(10) == 0) {
       world.maxLearners = 1;
     }
     this.status = new StatusChecker(world, reported);
     this.faultRate = random.nextDouble() * 0.15;
+  }
+
+  /// Makes the run cheap: a third of the passes have as many faults, quiet times pass in long
+  /// steps, and the status is judged at every tenth pass or so.
+  void hurry() {
+    hurries = true;
   }
 
   void run() {
@@ -174,8 +190,9 @@ final class FaultScenario {
   }
 
   void beTurbulent(Runnable beforeEachPass) {
-    for (int pass = 0; pass < TURBULENT_PASSES; pass++) {
-      if (random.nextDouble() < faultRate) {
+    int pace = hurries ? 3 : 1;
+    for (int pass = 0; pass < TURBULENT_PASSES / pace; pass++) {
+      if (random.nextDouble() < pace * faultRate) {
         disturb();
       }
       beforeEachPass.run();
@@ -279,7 +296,12 @@ final class FaultScenario {
 
   void runFor(Duration time) {
     Instant end = world.now.plus(time);
+    Duration usual = idle;
+    if (hurries && time.toMinutes() > 2) {
+      idle = LONG_STEP;
+    }
     awaitHealthyVoters(_ -> !world.now.isBefore(end));
+    idle = usual;
   }
 
   /// Every Pod is evicted, also while the cluster can't grow, unless two are left of more. Three
@@ -344,7 +366,7 @@ final class FaultScenario {
     for (int pass = 0; pass < CALM_PASSES; pass++) {
       ObservedState observed = world.observe();
       Step step = planner.apply(world.desired, observed);
-      status.judge(observed, step);
+      judge(observed, step);
       discardDamaged();
       last = step;
       boolean refused = !perform(step, world.kubernetes.stateVersion);
@@ -352,11 +374,21 @@ final class FaultScenario {
         return;
       }
       boolean waits = refused || step instanceof Step.Wait || step instanceof Step.Done;
-      world.tick(waits ? idle : Duration.ofMillis(100));
+      Duration pause = hurries && step instanceof Step.Done ? LONG_STEP : idle;
+      world.tick(waits ? pause : Duration.ofMillis(100));
     }
     throw new AssertionError(
         "not as desired after %s; last step: %s; list: %s; seen: %s"
             .formatted(world.now, last, world.store.entries(), world.observe()));
+  }
+
+  private void judge(ObservedState observed, Step step) {
+    // The status of a cluster that wakes follows from the one before.
+    if (!hurries || random.nextInt(10) == 0 || world.desired.replicas() == 0) {
+      status.judge(observed, step);
+    } else {
+      world.checkRepairs(observed, step);
+    }
   }
 
   /// Only the owner can know that data is damaged which a new template can't read. Called by the
@@ -366,6 +398,7 @@ final class FaultScenario {
       Pod pod = world.kubernetes.pods.get(name);
       if ((volume.damaged || volume.cutOff || volume.failsWith != 0)
           && pod != null
+          && discardsDamage
           && status.callsFor(name)
           && (volume.damaged || world.hasQuorum())) {
         volume.terminating = true;
@@ -384,8 +417,8 @@ final class FaultScenario {
     if (awaitsMove()) {
       awaitHealthyVoters(step -> isDone(step) && !awaitsMove());
     }
-    for (int pass = 0; pass < 10; pass++) {
-      world.tick(Duration.ofMinutes(1));
+    for (int pass = 0; pass < (hurries ? 2 : 10); pass++) {
+      world.tick(Duration.ofMinutes(hurries ? 5 : 1));
       Step step = planner.apply(world.desired, world.observe());
       if (!(step instanceof Step.Done)) {
         throw new AssertionError("at rest, yet " + StepText.of(step));
@@ -404,7 +437,7 @@ final class FaultScenario {
         random.nextInt(20) == 0 ? withoutList(seen.observed()) : seen.observed();
     Step step = planner.apply(world.desired, observed);
     if (observed.equals(fresh)) {
-      status.judge(fresh, step);
+      judge(fresh, step);
     } else {
       world.missRecoveries();
     }
@@ -419,6 +452,39 @@ final class FaultScenario {
       }
       zombie = null;
     }
+  }
+
+  /// Now and then a pass finds no StoreOperation in its caches, or nothing of the members.
+  void maybeEmptyCaches(RandomGenerator emptying) {
+    if (emptying.nextInt(10) > 0) {
+      return;
+    }
+    ObservedState o = world.observe();
+    world.missRecoveries();
+    boolean all = emptying.nextBoolean();
+    var emptied =
+        new ObservedState(
+            o.now(),
+            o.clusterRecord(),
+            o.supports(),
+            all ? List.of() : o.members(),
+            all ? new ReadResult.Unknown<>("no Pod is known") : o.membership(),
+            o.clusterId(),
+            all ? ObservedState.Leftovers.NONE : o.leftovers(),
+            o.refused(),
+            List.of(),
+            o.recovery(),
+            o.certificates(),
+            o.nodes(),
+            o.standby());
+    Step step = planner.apply(world.desired, emptied);
+    if (confirmsAbsences
+        && AbsenceRules.mustConfirm(world.desired, emptied, step, status.saved())) {
+      // The second observation is that of an ordinary pass.
+      return;
+    }
+    status.judgeAbsence(emptied, step);
+    perform(step, world.kubernetes.stateVersion);
   }
 
   /// Caches of Kubernetes are old; the store and its members, and the absence of a volume, are

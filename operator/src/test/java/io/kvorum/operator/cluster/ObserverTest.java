@@ -12,41 +12,64 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.cluster.status.Stall;
+import io.kvorum.operator.cluster.status.StepResult;
+import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.members.MemberCalls;
 import io.kvorum.operator.members.MemberMapper;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.RecoveryState;
 import io.kvorum.operator.model.RestoreJobState;
+import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterObjects;
+import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.ObjectCache;
+import io.kvorum.operator.recovery.RecoveryObserver;
+import io.kvorum.operator.standby.StandbyObserver;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
 import java.time.Clock;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Which objects the observer assigns to a cluster, and how it handles failed reads.
 @EnableKubernetesMockClient(https = false)
 final class ObserverTest {
 
   private static final String CLAIM = "/api/v1/namespaces/default/persistentvolumeclaims/demo-1";
+  private static final String RETIRED =
+      "/api/v1/namespaces/default/persistentvolumeclaims?labelSelector=kvorum.io%2Fretired-from%3Ddemo";
 
   @SuppressWarnings("NullAway.Init") // The extension fills both in.
   private KubernetesMockServer server;
@@ -73,9 +96,14 @@ final class ObserverTest {
   }
 
   private ObservedState look() {
+    return view().observed();
+  }
+
+  private ClusterView view() {
     String fenced = "kvorum.io%2Fcluster-uid%3D" + Demo.UID + "%2C%21kvorum.io%2Fcluster";
     has("/api/v1/namespaces/default/persistentvolumeclaims?labelSelector=" + fenced, "items: []");
-    try (var stores = new AdminClient(new SeenRevisions())) {
+    has(RETIRED, "items: []");
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       var observer =
           new Observer(
               client,
@@ -83,12 +111,10 @@ final class ObserverTest {
               new MemberCalls(client, stores),
               new AppliedObjects(),
               Clock.systemUTC());
-      return observer
-          .observe(
-              Demo.cluster(""),
-              Demo.settings(""),
-              new Observer.Surroundings(CertificateState.NONE, Map.of()))
-          .observed();
+      return observer.observe(
+          Demo.cluster(""),
+          Demo.settings(""),
+          new Observer.Surroundings(CertificateState.NONE, Map.of()));
     }
   }
 
@@ -99,6 +125,45 @@ final class ObserverTest {
         .withPath(path)
         .andReturn(200, Serialization.unmarshal(yaml, Map.class))
         .always();
+  }
+
+  @Test
+  void retiredClaim_keepsANewClusterFromStartingEmpty_butNotFromItsBackups() {
+    has(
+        RETIRED,
+        "items: [{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: demo-2, labels: {kvorum.io/survivor: demo-2, kvorum.io/successor: demo-4}}}]");
+    ObservedState seen = look();
+
+    assertThat(seen.recovery().retiredVolumes())
+        .containsExactly(new RecoveryState.RetiredVolume("demo-2", "demo-2", 4));
+    assertThat(Planner.next(Demo.settings("").desired(), seen).step())
+        .isInstanceOf(Step.Wait.class);
+    assertThat(
+            Planner.next(
+                    Demo.settings("bootstrap: {restore: {backupRef: {name: b}}}").desired(), seen)
+                .step())
+        .isInstanceOf(Step.ApplyPeerService.class);
+  }
+
+  @Test
+  void unreadableJob_isUnknown_butNotForEver() {
+    has(RETIRED, "items: []");
+    var now = new AtomicReference<>(Instant.EPOCH);
+    InstantSource time = now::get;
+    var observer = new RecoveryObserver(client, new Caches(), time.withZone(ZoneOffset.UTC));
+    server
+        .expect()
+        .get()
+        .withPath("/apis/batch/v1/namespaces/default/jobs/" + Naming.restoreJob("demo-1"))
+        .andReturn(403, "")
+        .always();
+    ClusterRecord record =
+        ClusterRecord.NONE.restoring(new RestoreRecord("demo-1", "", null, null));
+    assertThat(observer.observe(Demo.cluster(""), record, null, List.of(), Map.of()).job())
+        .isInstanceOf(RestoreJobState.Unknown.class);
+    now.set(Instant.ofEpochSecond(120));
+    assertThat(observer.observe(Demo.cluster(""), record, null, List.of(), Map.of()).job())
+        .isInstanceOf(RestoreJobState.Unsettled.class);
   }
 
   @Test
@@ -144,7 +209,7 @@ final class ObserverTest {
                   state: {terminated: {exitCode: 0, message: '{"revision": 7, "clusterID": "b2", "time": "1970-01-01T00:00:00Z", "restoreSeconds": 1.5, "warning": "w"}'}}
         """);
     has(
-        "/apis/kvorum.io/v1beta1/namespaces/default/storebackups",
+        "/apis/kvorum.io/v1beta1/namespaces/default/storebackups?limit=10",
         """
         items:
           - {apiVersion: kvorum.io/v1beta1, kind: StoreBackup, metadata: {name: b}, status: {clusterID: a1, revision: 9}}
@@ -159,6 +224,97 @@ final class ObserverTest {
     assertThat(seen.recovery().highestRevision()).isEqualTo(9);
     assertThat(seen.leftovers().pods())
         .containsExactly(new ObservedState.Stray("demo-2", "p", false));
+  }
+
+  @Test
+  void podWithoutLabels_isNotAbsent() {
+    cached.add(recordOf(Demo.UID));
+    Pod pod = Demo.pod(Demo.settings(""));
+    pod.getMetadata().setLabels(Map.of());
+    server
+        .expect()
+        .get()
+        .withPath("/api/v1/namespaces/default/pods/demo-1")
+        .andReturn(200, pod)
+        .always();
+
+    ObservedState seen = look();
+
+    assertThat(seen.members().getFirst().pod()).isInstanceOf(PodState.Present.class);
+    assertThat(seen.supports().mislabelled())
+        .contains(new ObservedState.ObjectName(ObservedState.ObjectName.Kind.POD, "demo-1"));
+  }
+
+  @Test
+  void claimWithoutLabelsOrStoreMember_isNotLost() {
+    cached.add(Demo.state(ClusterRecord.NONE.formed("a1")));
+    has(
+        "/api/v1/namespaces/default/persistentvolumeclaims?labelSelector=%21kvorum.io%2Fcluster",
+        "items: [{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: demo-1}}]");
+
+    assertThat(Stall.of(Demo.settings("").desired(), look()).map(Stall::reason))
+        .contains(Reason.VOLUMES_EXIST);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Warning, ProvisioningFailed, VolumeUnbound, its own words",
+    "Normal, FailedBinding, VolumeUnbound, its own words",
+    "Normal, WaitForFirstConsumer, Unschedulable, 0/3 nodes"
+  })
+  void pendingClaim_isTheCause_unlessItWaitsForItsPod(
+      String type, String event, String reason, String words) {
+    ClusterSettings settings = Demo.settings("");
+    cached.add(
+        ClusterObjects.record(
+            settings, new Step.CreateStoreMember("demo-1", 1, Step.Origin.FIRST, "http://a", "")));
+    Pod pod = Demo.pod(settings);
+    pod.setStatus(
+        new PodStatusBuilder()
+            .addNewCondition()
+            .withType("PodScheduled")
+            .withStatus("False")
+            .withReason("Unschedulable")
+            .withMessage("0/3 nodes are available")
+            .endCondition()
+            .build());
+    cached.add(pod);
+    server
+        .expect()
+        .post()
+        .withPath("/api/v1/namespaces/default/pods?dryRun=All&fieldValidation=Strict")
+        .andReturn(201, pod)
+        .always();
+    server.expect().get().withPath(CLAIM).andReturn(200, volumeOf(Demo.UID)).always();
+    has(
+        "/api/v1/namespaces/default/events?fieldSelector=involvedObject.uid%3Dclaim",
+        "items: [{apiVersion: v1, kind: Event, type: %s, reason: %s, message: its own words}]"
+            .formatted(type, event));
+
+    Finding stall = finding(new Step.Wait(""), ConditionType.STALLED);
+
+    assertThat(stall.reason().text()).isEqualTo(reason);
+    assertThat(stall.message()).contains(words);
+  }
+
+  @Test
+  void stepInTheStatus_namesItsMember() {
+    assertThat(
+            finding(new Step.Promote("demo-2", "id", "it is ready"), ConditionType.AVAILABLE)
+                .message())
+        .isEqualTo("demo-2: it is ready");
+  }
+
+  private Finding finding(Step step, ConditionType type) {
+    ClusterView view = view();
+    StoreClusterStatus status =
+        io.kvorum.operator.cluster.status.StatusBuilder.of(
+            Demo.cluster(""),
+            Demo.settings(""),
+            view.observed(),
+            view.details(),
+            StepResult.of(new Decision(step, List.of())));
+    return ConditionList.finding(status.conditions(), type).orElseThrow();
   }
 
   @Test
@@ -250,6 +406,25 @@ final class ObserverTest {
   }
 
   /// What informers would hold.
+  @Test
+  void finishedImport_isSearchedForAgentsOnce() {
+    has("/api/v1/namespaces/default/pods?labelSelector=kvorum.io%2Fagent-of%3Ddemo", "items: []");
+    var observer = new StandbyObserver(client, new Caches(), Clock.systemUTC());
+    var cluster =
+        new StandbyObserver.Cluster(
+            ClusterRecord.NONE.with(DataOrigin.NONE.at(DataOrigin.ImportStage.OPEN)),
+            List.of(),
+            Map.of(),
+            "",
+            List.of(),
+            List.of());
+    for (int pass = 0; pass < 3; pass++) {
+      assertThat(observer.observe(Demo.settings(""), cluster, Optional::empty).agents()).isEmpty();
+    }
+
+    assertThat(server.getRequestCount()).isOne();
+  }
+
   private final class Caches implements ObjectCache {
 
     @Override

@@ -20,7 +20,9 @@ import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
+import io.kvorum.operator.users.UserReconciler;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
@@ -58,9 +60,10 @@ final class OwnershipTest {
     var shared =
         new ManagedCluster.Shared(
             client,
-            new Informers(false),
+            new Informers(client, false),
+            new UserReconciler(client),
             PodPolicy.DEFAULT,
-            new SeenRevisions(),
+            () -> new AdminClient(new SeenRevisions(), () -> {}),
             new EventRecorder(client, "test"),
             new OperatorMetrics(Clock.systemUTC()),
             Clock.systemUTC());

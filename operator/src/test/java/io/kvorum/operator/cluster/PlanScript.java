@@ -280,7 +280,7 @@ final class PlanScript {
         new ClusterRecord.LastSeen(
             Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
             desired().replicas() > 0,
-            "pod",
+            cluster.getOrDefault("proven", "pod"),
             0));
   }
 

@@ -14,16 +14,18 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
-import io.kvorum.testkit.Effort;
-import io.kvorum.testkit.Seeds;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -38,47 +40,10 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Seeded simulations: the planner converges in each, and each planted bug is found in at least
-/// one.
+/// The bugs of the planner that seeded simulations must find. [WorldTest] runs them without bugs.
 final class PlannerSimulationTest {
 
-  private static final int SEEDS = Effort.choose(20, 100);
   private static final int SEEDS_FOR_A_BUG = 600;
-
-  @Test
-  void converges() {
-    Seeds.forEach(
-        SEEDS, random -> new FaultScenario(random, PlannerSimulationTest::sound, o -> o).run());
-  }
-
-  @Test
-  void converges_whileOperationsAreAskedFor() {
-    Seeds.forEach(SEEDS, random -> runWithOperations(random, PlannerSimulationTest::sound));
-  }
-
-  @Test
-  void converges_whileStatusesAndTheStoreStateAreLost() {
-    Seeds.forEach(
-        SEEDS / 2,
-        random ->
-            new FaultScenario(random, PlannerSimulationTest::sound, o -> o)
-                .runWithLostState(new SplittableRandom(random.nextLong())));
-  }
-
-  @Test
-  void ordinaryDays_needNoPerson() {
-    Seeds.forEach(
-        SEEDS,
-        random ->
-            OrdinaryDays.run(
-                new SplittableRandom(random.nextLong()),
-                new FaultScenario(random, PlannerSimulationTest::sound, o -> o)));
-  }
-
-  @Test
-  void members_trustEachOtherWhileTheCaChanges() {
-    Seeds.forEach(SEEDS / 2, random -> runWithCertificates(random, PlannerSimulationTest::sound));
-  }
 
   @Test
   @Tag("slow")
@@ -125,6 +90,104 @@ final class PlannerSimulationTest {
     }
     assertThat(Planner.next(world.desired, deletion)).isInstanceOf(Step.RemoveFinalizer.class);
     assertThat(volumes.values()).containsOnly(volumesGo);
+  }
+
+  /// No successor can join before both are removed, so the first must not hold up the second.
+  @Test
+  void replacementsOfTwoLostMembers_bothEnd() {
+    var scenario = new FaultScenario(new SplittableRandom(1), PlannerSimulationTest::sound, o -> o);
+    ClusterSimulation world = scenario.world;
+    world.scale(5);
+    world.follow(true, List.of(), Duration.ofHours(1));
+    scenario.awaitHealthyVoters(scenario::isDone);
+    for (String member : List.of("demo-4", "demo-5")) {
+      var pod = Objects.requireNonNull(world.kubernetes.pods.get(member));
+      world.kubernetes.deadNodes.put(pod.node, world.now);
+      pod.running = false;
+      world.ask(OperationType.REPLACE_MEMBER, member);
+    }
+
+    scenario.heal("two replacements", 10);
+
+    assertThat(world.kubernetes.requests.values())
+        .allMatch(request -> request.progress().phase() == OperationRequest.Phase.SUCCEEDED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"down", "deleted", "hidden", "drained", "unable to mount"})
+  void podThatIsRejectedWithTheOldSettings_awaitsNoCanaryThatCannotRun(String itsNode) {
+    var scenario = new FaultScenario(new SplittableRandom(1), PlannerSimulationTest::sound, o -> o);
+    ClusterSimulation world = scenario.world;
+    world.scale(3);
+    scenario.awaitHealthyVoters(scenario::isDone);
+    int node = Objects.requireNonNull(world.kubernetes.pods.get("demo-3")).node;
+    world.use(Scheme.HTTP, new DesiredState.Templates("t2", "t2s"));
+    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
+    if (itsNode.equals("drained")) {
+      world.kubernetes.cordoned.add(node);
+    } else if (itsNode.equals("unable to mount")) {
+      Objects.requireNonNull(world.kubernetes.volumes.get("demo-3")).unmountable = true;
+    } else {
+      world.kubernetes.deadNodes.put(node, world.now);
+    }
+    if (itsNode.equals("hidden")) {
+      world.kubernetes.hidesNodes = true;
+      world.kubernetes.pods.remove("demo-3");
+    }
+    world.kubernetes.deletesLostNodes = itsNode.equals("deleted");
+    world.kubernetes.pods.remove("demo-2");
+    world.rejectsOldSettingsSince = world.now;
+
+    scenario.runFor(Duration.ofMinutes(5));
+
+    assertThat(world.hasQuorum()).as("the store serves").isTrue();
+  }
+
+  @Test
+  void podThatIsRejectedForAWhile_getsNoSettingsThatNoNodeTakes() {
+    var scenario = new FaultScenario(new SplittableRandom(1), PlannerSimulationTest::sound, o -> o);
+    ClusterSimulation world = scenario.world;
+    world.scale(3);
+    scenario.awaitHealthyVoters(scenario::isDone);
+    world.kubernetes.unplaceable.add("t2");
+    world.use(Scheme.HTTP, new DesiredState.Templates("t2", "t2s"));
+    scenario.runFor(Duration.ofMinutes(1));
+    world.kubernetes.pods.remove("demo-2");
+    world.forbidden = Step.CreatePod.class::isInstance;
+    scenario.runFor(Duration.ofMinutes(1));
+    world.forbidden = _ -> false;
+
+    scenario.runFor(Duration.ofMinutes(5));
+
+    assertThat(world.hasQuorum()).as("the store serves").isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"hidden", "cordoned"})
+  void podThatIsRejectedForAWhile_getsNoSettingsThatCannotBeMounted(String canarysNode) {
+    var scenario = new FaultScenario(new SplittableRandom(1), PlannerSimulationTest::sound, o -> o);
+    ClusterSimulation world = scenario.world;
+    world.scale(3);
+    scenario.awaitHealthyVoters(scenario::isDone);
+    world.use(Scheme.HTTP, new DesiredState.Templates("t2", "t2s"));
+    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
+    var volume = Objects.requireNonNull(world.kubernetes.volumes.get("demo-3"));
+    volume.unmountable = true;
+    scenario.runFor(Duration.ofMinutes(1));
+    if (canarysNode.equals("hidden")) {
+      world.kubernetes.hidesNodes = true;
+    } else {
+      world.kubernetes.cordoned.add(volume.node);
+    }
+    String proven = Objects.requireNonNull(world.kubernetes.pods.remove("demo-2")).template;
+    world.forbidden = Step.CreatePod.class::isInstance;
+    scenario.runFor(Duration.ofMinutes(6));
+    world.forbidden = _ -> false;
+
+    scenario.runFor(Duration.ofMinutes(1));
+
+    assertThat(Objects.requireNonNull(world.kubernetes.pods.get("demo-2")).template)
+        .isEqualTo(proven);
   }
 
   private static void runWithOperations(

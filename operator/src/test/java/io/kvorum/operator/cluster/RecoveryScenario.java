@@ -2,8 +2,10 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.StorageSpec;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
 import io.kvorum.operator.cluster.status.Stall;
@@ -20,6 +22,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -38,8 +41,12 @@ final class RecoveryScenario {
   private int sources;
 
   RecoveryScenario(RandomGenerator random, BiFunction<DesiredState, ObservedState, Step> planner) {
+    this(random, new FaultScenario(random, planner, o -> o));
+  }
+
+  RecoveryScenario(RandomGenerator random, FaultScenario faults) {
     this.random = random;
-    this.faults = new FaultScenario(random, planner, o -> o);
+    this.faults = faults;
     this.world = faults.world;
     this.kubernetes = world.kubernetes;
   }
@@ -102,6 +109,11 @@ final class RecoveryScenario {
     recover(faults::wipeOrLoseState);
   }
 
+  /// The same, while caches are emptied.
+  void recoverWithEmptiedCaches() {
+    recover(faults::maybeEmptyCaches);
+  }
+
   private void recover(Consumer<RandomGenerator> lose) {
     world.scale(random.nextInt(2, 6));
     faults.awaitHealthyVoters(faults::isDone);
@@ -150,13 +162,17 @@ final class RecoveryScenario {
         case 4 -> world.recoveries.loseJobs();
         case 5 -> world.recoveries.nextJobFails = true;
         case 6 -> deleteNewVolume();
+        case 7 -> world.recoveries.jobsAreBlocked = !world.recoveries.jobsAreBlocked;
         default -> faults.wipeStatuses(random);
       }
     });
     kubernetes.requests.clear();
     kubernetes.deadNodes.clear();
+    world.recoveries.jobsAreBlocked = false;
     faults.calmDown();
     world.recoveries.nextJobFails = false;
+    // A restore whose name is taken fails, and asks for another attempt.
+    kubernetes.foreign.clear();
     List<String> before = world.members();
     String request = world.askForRestore(world.clusterId());
     faults.awaitHealthyVoters(faults::isDone);
@@ -164,6 +180,282 @@ final class RecoveryScenario {
         .isEqualTo(OperationRequest.Phase.SUCCEEDED);
     assertThat(world.recoveries.retired.keySet()).containsAll(before);
     assertThat(world.recoveries.hasJobs()).as("Jobs are left").isFalse();
+  }
+
+  /// The Job of a restore never starts. A lost Pod returns beside it, and a lost member ends it.
+  void blockedRestore() {
+    world.scale(3);
+    faults.awaitHealthyVoters(faults::isDone);
+    world.recoveries.jobsAreBlocked = true;
+    String request = world.askForRestore(world.clusterId());
+    faults.runFor(Duration.ofSeconds(random.nextInt(1, 900)));
+    if (random.nextBoolean()) {
+      world.loseState();
+    }
+    kubernetes.pods.remove(faults.anyMember(random));
+    world.tick(Duration.ofSeconds(1));
+    faults.runFor(Duration.ofMinutes(1));
+    assertThat(world.silentVoters()).as("a repair is delayed").isZero();
+    assertThat(world.unfinishedRequests()).hasSize(1);
+
+    faults.heal("a loss beside a restore", 4, this::loseMember);
+    requireFailure(request, Reason.RECOVERY_BLOCKED);
+  }
+
+  /// A Restore comes while the members start, and no record has their cluster's ID.
+  void restoreBeforeTheIdIsKnown(boolean adopts, boolean namesIt) {
+    world.scale(3);
+    faults.awaitHealthyVoters(faults::isDone);
+    String id = world.clusterId();
+    if (adopts) {
+      world.startOver(false);
+      world.decide(StorageSpec.ExistingVolumes.ADOPT);
+    } else {
+      world.loseState();
+      kubernetes.pods.clear();
+    }
+    world.tick(Duration.ofSeconds(1));
+    faults.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    assertThat(kubernetes.clusterRecord.clusterId()).isNull();
+    String request = world.askForRestore(namesIt ? id : "other");
+    faults.awaitHealthyVoters(faults::isDone);
+    assertThat(Objects.requireNonNull(kubernetes.requests.get(request)).progress().reason())
+        .isEqualTo(namesIt ? Reason.SUCCEEDED : Reason.CLUSTER_ID_MISMATCH);
+  }
+
+  /// The StoreCluster is deleted after so many steps of the switch, and applied again. It takes all
+  /// old volumes or the new one, or it waits. Returns whether the switch had more steps.
+  boolean deleteDuringSwitch(boolean inPlace, int steps) {
+    if (inPlace) {
+      world.scale(3);
+      faults.awaitHealthyVoters(faults::isDone);
+      world.askForRestore(world.clusterId());
+    } else {
+      world.askForRecovery(loseQuorumToCrashes().getFirst(), world.clusterId());
+    }
+    faults.awaitHealthyVoters(_ -> kubernetes.clusterRecord.origin().committedRecovery() != null);
+    RecoveryRecord recovery = Objects.requireNonNull(kubernetes.clusterRecord.origin().recovery());
+    for (int step = 0; step < steps; step++) {
+      world.tick(Duration.ofMillis(100));
+      faults.awaitHealthyVoters(_ -> true);
+    }
+    boolean switches = kubernetes.clusterRecord.origin().recovery() != null;
+    world.startOver(false);
+    world.recoveries.fencedPods.clear();
+    world.recoveries.fencedVolumes.clear();
+    kubernetes.pods.clear();
+    kubernetes.requests.clear();
+
+    assertThat(stepWith(StorageSpec.ExistingVolumes.WAIT)).isInstanceOf(Step.Wait.class);
+    var status = new StatusChecker(world, o -> o);
+    status.requireReason(ConditionType.STALLED, Reason.VOLUMES_EXIST);
+    Step adoption = stepWith(StorageSpec.ExistingVolumes.ADOPT);
+    if (world.recoveries.retired.isEmpty() || kubernetes.volumes.containsKey(recovery.member())) {
+      assertThat(adoption).isInstanceOf(Step.AdoptMembers.class);
+      return switches;
+    }
+    assertThat(adoption)
+        .as("with only %s", kubernetes.volumes.keySet())
+        .isInstanceOf(Step.Wait.class);
+    assertThat(adoption.reason())
+        .contains(world.recoveries.retired.keySet())
+        .contains("claimName: " + recovery.survivor());
+    status.requireReason(ConditionType.STALLED, Reason.VOLUMES_EXIST);
+    world.decide(StorageSpec.ExistingVolumes.IGNORE);
+    faults.awaitHealthyVoters(Step.CreateStoreMember.class::isInstance);
+    assertThat(kubernetes.records).as("a name that no claim has had").containsOnlyKeys("demo-5");
+    return switches;
+  }
+
+  private Step stepWith(StorageSpec.ExistingVolumes policy) {
+    world.decide(policy);
+    return PlannerSimulationTest.sound(world.desired, world.observe());
+  }
+
+  private void loseMember() {
+    String lost = faults.anyMember(random);
+    kubernetes.pods.remove(lost);
+    kubernetes.volumes.remove(lost);
+  }
+
+  /// Three healthy members have been restored for two minutes.
+  private String beginRestore() {
+    world.scale(3);
+    faults.awaitHealthyVoters(faults::isDone);
+    String request = world.askForRestore(world.clusterId());
+    faults.runFor(Duration.ofMinutes(2));
+    return request;
+  }
+
+  void loseMemberBesideSlowJob() {
+    world.recoveries.jobsAreSlow = true;
+    String request = beginRestore();
+    faults.heal("a loss beside a slow Job", 12, this::loseMember);
+    requireFailure(request, Reason.RECOVERY_BLOCKED);
+  }
+
+  /// A voter is down and no successor fits. The restore must be able to end all the same.
+  void restoreSlowlyAfterLoss() {
+    world.scale(3);
+    faults.awaitHealthyVoters(faults::isDone);
+    world.forbidden = Step.CreateVolume.class::isInstance;
+    Pod lost = Objects.requireNonNull(kubernetes.pods.get(faults.anyMember(random)));
+    kubernetes.deadNodes.put(lost.node, world.now);
+    lost.running = false;
+    world.tick(Duration.ofSeconds(1));
+    faults.runFor(Duration.ofMinutes(5));
+    world.recoveries.jobsAreSlow = true;
+    world.askForRestore(world.clusterId());
+    faults.runFor(Duration.ofMinutes(20));
+    assertThat(world.unfinishedRequests()).hasSize(1);
+  }
+
+  /// The restore begins after a node is lost, at some point before its member is replaced.
+  void restoreSlowlyBefore(Class<? extends Step> repair) {
+    world.scale(3);
+    faults.awaitHealthyVoters(faults::isDone);
+    world.forbidden = repair::isInstance;
+    String lost = faults.anyMember(random);
+    world.loseNodeOf(lost);
+    Objects.requireNonNull(kubernetes.pods.get(lost)).running = false;
+    world.tick(Duration.ofSeconds(1));
+    faults.awaitHealthyVoters(repair::isInstance);
+    world.forbidden = _ -> false;
+    world.recoveries.jobsAreSlow = true;
+    String request = world.askForRestore(world.clusterId());
+    faults.heal("a loss before a slow Job", 14);
+    requireFailure(request, Reason.RECOVERY_BLOCKED);
+  }
+
+  /// The StoreState cannot be written from this stage on. The old members return, and stay.
+  void restoreWithUnwritableState(RecoveryRecord.Stage stage) {
+    world.forbidden =
+        step ->
+            step instanceof Step.UpdateClusterState
+                && Optional.ofNullable(kubernetes.clusterRecord.origin().recovery())
+                    .filter(recovery -> recovery.stage() == stage)
+                    .isPresent();
+    String request = beginRestore();
+    faults.runFor(Duration.ofMinutes(1));
+    assertThat(world.silentVoters()).as("the old members that are down").isZero();
+    requireFailure(request, Reason.REQUEST_REJECTED);
+    var pods = Map.copyOf(kubernetes.pods);
+    faults.runFor(Duration.ofMinutes(2));
+    world.forbidden = _ -> false;
+    faults.awaitHealthyVoters(faults::isDone);
+    assertThat(kubernetes.pods).isEqualTo(pods);
+  }
+
+  void restoreWithRejected(Class<? extends Step> write) {
+    world.forbidden =
+        step -> write.isInstance(step) && kubernetes.clusterRecord.origin().recovery() != null;
+    String request = beginRestore();
+    faults.runFor(Duration.ofMinutes(1));
+    assertThat(world.hasQuorum()).as("the store serves").isTrue();
+    requireFailure(request, Reason.REQUEST_REJECTED);
+  }
+
+  /// A policy appears after the dry run, and is lifted much later.
+  void switchWithRejected(Class<? extends Step> write) {
+    String former = world.clusterId();
+    world.forbidden =
+        step ->
+            write.isInstance(step) && kubernetes.clusterRecord.origin().committedRecovery() != null;
+    beginRestore();
+    faults.runFor(Duration.ofMinutes(12));
+    assertThat(kubernetes.clusterRecord.origin().recovery()).as("the switch waits").isNotNull();
+    world.forbidden = _ -> false;
+    faults.runFor(Duration.ofMinutes(1));
+    assertThat(world.hasQuorum()).as("the store serves").isTrue();
+    assertThat(world.clusterId()).isNotEqualTo(former);
+  }
+
+  /// Reads fail for a moment, after a long copy and again while the recovery is undone.
+  void recoverWithFailedReads() {
+    world.recoveries.jobsAreSlow = true;
+    world.askForRecovery(loseQuorumToCrashes().getFirst(), world.clusterId());
+    faults.runFor(Duration.ofMinutes(15));
+    world.recoveries.readsFail = true;
+    faults.runFor(Duration.ofMinutes(1));
+    assertThat(world.unfinishedRequests()).hasSize(1);
+    kubernetes.requests.clear();
+    faults.runFor(Duration.ofSeconds(30));
+    world.recoveries.readsFail = false;
+    faults.runFor(Duration.ofMinutes(1));
+    assertThat(world.recoveries.hasJobs()).as("Jobs are left").isFalse();
+  }
+
+  void restoreToGatedPod() {
+    world.recoveries.podsAreGated = true;
+    String request = beginRestore();
+    faults.heal("a Pod that never starts", 12);
+    requireFailure(request, Reason.RECOVERY_BLOCKED);
+  }
+
+  void loseMemberBesideRejectedUndo() {
+    world.recoveries.nextJobFails = true;
+    world.forbidden =
+        step ->
+            step instanceof Step.DeleteVolume
+                && world.recoveries.fencedVolumes.containsKey(step.member());
+    beginRestore();
+    faults.heal("a loss beside a claim that cannot be deleted", 4, this::loseMember);
+  }
+
+  void losePodBesideRejectedSwitch() {
+    world.forbidden =
+        step ->
+            step instanceof Step.UpdateClusterState save
+                && save.clusterRecord().origin().lastRecovery() != null;
+    beginRestore();
+    assertThat(kubernetes.pods).hasSize(1);
+    kubernetes.pods.clear();
+    world.tick(Duration.ofSeconds(1));
+    faults.runFor(Duration.ofMinutes(1));
+    assertThat(world.hasQuorum()).as("the new member is back").isTrue();
+  }
+
+  /// The Job of a recovery never starts. The stopped members return, and have a quorum by then.
+  void blockedRecovery() {
+    List<String> members = loseQuorumToCrashes();
+    world.recoveries.jobsAreBlocked = true;
+    world.askForRecovery(members.getFirst(), world.clusterId());
+    faults.runFor(Duration.ofMinutes(2));
+    assertThat(kubernetes.pods).isEmpty();
+    faults.heal(
+        "a blocked recovery",
+        10,
+        () -> kubernetes.volumes.values().forEach(volume -> volume.damaged = false));
+    assertThat(world.members()).isEqualTo(members);
+  }
+
+  /// Only the Pod of a crash-looping member keeps its volume, and a recovery is asked for.
+  void recoverBesideDeletedClaim() {
+    List<String> members = loseQuorumToCrashes();
+    Objects.requireNonNull(kubernetes.volumes.get(members.getLast())).terminating = true;
+    world.askForRecovery(members.getFirst(), world.clusterId());
+    faults.runFor(Duration.ofMinutes(2));
+    assertThat(kubernetes.volumes).containsKey(members.getLast());
+    requireFailure("op1", Reason.VOLUME_DELETED);
+  }
+
+  /// The first of three members stays sound.
+  private List<String> loseQuorumToCrashes() {
+    world.scale(3);
+    faults.awaitHealthyVoters(faults::isDone);
+    faults.discardsDamage = false;
+    for (String name : world.members().subList(1, 3)) {
+      Objects.requireNonNull(kubernetes.volumes.get(name)).damaged = true;
+      world.stop(Objects.requireNonNull(kubernetes.pods.get(name)), 66);
+    }
+    world.tick(Duration.ofSeconds(1));
+    faults.runFor(Duration.ofMinutes(2));
+    return world.members();
+  }
+
+  private void requireFailure(String request, Reason reason) {
+    assertThat(Objects.requireNonNull(kubernetes.requests.get(request)).progress().reason())
+        .isEqualTo(reason);
   }
 
   /// A backup tool puts back a StoreState from the middle of the last recovery. No volume goes.

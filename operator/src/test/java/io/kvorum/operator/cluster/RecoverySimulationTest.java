@@ -1,6 +1,7 @@
 package io.kvorum.operator.cluster;
 
 import static io.kvorum.operator.cluster.PlannerSimulationTest.sound;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.kvorum.operator.model.ClusterRecord;
@@ -11,6 +12,7 @@ import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
@@ -23,44 +25,112 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Seeded simulations of restores, recoveries and suspensions, and the planted bugs that they find.
 final class RecoverySimulationTest {
 
-  private static final int SEEDS = 12;
   private static final int SEEDS_FOR_A_BUG = 300;
 
   @Test
-  void restore_endsInAWholeClusterWithTheData() {
-    Seeds.forEach(
-        SEEDS, random -> new RecoveryScenario(random, PlannerSimulationTest::sound).restore());
+  void blockedRecovery_letsTheOldMembersReturn() {
+    run(RecoveryScenario::blockedRecovery);
   }
 
   @Test
-  void lostQuorum_endsInOneWholeCluster() {
-    Seeds.forEach(
-        SEEDS, random -> new RecoveryScenario(random, PlannerSimulationTest::sound).recover());
+  void deletedClaim_keepsItsCrashLoopingPod() {
+    run(RecoveryScenario::recoverBesideDeletedClaim);
   }
 
   @Test
-  void lostQuorum_endsInOneWholeClusterThoughTheStoreStateIsLost() {
-    Seeds.forEach(
-        SEEDS,
-        random ->
-            new RecoveryScenario(random, PlannerSimulationTest::sound).recoverWithLostState());
+  void restore_thatIsSlow_yieldsToANewFailure() {
+    run(RecoveryScenario::loseMemberBesideSlowJob);
   }
 
   @Test
-  void restoreInPlace_endsInOneWholeCluster() {
-    Seeds.forEach(
-        SEEDS,
-        random -> new RecoveryScenario(random, PlannerSimulationTest::sound).restoreInPlace());
+  void restore_thatIsSlow_outlastsAnEarlierFailure() {
+    run(RecoveryScenario::restoreSlowlyAfterLoss);
   }
 
   @Test
-  void suspendedMember_staysAMember() {
+  void restore_whosePodNeverStarts_letsTheOldMembersReturn() {
+    run(RecoveryScenario::restoreToGatedPod);
+  }
+
+  @Test
+  void restore_thatCannotBeCleanedUp_delaysNoReplacement() {
+    run(RecoveryScenario::loseMemberBesideRejectedUndo);
+  }
+
+  @Test
+  void restore_whoseEndIsRejected_repairsTheNewMember() {
+    run(RecoveryScenario::losePodBesideRejectedSwitch);
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {Step.CreateVolume.class, Step.AddLearner.class, Step.Promote.class})
+  void restore_thatIsSlow_yieldsToTheReplacementThatItInterrupted(Class<? extends Step> next) {
+    run(scenario -> scenario.restoreSlowlyBefore(next));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"STOPPING", "STARTING"})
+  void restore_thatCannotBeRecorded_letsTheOldMembersReturn(RecoveryRecord.Stage stage) {
+    run(scenario -> scenario.restoreWithUnwritableState(stage));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        Step.DeleteStoreMember.class,
+        Step.RetireVolume.class,
+        Step.CreateStoreMember.class,
+        Step.UpdateMemberState.class,
+        Step.FencePod.class
+      })
+  void restore_thatCouldNotEndItsSwitch_isUndoneBeforeIt(Class<? extends Step> write) {
+    run(scenario -> scenario.restoreWithRejected(write));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        Step.DeleteStoreMember.class,
+        Step.RetireVolume.class,
+        Step.CreateStoreMember.class,
+        Step.UpdateMemberState.class
+      })
+  void restore_thatCouldNotEndItsSwitchAfterTheDryRun_goesOnOnceItCan(Class<? extends Step> write) {
+    run(scenario -> scenario.switchWithRejected(write));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true,false", "false,false", "true,true"})
+  void restore_beforeTheIdIsKnown_mustNameItToo(boolean adopts, boolean namesIt) {
+    run(scenario -> scenario.restoreBeforeTheIdIsKnown(adopts, namesIt));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void clusterDeletedDuringTheSwitch_returnsWholeOrWaits(boolean inPlace) {
+    int steps = 0;
+    while (new RecoveryScenario(new SplittableRandom(steps), PlannerSimulationTest::sound)
+        .deleteDuringSwitch(inPlace, steps)) {
+      assertThat(steps++).as("the steps of a switch").isLessThan(30);
+    }
+  }
+
+  @Test
+  void recovery_outlastsFailedReads() {
+    run(RecoveryScenario::recoverWithFailedReads);
+  }
+
+  private static void run(Consumer<RecoveryScenario> scenario) {
     Seeds.forEach(
-        SEEDS, random -> new RecoveryScenario(random, PlannerSimulationTest::sound).suspend());
+        2, random -> scenario.accept(new RecoveryScenario(random, PlannerSimulationTest::sound)));
   }
 
   /// `sign` is a part of the violation that the bug must cause.

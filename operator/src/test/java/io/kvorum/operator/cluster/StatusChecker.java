@@ -6,6 +6,7 @@ import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.cluster.status.StatusBuilder;
@@ -16,6 +17,7 @@ import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -27,11 +29,12 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Checks the status of a simulated cluster against its real state.
 final class StatusChecker {
   /// By the fields of their spec. Building them takes long.
-  private static final Map<String, ClusterSettings> SETTINGS = new ConcurrentHashMap<>();
+  private static final Map<List<Object>, ClusterSettings> SETTINGS = new ConcurrentHashMap<>();
 
   private static final Pattern WITHOUT_NAMESPACE =
       Pattern.compile("kubectl (?!uncordon|[^;]* -n default)");
@@ -49,6 +52,7 @@ final class StatusChecker {
 
   /// Makes the status of a look that is fresh. Troubles may wait for the book-keeping before them.
   void judge(ObservedState observed, Step step) {
+    world.checkRepairs(observed, step);
     report(observed, new Decision(step, List.of()));
     require(!is("Available") || world.hasQuorum(), "Available without a quorum");
     require(
@@ -65,6 +69,11 @@ final class StatusChecker {
             || world.desired.replicas() > 0
             || world.kubernetes.pods.values().stream().noneMatch(pod -> pod.running),
         "Ready as hibernated while a member runs");
+    Instant time = cluster.getStatus().observedTime();
+    require(
+        time != null
+            && Duration.between(time, observed.now()).abs().compareTo(StatusBuilder.HEARTBEAT) < 0,
+        "the status does not show its age");
     judgeTolerance();
     judgeCause(observed);
     if (noHelp) {
@@ -79,6 +88,28 @@ final class StatusChecker {
           observed.members().stream().noneMatch(StatusChecker::losesItsVolume),
           "all well while a claim is being deleted");
     }
+  }
+
+  /// Makes the status of an observation that lacks objects. It must bring no false news.
+  void judgeAbsence(ObservedState observed, Step step) {
+    StoreClusterStatus before = saved();
+    report(observed, new Decision(step, List.of()));
+    require(
+        before == null
+            || !before.hasQuorum()
+            || cluster.getStatus().hasQuorum()
+            || !new Situation(world.desired, world.observe()).hasQuorum(),
+        "an unconfirmed absence ends the quorum");
+    require(
+        world.copies() < Situation.quorum(world.store.voters().size())
+            || !observed.members().isEmpty()
+            || StatusBuilder.news(before, cluster.getStatus()).stream()
+                .noneMatch(news -> news.reason() == Reason.DATA_LOST),
+        "an unconfirmed absence is DataLost");
+  }
+
+  @Nullable StoreClusterStatus saved() {
+    return cluster.getStatus();
   }
 
   private void judgeTolerance() {
@@ -227,13 +258,16 @@ final class StatusChecker {
   private void report(ObservedState observed, Decision decision) {
     ClusterSettings settings =
         SETTINGS.computeIfAbsent(
-            "replicas: %d, engine: %s, storage: {size: 1M}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}"
-                .formatted(
-                    world.desired.replicas(),
-                    world.desired.runsEtcd() ? "Etcd" : "Kvorum",
-                    world.desired.quota().bytes(),
-                    world.desired.failurePolicy().replaceAfter().toSeconds()),
-            Demo::settings);
+            List.of(
+                world.desired.replicas(),
+                world.desired.runsEtcd() ? "Etcd" : "Kvorum",
+                Math.min(world.desired.volumeBytes(), FakeKubernetes.VOLUME_BYTES),
+                world.desired.quota().bytes(),
+                world.desired.failurePolicy().replaceAfter().toSeconds()),
+            fields ->
+                Demo.settings(
+                    "replicas: %d, engine: %s, storage: {size: %d}, config: {quotaBackendBytes: %d}, failurePolicy: {replaceAfter: %ds}"
+                        .formatted(fields.toArray())));
     // The world's templates are mere names.
     String template = settings.desired().templates().https();
     ObservedState seen =

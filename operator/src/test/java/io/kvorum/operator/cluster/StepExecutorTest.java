@@ -3,8 +3,10 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.ServiceBuilder;
 import io.fabric8.kubernetes.api.model.Status;
@@ -13,15 +15,25 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.certificates.CertificateObserver;
+import io.kvorum.operator.members.PodMapper;
 import io.kvorum.operator.model.CertificateState;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.ObservedMember;
+import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RecoveryRecord;
+import io.kvorum.operator.model.RecoveryState;
+import io.kvorum.operator.model.RestoreJobState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
@@ -30,9 +42,16 @@ import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.SeenRevisions;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @EnableKubernetesMockClient(https = false)
 public final class StepExecutorTest {
@@ -70,15 +89,123 @@ public final class StepExecutorTest {
   }
 
   public static StepOutcome perform(KubernetesClient client, ClusterSettings settings, Step step) {
-    try (var stores = new AdminClient(new SeenRevisions())) {
+    return perform(client, settings, NOTHING_SEEN, step);
+  }
+
+  private static StepOutcome perform(
+      KubernetesClient client, ClusterSettings settings, ClusterView view, Step step) {
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       return new StepExecutor(
-              client, stores, _ -> {}, new AppliedObjects(), new CertificateObserver(client))
-          .perform(settings, NOTHING_SEEN, step);
+              client,
+              stores,
+              _ -> {},
+              new AppliedObjects(),
+              new CertificateObserver(client),
+              List::of)
+          .perform(settings, view, step);
     }
   }
 
   private static Status failure(int code, String message) {
     return new StatusBuilder().withStatus("Failure").withCode(code).withMessage(message).build();
+  }
+
+  @Test
+  void switch_isNotRecorded_ifADryRunIsRejected() throws InterruptedException {
+    String members = "/apis/kvorum.io/v1beta1/namespaces/default/storemembers";
+    String claim = CORE + "persistentvolumeclaims/demo-1";
+    String patch = "?fieldManager=kvorum-operator&dryRun=All";
+    StoreMember old = Demo.member(SETTINGS);
+    old.getMetadata().setResourceVersion("1");
+    var volume = ClusterObjects.volume(SETTINGS, "demo-1", 1, Scheme.HTTP);
+    Pod pod = ClusterObjects.pod(SETTINGS, CREATE_POD);
+    pod.getMetadata().setName("demo-2");
+    pod.getMetadata().setUid("p");
+    server.expect().get().withPath(members + "/demo-1").andReturn(200, old).always();
+    server.expect().put().withPath(members + "/demo-1?dryRun=All").andReturn(200, old).once();
+    server.expect().get().withPath(claim).andReturn(200, volume).always();
+    server.expect().patch().withPath(claim + patch).andReturn(200, volume).once();
+    server.expect().post().withPath(members + "?dryRun=All").andReturn(200, old).once();
+    server.expect().get().withPath(CORE + "pods/demo-2").andReturn(200, pod).always();
+    server
+        .expect()
+        .patch()
+        .withPath(CORE + "pods/demo-2" + patch)
+        .andReturn(403, failure(403, "no"))
+        .once();
+    var recovery =
+        new RecoveryRecord(
+            "u",
+            "demo-1",
+            "a1",
+            "demo-2",
+            "p",
+            new RecoveryRecord.Shortfall(1, List.of()),
+            RecoveryRecord.Stage.STARTING,
+            null,
+            0,
+            null,
+            true);
+
+    StepOutcome outcome =
+        perform(
+            client,
+            SETTINGS,
+            viewOf(recovery, pod),
+            new Step.UpdateClusterState(
+                ClusterRecord.NONE.recovering(recovery.at(RecoveryRecord.Stage.SWITCHING)), ""));
+
+    var writes = new ArrayList<String>();
+    for (int left = server.getRequestCount(); left > 0; left--) {
+      var request = server.takeRequest();
+      // The API server ignores the query of a deletion that has a body.
+      if (!request.getMethod().equals("GET")) {
+        writes.add(
+            request.getMethod().equals("DELETE") ? request.getUtf8Body() : request.getPath());
+      }
+    }
+    assertThat(writes).hasSize(5).allMatch(write -> write.contains("dryRun"));
+    assertThat(outcome).as("after %s", writes).isEqualTo(new StepOutcome.Refused("no"));
+  }
+
+  private static ClusterView viewOf(RecoveryRecord recovery, Pod pod) {
+    ObservedState none = NOTHING_SEEN.observed();
+    var observed =
+        new ObservedState(
+            none.now(),
+            ClusterRecord.NONE.recovering(recovery),
+            none.supports(),
+            List.of(member(1, pod)),
+            none.membership(),
+            "",
+            none.leftovers(),
+            none.refused(),
+            List.of(),
+            new RecoveryState(
+                new RestoreJobState.Absent(),
+                member(2, pod),
+                0,
+                Map.of(),
+                Set.of(),
+                List.of(),
+                List.of()),
+            none.certificates(),
+            Map.of(),
+            none.standby());
+    return new ClusterView(observed, Map.of(), Map.of(), Map.of(), null);
+  }
+
+  private static ObservedMember member(int serial, Pod pod) {
+    return new ObservedMember(
+        "demo-" + serial,
+        "u",
+        serial,
+        true,
+        Instant.EPOCH,
+        StoreMemberRecord.announced("p"),
+        PodMapper.state(SETTINGS, pod, Map.of(), Instant.EPOCH),
+        new ReadResult.Unknown<>(""),
+        new MemberHealth.Silent(""));
   }
 
   @Test
@@ -118,8 +245,8 @@ public final class StepExecutorTest {
                 .build())
         .always();
     assertThat(perform(new Step.DeletePod("demo-1", "u", false, "its template has changed")))
-        .isEqualTo(new StepOutcome.NotMade("PersistentVolumeClaim demo-1 is being deleted"));
-    assertThat(server.getRequestCount()).isEqualTo(1);
+        .isEqualTo(new StepOutcome.Conflict("PersistentVolumeClaim demo-1 is being deleted"));
+    assertThat(server.getRequestCount()).as("reads of the StoreState and the claim").isEqualTo(2);
   }
 
   @Test
@@ -146,8 +273,9 @@ public final class StepExecutorTest {
         .andReturn(200, Demo.state(ClusterRecord.NONE.formed("c1")))
         .always();
     assertThat(perform(new Step.DeleteVolume("demo-1", "u", "it is not needed")))
+        .isEqualTo(perform(new Step.DeletePod("demo-1", "u", false, "its template has changed")))
         .isEqualTo(new StepOutcome.NotMade("the StoreState changed in the meantime"));
-    assertThat(server.getRequestCount()).isEqualTo(1);
+    assertThat(server.getRequestCount()).isEqualTo(2);
   }
 
   /// The member may be gone by now, and its empty volume would later be offered for adoption.
@@ -212,6 +340,79 @@ public final class StepExecutorTest {
       server.expect().post().withPath(CORE + "pods").andReturn(code, failure(code, "no")).once();
       assertThat(perform(CREATE_POD)).isEqualTo(new StepOutcome.Refused("no"));
     }
+  }
+
+  /// A brief rejection, or an outage that hits all Pods, must not spread settings that may be
+  /// wrong.
+  @ParameterizedTest
+  @CsvSource({
+    "403, 120, 201, 403, true",
+    "403, 119, 201, 403, false",
+    "500, 120, 201, 500, true",
+    "500, 120, 500, 500, false",
+    "500, 120, 201, 201, false"
+  })
+  void podThatStaysRejectedBesideACanary_getsTheNewSettings(
+      int code, int seconds, int dryRunOfNew, int dryRunOfOld, boolean getsThem)
+      throws InterruptedException {
+    ClusterSettings edited = Demo.settings("version: edited");
+    server.expect().post().withPath(CORE + "pods").andReturn(code, failure(code, "no")).times(2);
+    server.expect().post().withPath(CORE + "pods").andReturn(201, Demo.pod(edited)).once();
+    for (int reply : new int[] {dryRunOfNew, dryRunOfOld}) {
+      server
+          .expect()
+          .post()
+          .withPath(CORE + "pods?fieldValidation=Strict&dryRun=All")
+          .andReturn(reply, reply == 201 ? Demo.pod(edited) : failure(reply, "no"))
+          .once();
+    }
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
+      var executor =
+          new StepExecutor(
+              client,
+              stores,
+              _ -> {},
+              new AppliedObjects(),
+              new CertificateObserver(client),
+              List::of);
+      assertThat(executor.perform(edited, besideACanary(0), CREATE_POD))
+          .isEqualTo(new StepOutcome.Refused("no"));
+
+      assertThat(executor.perform(edited, besideACanary(seconds), CREATE_POD))
+          .isEqualTo(getsThem ? new StepOutcome.Made() : new StepOutcome.Refused("no"));
+    }
+    var last = server.getLastRequest();
+    assertThat(last.getPath().endsWith("pods") && last.getUtf8Body().contains(":edited"))
+        .isEqualTo(getsThem);
+  }
+
+  private static ClusterView besideACanary(int seconds) {
+    var scenario =
+        new FaultScenario(new SplittableRandom(1), (d, o) -> Planner.next(d, o).step(), o -> o);
+    scenario.world.scale(3);
+    scenario.awaitHealthyVoters(scenario::isDone);
+    scenario.world.use(Scheme.HTTP, new DesiredState.Templates("t2", "t2s"));
+    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
+    ObservedState seen = scenario.world.observe();
+    var json = new KubernetesSerialization();
+    ObjectNode record = json.convertValue(seen.clusterRecord(), ObjectNode.class);
+    record.withObjectProperty("lastSeen").put("podSettings", SETTINGS.desired().podSettings());
+    var observed =
+        new ObservedState(
+            Instant.ofEpochSecond(seconds),
+            json.convertValue(record, ClusterRecord.class),
+            seen.supports(),
+            seen.members(),
+            seen.membership(),
+            "",
+            seen.leftovers(),
+            seen.refused(),
+            List.of(),
+            seen.recovery(),
+            seen.certificates(),
+            seen.nodes(),
+            seen.standby());
+    return new ClusterView(observed, Map.of(), Map.of(), Map.of(), null);
   }
 
   @Test

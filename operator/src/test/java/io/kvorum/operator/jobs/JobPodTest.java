@@ -11,6 +11,7 @@ import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /// A Job's Pod starts from the members' settings.
@@ -36,6 +37,18 @@ final class JobPodTest {
         .build(Demo.cluster(cluster), "job")
         .getSpec()
         .getTemplate();
+  }
+
+  @Test
+  void certificatesOfASource_haveTheKeysOfATlsSecret() {
+    ClusterSettings settings =
+        Demo.settings(
+            "bootstrap: {importFrom: {endpoints: ['https://a:1'], caSecretRef: {name: s}, certSecretRef: {name: s}, keySecretRef: {name: s}}}");
+    var job = new CtlJob(settings, null, List.of("restore"));
+    job.reach(Objects.requireNonNull(settings.importFrom()));
+
+    assertThat(Serialization.asJson(job.build(Demo.cluster(""), "job")))
+        .contains("source-cacert/ca.crt", "source-cert/tls.crt", "source-key/tls.key");
   }
 
   @Test

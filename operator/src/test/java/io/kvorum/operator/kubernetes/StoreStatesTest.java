@@ -65,7 +65,11 @@ final class StoreStatesTest {
             null,
             5,
             new DataOrigin(
-                restore, recovery, recovery.copied(data, 9).at(RecoveryRecord.Stage.DONE), null),
+                restore,
+                recovery,
+                recovery.copied(data, 9).at(RecoveryRecord.Stage.DONE),
+                null,
+                true),
             new ClusterRecord.LastSeen(3, true, Demo.settings("").desired().podSettings(), 8)));
   }
 
@@ -90,7 +94,9 @@ final class StoreStatesTest {
             1L,
             TIME,
             new BackupProof(7L, TIME, "1500ms"),
-            "a warning");
+            "a warning",
+            "c1-1",
+            "a fork");
     var served = new ScheduleMemory.Turn(TIME, null);
     assertStored(
         "schedule",
@@ -105,7 +111,8 @@ final class StoreStatesTest {
                 BackupType.VERIFIED,
                 new ScheduleMemory.Turn(TIME, new ScheduleMemory.Failure(2, TIME, FAILURE))),
             TIME,
-            new ScheduleMemory.Current("run", BackupType.DELTA, TIME, "c1", "s3://safe")));
+            new ScheduleMemory.Current("run", BackupType.DELTA, TIME, "c1", "s3://safe"),
+            List.of("p")));
   }
 
   @Test

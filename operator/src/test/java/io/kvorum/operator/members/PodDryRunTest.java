@@ -105,4 +105,11 @@ final class PodDryRunTest {
     assertThat(new PodDryRun(client).refusal(settings("1"), List.of(), Instant.EPOCH))
         .hasValue("invalid");
   }
+
+  /// No schema checks the resources in `spec.podTemplate`.
+  @Test
+  void mistypedQuantity_isARejectionLikeAnyOther() {
+    answer(400, "it is no quantity");
+    assertThat(refusal("2GB")).hasValue("it is no quantity");
+  }
 }

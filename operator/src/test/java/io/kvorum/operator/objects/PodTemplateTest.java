@@ -193,4 +193,14 @@ final class PodTemplateTest {
     assertThat(settings.desired().templates())
         .isNotEqualTo(Demo.settings("").desired().templates());
   }
+
+  /// A stray dash in YAML makes one, and it must not fail the observation.
+  @Test
+  void nullWithinAList_isLeftOut() {
+    String template =
+        "podTemplate: {spec: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [%s]}}}}}";
+
+    assertThat(Demo.settings(template.formatted("null, {matchFields: null}")).podSpec())
+        .isEqualTo(Demo.settings(template.formatted("{}")).podSpec());
+  }
 }

@@ -34,8 +34,9 @@ final class RecoveryStepsTest {
   private static final String JOBS = "/apis/batch/v1/namespaces/default/jobs";
   private static final String BUCKET = "destination: {s3: {bucket: old, prefix: prod}}";
 
-  private static final Step RESTORE = new Step.CreateJob("demo-1", "https://p", "", "", "");
-  private static final Step RECOVER = new Step.CreateJob("demo-4", "https://p", "demo-1", "op", "");
+  private static final Step RESTORE = new Step.CreateJob("demo-1", "https://p", "", "", false, "");
+  private static final Step RECOVER =
+      new Step.CreateJob("demo-4", "https://p", "demo-1", "op", true, "");
 
   @SuppressWarnings("NullAway.Init") // The extension fills both in.
   private KubernetesMockServer server;
@@ -82,6 +83,7 @@ final class RecoveryStepsTest {
                 + " --cluster-id=a1 --data-dir=/var/lib/kvorum/data --work-dir=/var/lib/kvorum-work"
                 + " --initial-advertise-peer-urls=https://p --initial-cluster=demo-1=https://p"
                 + " --initial-cluster-token=demo-7b1e0a52 --name=demo-1"
+                + " --drop-managed-users=true --declared-users=kvorum-backup"
                 + " --if-missing=true --result-file=/dev/termination-log");
   }
 
@@ -95,7 +97,7 @@ final class RecoveryStepsTest {
 
   @Test
   void restoreOfABackup_waitsUntilThatHasSucceeded() throws InterruptedException {
-    String backup = "spec: {" + BUCKET + "}\nstatus: {phase: %s, clusterID: a1, backupName: n7}";
+    String backup = "spec: {" + BUCKET + "}\nstatus: {phase: %s, timeline: a1-2, backupName: n7}";
     has(OURS + "storebackups/running", backup.formatted("Running"));
     has(OURS + "storebackups/done", backup.formatted("Succeeded"));
 
@@ -106,14 +108,14 @@ final class RecoveryStepsTest {
         .asString()
         .contains("Refused", "has not succeeded");
     perform("backupRef: {name: done}", RESTORE);
-    assertThat(arguments(podOfJob())).contains("s3://old/prod", "--cluster-id=a1", "--backup=n7");
+    assertThat(arguments(podOfJob())).contains("s3://old/prod", "--cluster-id=a1-2", "--backup=n7");
   }
 
   @Test
   void recovery_readsTheSurvivor_andSavesItWhereTheScheduleDoes() throws InterruptedException {
     has(OURS + "storeoperations/op", "spec: {recoverQuorum: {confirmClusterID: a1}}");
     has(
-        OURS + "storebackupschedules",
+        OURS + "storebackupschedules?limit=10",
         """
         items:
           - {apiVersion: kvorum.io/v1beta1, kind: StoreBackupSchedule, metadata: {name: a}, spec: {clusterRef: {name: other}}}
@@ -126,7 +128,11 @@ final class RecoveryStepsTest {
     assertThat(arguments(pod))
         .startsWith(
             "restore", "/mnt/survivor/data", "--from-data-dir=true", "--expect-cluster-id=a1")
-        .contains("--save-to=s3://old/prod", "--bump-revision=1000000000", "--mark-compacted=true");
+        .contains(
+            "--save-to=s3://old/prod",
+            "--fence=true",
+            "--bump-revision=1000000000",
+            "--mark-compacted=true");
     assertThat(pod.getServiceAccountName()).isEqualTo("s3");
     assertThat(pod.getVolumes())
         .filteredOn(volume -> volume.getPersistentVolumeClaim() != null)
@@ -169,11 +175,25 @@ final class RecoveryStepsTest {
         "metadata: {name: demo-1, uid: v, labels: {kvorum.io/cluster-uid: %s}}"
             .formatted(Demo.UID));
     server.expect().patch().withPath(path).andReturn(200, "{}").once();
-    perform("", new Step.RetireVolume("demo-1", "a1", ""));
+    var recovery =
+        new RecoveryRecord(
+            "u",
+            "demo-2",
+            "a1",
+            "demo-4",
+            "p",
+            new RecoveryRecord.Shortfall(1, List.of()),
+            RecoveryRecord.Stage.SWITCHING,
+            null,
+            0,
+            null,
+            false);
+    perform("", new Step.RetireVolume("demo-1", recovery, ""));
     assertThat(lastBody().replace('"', '\''))
         .isEqualTo(
             "{'metadata':{'uid':'v','labels':{'kvorum.io/cluster':null,'kvorum.io/cluster-uid':null,"
-                + "'kvorum.io/former-cluster-id':'a1','kvorum.io/retired-from':'demo'}}}");
+                + "'kvorum.io/former-cluster-id':'a1','kvorum.io/retired-from':'demo',"
+                + "'kvorum.io/successor':'demo-4','kvorum.io/survivor':'demo-2'}}}");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -17,9 +18,12 @@ import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -36,8 +40,9 @@ final class PreflightRulesTest {
       service: {metadata: {name: etcd}, spec: {selector: {app: etcd}, ports: [{port: 2379}]}}
       peers: {metadata: {name: peers}, spec: {selector: {app: etcd}, publishNotReadyAddresses: true}}
       set: {metadata: {name: etcd, uid: u}, spec: {serviceName: peers, volumeClaimTemplates: [{metadata: {name: data}}], template: {metadata: {labels: {app: etcd}}}}}
-      etcd: {name: etcd, args: [--data-dir=/data/etcd], envFrom: [{configMapRef: {name: config}}], volumeMounts: [{name: data, mountPath: /data}]}
+      etcd: {name: etcd, image: etcd, args: [--data-dir=/data/etcd], envFrom: [{configMapRef: {name: config}}], volumeMounts: [{name: data, mountPath: /data}]}
       config: {}
+      claim: {metadata: {name: data-etcd-0}}
       pod: {metadata: {name: app}, spec: {containers: [{name: app, args: ['--store=etcd.default.svc:2379', peers, 'peers.other.svc:2379']}]}}
       """;
 
@@ -62,8 +67,313 @@ final class PreflightRulesTest {
     String script =
         "/etcd/command = [sh, -c, 'A=/a; %s etcd --data-dir=$A']".formatted("A=$A$A; ".repeat(40));
     for (String edits : List.of(variables, script)) {
-      assertThat(check(edits)).anyMatch(line -> line.contains("data directory is unknown"));
+      assertThat(check(edits)).anyMatch(line -> line.contains("UnknownShape"));
     }
+  }
+
+  @Test
+  void configMapThatWasNotRead_isNamed() {
+    assertThat(check("/pod/spec/containers = [{envFrom: [{configMapRef: {name: late}}]}]"))
+        .anyMatch(line -> line.contains("ConfigMap late"));
+  }
+
+  @Test
+  void clientWithItsNamespaceInAVariable_isFound() {
+    for (String host : List.of("etcd-0.peers.$(NS).svc", "peers.${NS}", "peers.$NS.svc")) {
+      assertThat(check("/pod/spec/containers = [{args: ['http://" + host + ":2379']}]"))
+          .anyMatch(line -> line.contains("DirectClients"));
+    }
+    assertThat(check("/pod/spec/containers = [{args: ['http://etcd.$(NS).svc:2379']}]"))
+        .noneMatch(line -> line.contains("DirectClients"));
+  }
+
+  @Test
+  void commandThatWasNotUnderstood_isReported() {
+    assertThat(check("/etcd/command = [/start.sh]"))
+        .anyMatch(line -> line.contains("Not understood"));
+  }
+
+  @Test
+  void hookThatOnlyEndsInASleep_isRejected() {
+    for (String hook : List.of("sh, -c, '/leave;/bin/sleep 5'", "/leave.sh, -c, sleep 5")) {
+      assertThat(check("/etcd/lifecycle/preStop/exec/command = [" + hook + "]"))
+          .anyMatch(line -> line.startsWith("damage") && line.contains("MemberRemoval"));
+    }
+  }
+
+  @Test
+  void emptyDirOverTheData_isFoundInAnySpelling() {
+    for (String path : List.of("/data//etcd", "data/etcd", "/data/./etcd/", "/tmp/../data/etcd")) {
+      String edits =
+          """
+          /etcd/volumeMounts = [{name: data, mountPath: /data}, {name: t, mountPath: %s}]
+          /set/spec/template/spec/volumes = [{name: t, emptyDir: {}}]
+          """
+              .formatted(path);
+      assertThat(check(edits)).anyMatch(line -> line.matches("damage.*delete the data.*"));
+    }
+  }
+
+  @Test
+  void deletedClaim_thatOnlyItsPodKeeps_isRejected() {
+    String deleted = "/claim/metadata/deletionTimestamp = '2026-01-01T00:00:00Z'";
+    String member =
+        """
+        /pod/metadata/ownerReferences = [{uid: u}]
+        /pod/spec/containers = [{name: etcd, image: etcd, args: [--data-dir=/data], volumeMounts: [{name: data, mountPath: /data}]}]
+        /pod/spec/volumes = [{name: data, persistentVolumeClaim: {claimName: data-etcd-0}}, {name: t, emptyDir: {}}]
+        """;
+    assertThat(check(member)).noneMatch(line -> line.startsWith("damage"));
+    assertThat(check(deleted)).noneMatch(line -> line.startsWith("damage"));
+    assertThat(check(member + deleted)).anyMatch(line -> line.matches("damage.*data-etcd-0.*"));
+  }
+
+  @Test
+  void podThatHasLeftItsStatefulSet_isRejected() {
+    assertThat(check("/pod/metadata/name = etcd-0"))
+        .anyMatch(line -> line.matches("rejected.*etcd-0.*UnverifiedSource.*"));
+  }
+
+  @Test
+  void podThatHasLeftItsStatefulSet_keepsTheLeasesPinned() {
+    String scaledDown = "/set/spec/replicas = 0\n";
+    assertThat(source(scaledDown).stopped()).isTrue();
+    assertThat(source(scaledDown + "/pod/metadata/name = etcd-0").stopped()).isFalse();
+    String ofFormerSet =
+        "/pod/metadata/name = etcd-0\n/pod/metadata/ownerReferences = [{uid: former}]";
+    assertThat(source(scaledDown + ofFormerSet).stopped()).isFalse();
+  }
+
+  @Test
+  void twoMountsAtOnePlace_makeTheDataDirectoryUnknown() {
+    String edits =
+        """
+        /etcd/volumeMounts = [{name: data, mountPath: /data}, {name: t, mountPath: /data/}]
+        /set/spec/template/spec/volumes = [{name: t, emptyDir: {}}]
+        """;
+    assertThat(check(edits)).anyMatch(line -> line.matches("damage.*delete the data.*"));
+  }
+
+  @Test
+  void configurationFileUnderAnotherMount_isNotRead() {
+    for (String path : List.of("conf/file", "/conf/./file", "/tmp/../conf/file", "conf")) {
+      String edits =
+          """
+          /config/file = 'data-dir: /data/etcd'
+          /etcd/args = [--config-file=/conf/file]
+          /etcd/volumeMounts = [{name: data, mountPath: /data}, {name: c, mountPath: /conf}, {name: t, mountPath: %s}]
+          /set/spec/template/spec/volumes = [{name: c, configMap: {name: config}}, {name: t, hostPath: {path: /a}}]
+          """
+              .formatted(path);
+      assertThat(check(edits)).anyMatch(line -> line.contains("Not read: etcd's configuration"));
+    }
+  }
+
+  @Test
+  void unknownWordsAfterABooleanFlag_mayBeSettings() {
+    for (String flag : List.of("peer-auto-tls", "peer-client-cert-auth", "enable-pprof")) {
+      assertThat(check("/etcd/command = [sh, -c, 'etcd --" + flag + " $(cat /more)']"))
+          .anyMatch(line -> line.contains("max-request-bytes is unknown"));
+    }
+  }
+
+  @Test
+  void flagInThePlaceOfAValue_isUnknown() {
+    assertThat(
+            check(
+                "/etcd/command = [sh, -c, 'A=; etcd --initial-cluster-token $A --data-dir=/data']"))
+        .anyMatch(line -> line.matches("damage.*UnknownShape.*"));
+  }
+
+  @Test
+  void fieldWithAnUnderscore_isNoSetting() {
+    String edits =
+        """
+        /config/file = 'data_dir: /data/etcd'
+        /etcd/args = [--config-file=/conf/file]
+        /etcd/volumeMounts = [{name: data, mountPath: /data}, {name: c, mountPath: /conf}]
+        /set/spec/template/spec/volumes = [{name: c, configMap: {name: config}}]
+        """;
+    assertThat(check(edits)).anyMatch(line -> line.matches("damage.*UnknownShape.*"));
+  }
+
+  @Test
+  void configurationFile_doesNotHideDisasterRecovery() {
+    String edits =
+        """
+        /cutOver/statefulSetRef = null
+        /pod/metadata = {name: etcd-0, labels: {app: etcd}}
+        /pod/spec/containers = [{name: etcd, env: [{name: ETCD_CONFIG_FILE, value: /a}, {name: ETCD_DISASTER_RECOVERY, value: 'yes'}]}]
+        """;
+    assertThat(check(edits)).anyMatch(line -> line.matches("rejected.*unfenced backup.*"));
+  }
+
+  @Test
+  void lateRestart_thatMayDeleteTheData_isRejected() {
+    String edits =
+        """
+        /cutOver/statefulSetRef = null
+        /pod/metadata = {name: etcd-0, labels: {app: etcd}}
+        /pod/spec/containers = [{image: etcd, name: etcd, livenessProbe: {httpGet: {path: /health}, failureThreshold: 8}, %s}]
+        """;
+    String mount = "volumeMounts: [{name: data, mountPath: /data}]";
+    String flag = "args: [--data-dir=/data]";
+    for (String fields : List.of(flag, mount, mount + ", command: [sh, -c, 'rm -r /data; etcd']")) {
+      assertThat(check(edits.formatted(fields)))
+          .anyMatch(line -> line.matches("rejected.*empty and unfenced.*UnknownShape.*"));
+    }
+    assertThat(check(edits.formatted(mount + ", " + flag)))
+        .noneMatch(line -> line.startsWith("rejected"));
+  }
+
+  @Test
+  void clientOfAMemberThatTheEndpointsOmit_isFound() {
+    String edits =
+        """
+        /cutOver/statefulSetRef = null
+        /member = {metadata: {name: etcd-0, labels: {app: etcd}}, spec: {containers: [{name: etcd}]}}
+        /pod/spec/containers = [{args: ['http://etcd-2.peers:2379']}]
+        """;
+    assertThat(check(edits)).anyMatch(line -> line.contains("DirectClients"));
+    assertThat(check(edits.replace("etcd-2.peers", "default.etcd")))
+        .noneMatch(line -> line.contains("DirectClients"));
+  }
+
+  @Test
+  void scriptThatIsGuessedWrong_isRejected() {
+    assertThat(check("/etcd/command = [sh, -c, 'A=/tmp; export A=/data ETCD_DATA_DIR=$A; etcd']"))
+        .anyMatch(line -> line.matches("damage.*delete the data.*"));
+  }
+
+  /// Only a fence finds those.
+  @Test
+  void promotion_warnsOfOtherWriters() {
+    assertThat(check("/cutOver/fence = None")).anyMatch(line -> line.contains("itself a standby"));
+  }
+
+  @Test
+  void portThatIsNotRedirected_isNamed() {
+    assertThat(check("/service/spec/ports = [{port: 2379}, {port: 4001}]"))
+        .anyMatch(line -> line.contains("Port 4001"));
+  }
+
+  @Test
+  void kvorum_staysInItsClientService_unlikeEtcd() {
+    assertThat(checkMember("")).noneMatch(line -> line.startsWith("rejected"));
+    assertThat(checkMember("engine: Etcd, version: 3.6.18"))
+        .anyMatch(line -> line.contains("UnstableEndpoints"));
+  }
+
+  @Test
+  void sidecarWithTheNameOfEtcd_hidesNoLimit() {
+    assertThat(
+            checkMember(
+                "config: {maxTxnOps: 500}, podTemplate: {spec: {containers: [{name: etcd-exporter, image: a}]}}"))
+        .anyMatch(line -> line.contains("max-txn-ops is 500"))
+        .anyMatch(line -> line.contains("(etcd-exporter)"));
+  }
+
+  /// The source is a member of a StoreCluster with this spec, behind a plain Service.
+  private static List<String> checkMember(String spec) {
+    return check(
+        """
+        /cutOver = {fence: Alarm, maxPause: 10s}
+        /spec/bootstrap/importFrom/endpoints = ['http://etcd:2379']
+        /pod/metadata/labels/app = etcd
+        /pod/spec = %s
+        """
+            .formatted(YAML.asJson(Demo.pod(Demo.settings(spec)).getSpec())));
+  }
+
+  @Test
+  void scriptThatIsCutShort_isRejected() {
+    String script = "etcd --data-dir=/data; ".repeat(32) + "etcd --data-dir=/tmp";
+    assertThat(check("/etcd/command = [sh, -c, '" + script + "']"))
+        .anyMatch(line -> line.contains("UnknownShape"));
+  }
+
+  @Test
+  void prefixes_doNotMultiplyVariablesWithoutEnd() {
+    Map<String, String> data =
+        IntStream.range(0, 1000).boxed().collect(Collectors.toMap(i -> "K" + i, _ -> "v"));
+    String sources =
+        IntStream.range(0, 100)
+            .mapToObj(i -> "{prefix: P" + i + ", configMapRef: {name: big}}")
+            .collect(Collectors.joining(","));
+    SourceSettings etcd =
+        new SourceObjects("default", null, List.of(), List.of(), List.of(), Map.of("big", data))
+            .settings(
+                YAML.unmarshal("spec: {containers: [{envFrom: [" + sources + "]}]}", Pod.class));
+    int variables = etcd.names().size();
+    assertThat(variables).isLessThan(50_000);
+    assertThat(etcd.notes()).contains("Not read: the variables in the ConfigMap big");
+  }
+
+  @Test
+  void longScript_getsItsAnswer() {
+    String assignments =
+        IntStream.range(0, 50_000).mapToObj(i -> "A=" + i + ";").collect(Collectors.joining());
+    for (String script : List.of("true;" + assignments, "${".repeat(200_000))) {
+      var command = new StartCommand(Map.of(), _ -> Optional.empty(), new HashSet<>());
+      assertThat(command.settings(List.of("sh", "-c", script + "; etcd --name=a")))
+          .containsEntry("ETCD_NAME", "a");
+    }
+  }
+
+  @Test
+  void configMapThatIsNamedOften_isNotCopiedEachTime() {
+    var objects =
+        new SourceObjects(
+            "default",
+            null,
+            List.of(),
+            List.of(),
+            List.of(),
+            Map.of("big", Map.of("k", "x".repeat(100_000))));
+    Pod pod =
+        YAML.unmarshal(
+            "spec: {containers: [{env: [%s]}]}"
+                .formatted(
+                    "{name: A, valueFrom: {configMapKeyRef: {name: big, key: k}}},".repeat(50)),
+            Pod.class);
+    int characters = objects.text(pod, pod.getSpec().getContainers().getFirst()).length();
+    assertThat(characters).isLessThan(500_000);
+  }
+
+  @Test
+  void clientPorts_areFoundByTheirTarget() {
+    for (String target : List.of("2379", "client")) {
+      String service =
+          "spec: {ports: [{name: peer, port: 2380}, {name: grpc, port: 80, targetPort: %s}, {port: 2379}]}"
+              .formatted(target);
+      assertThat(SourceObjects.clientPorts(YAML.unmarshal(service, Service.class)))
+          .containsExactly(1, 2);
+    }
+  }
+
+  @Test
+  void redirection_recordsOnlyTheSelectorOfEtcd() {
+    assertThat(redirection("{name: etcd}", "app"))
+        .contains("\"value\":{}", "former-selector", "{\\\"app\\\":\\\"a\\\"}");
+    assertThat(redirection("{annotations: {a: b}}", "app"))
+        .contains("former-selector")
+        .doesNotContain("{}");
+    assertThat(redirection("{name: etcd}", Labels.CLUSTER)).doesNotContain("annotations");
+  }
+
+  @Test
+  void redirection_recordsTheTargetOfEachPort() {
+    assertThat(redirection("{name: etcd}", "app"))
+        .contains("former-ports", "{\\\"80\\\":\\\"client\\\",\\\"2379\\\":4001}");
+  }
+
+  private static String redirection(String metadata, String label) {
+    String service =
+        "metadata: %s\nspec: {selector: {%s: a}, ports: [{port: 80, targetPort: client}, {port: 2379, targetPort: 4001}]}"
+            .formatted(metadata, label);
+    return YAML.asJson(
+        StandbySteps.redirection(
+            YAML.unmarshal(service, Service.class), Demo.settings("replicas: 3")));
   }
 
   @Test
@@ -81,7 +391,16 @@ final class PreflightRulesTest {
         .doesNotContain(PodTemplate.BACKUP_PASSWORD, "tls.key");
   }
 
-  private static List<String> check(String edits) {
+  static List<String> check(String edits) {
+    ObservedStandby.Preflight found = source(edits).preflight();
+    return Stream.concat(
+            found.rejections().stream()
+                .map(each -> (found.damage().contains(each) ? "damage: " : "rejected: ") + each),
+            found.warnings().stream().map(each -> "warning: " + each))
+        .toList();
+  }
+
+  private static ObservedStandby.Source source(String edits) {
     ObjectNode all = YAML.unmarshal(PLAIN, ObjectNode.class);
     edits
         .lines()
@@ -101,10 +420,14 @@ final class PreflightRulesTest {
             new ObjectRef("etcd").equals(asked.statefulSetRef())
                 ? YAML.convertValue(all.get("set"), StatefulSet.class)
                 : null,
+            List.of(YAML.convertValue(all.get("claim"), PersistentVolumeClaim.class)),
             Stream.of("service", "peers")
                 .map(name -> YAML.convertValue(all.get(name), Service.class))
                 .toList(),
-            List.of(YAML.convertValue(all.get("pod"), Pod.class)),
+            Stream.of("pod", "member")
+                .filter(all::has)
+                .map(name -> YAML.convertValue(all.get(name), Pod.class))
+                .toList(),
             Map.of(
                 "config",
                 all.path("config")
@@ -112,20 +435,14 @@ final class PreflightRulesTest {
                     .collect(
                         Collectors.toMap(Map.Entry::getKey, each -> each.getValue().asText()))));
     List<String> nodes = all.path("nodes").valueStream().map(JsonNode::asText).toList();
-    ObservedStandby.Preflight found =
-        new PreflightRules(
-                Demo.settings(all.path("spec").toString().replaceAll("^.|.$", "")), asked, objects)
-            .check(
-                new PreflightRules.Target(
-                    YAML.convertValue(all.get("status"), StoreClusterStatus.StandbyStatus.class),
-                    nodes,
-                    nodes),
-                null)
-            .preflight();
-    return Stream.concat(
-            found.rejections().stream()
-                .map(each -> (found.damage().contains(each) ? "damage: " : "rejected: ") + each),
-            found.warnings().stream().map(each -> "warning: " + each))
-        .toList();
+    return new PreflightRules(
+            Demo.settings(all.path("spec").toString().replaceAll("^.|.$", "")), asked, objects)
+        .check(
+            new PreflightRules.Target(
+                YAML.convertValue(all.get("status"), StoreClusterStatus.StandbyStatus.class),
+                all.path("voters").asInt(),
+                nodes,
+                nodes),
+            null);
   }
 }

@@ -5,12 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Attributes;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
@@ -33,7 +40,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,7 +104,7 @@ final class AdminClientIT {
   @Test
   void oneMemberThatHangs_keepsNobodyFromAnswering() throws IOException {
     Server member = member();
-    try (var stores = new AdminClient(new SeenRevisions());
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {});
         var hangs = new ServerSocket(0)) {
       Map<String, StatusOutcome> outcomes =
           stores.statuses(Map.of("well", at(member.getPort()), "hangs", at(hangs.getLocalPort())));
@@ -109,10 +118,58 @@ final class AdminClientIT {
     }
   }
 
+  /// A restored etcd lets a call with a token of the former cluster wait until its deadline.
+  @Test
+  void token_thatNoMemberAnswers_isReplaced() throws IOException {
+    var valid = new AtomicReference<>("before");
+    Server member =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(new MaintenanceGrpc.MaintenanceImplBase() {})
+            .addService(new AuthGrpc.AuthImplBase() {})
+            .intercept(answeringOnly(valid))
+            .build()
+            .start();
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
+      stores.logInWith(() -> List.of(AuthenticateRequest.newBuilder().setName("root").build()));
+      Map<String, MemberEndpoint> only = Map.of("only", at(member.getPort()));
+      assertThat(stores.statuses(only).get("only")).isInstanceOf(StatusOutcome.Replied.class);
+
+      valid.set("after");
+
+      assertThat(stores.statuses(only).get("only")).isInstanceOf(StatusOutcome.Silent.class);
+      assertThat(stores.statuses(only).get("only")).isInstanceOf(StatusOutcome.Replied.class);
+    } finally {
+      member.shutdownNow();
+    }
+  }
+
+  private static ServerInterceptor answeringOnly(AtomicReference<String> valid) {
+    return new ServerInterceptor() {
+      @Override
+      public <Q, R> ServerCall.Listener<Q> interceptCall(
+          ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        String token = headers.get(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER));
+        boolean isLogin = "Authenticate".equals(call.getMethodDescriptor().getBareMethodName());
+        if (isLogin || Objects.equals(token, valid.get())) {
+          var body = AuthenticateResponse.newBuilder().setToken(isLogin ? valid.get() : "").build();
+          call.sendHeaders(new Metadata());
+          call.sendMessage(
+              call.getMethodDescriptor().parseResponse(body.toByteString().newInput()));
+          call.close(Status.OK, new Metadata());
+        } else if (token == null) {
+          call.close(
+              Status.INVALID_ARGUMENT.withDescription("etcdserver: user name is empty"),
+              new Metadata());
+        }
+        return new ServerCall.Listener<>() {};
+      }
+    };
+  }
+
   /// A member that the operator did not create may advertise such a name.
   @Test
   void hostWithAnUnderscore_isLookedUp() {
-    try (var stores = new AdminClient(new SeenRevisions())) {
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       var endpoint = new MemberEndpoint("etcd_1.invalid", 2379, "etcd_1.invalid", null);
       assertThat(stores.statuses(Map.of("other", endpoint)).get("other"))
           .isInstanceOf(StatusOutcome.Silent.class);
@@ -122,7 +179,7 @@ final class AdminClientIT {
   @Test
   void refusal_isToldInTheStoresWords() throws IOException {
     Server member = member();
-    try (var stores = new AdminClient(new SeenRevisions())) {
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       assertThatThrownBy(() -> stores.addLearner(at(member.getPort()), "http://x:2380"))
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("etcdserver: unhealthy cluster");
@@ -152,7 +209,7 @@ final class AdminClientIT {
                 .trustManager(own.chain("ca.crt"))
                 .clientAuth(ClientAuth.REQUIRE)
                 .build());
-    try (var stores = new AdminClient(new SeenRevisions())) {
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       for (String form : List.of("sec1", "pkcs1", "pkcs8")) {
         var endpoint =
             new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", secret(folder, form));
@@ -181,7 +238,7 @@ final class AdminClientIT {
   void secretWithoutItsAuthority_isNamed() {
     var tls =
         new MemberEndpoint.Certificates("demo-client", Map.of("tls.crt", "x", "tls.key", "x"));
-    try (var stores = new AdminClient(new SeenRevisions())) {
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       assertThat(
               stores.statuses(Map.of("demo-1", new MemberEndpoint("127.0.0.1", 1, "demo-1", tls))))
           .containsEntry(
@@ -195,7 +252,7 @@ final class AdminClientIT {
   void close_endsTheConnections() throws IOException {
     Server member = member();
     try {
-      try (var stores = new AdminClient(new SeenRevisions())) {
+      try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
         Await.until(
             "an answer",
             Duration.ofMinutes(2),

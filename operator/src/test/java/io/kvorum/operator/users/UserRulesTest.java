@@ -2,19 +2,28 @@ package io.kvorum.operator.users;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
-import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.Defaults;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
+import io.kvorum.crds.StoreUserStatus;
 import io.kvorum.node.proto.auth.Permission;
-import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
+import io.kvorum.node.proto.tenancy.ListedRole;
+import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Seeds;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
@@ -24,35 +33,74 @@ import org.junit.jupiter.api.Test;
 
 final class UserRulesTest {
   private static final KubernetesSerialization YAML = new KubernetesSerialization();
-  private static final String TENANTS =
-      "auth: {tenants: [{namespace: a, prefix: b}, {namespace: c, prefix: bc}]}";
+  private static final String TENANTS = "auth: {tenants: [{namespace: a, prefix: b}]}";
 
-  private final AccountsResponse.Builder store = AccountsResponse.newBuilder();
+  private final AccountsResponse.Builder store = AccountsResponse.newBuilder().setDecided(true);
 
-  private UserRules rules(String spec) {
+  private ObservedAccounts seen(String spec) {
     StoreCluster cluster =
         YAML.unmarshal(
             "---\n{metadata: {name: demo, namespace: own}, spec: {%s}}".formatted(spec),
             StoreCluster.class);
-    return new UserRules(
+    return ObservedAccounts.of(
         ClusterSettings.of(
             cluster, new PodPolicy("store", List.of(), true, false, "cluster.local")),
-        StoredAccounts.of(store.build()));
+        StoredAccounts.of(store.build()),
+        false);
   }
 
   private static StoreUser user(String namespace, String name, String fields) {
     StoreUser user =
         YAML.unmarshal(
-            "---\n{metadata: {name: %s, namespace: %s}, spec: {clusterRef: {name: demo}, %s}}"
+            "---\n{metadata: {name: %s, namespace: %s}, spec: {clusterRef: {name: demo, namespace: own}, %s}}"
                 .formatted(name, namespace, fields),
             StoreUser.class);
     user.setSpec(Defaults.apply(user.getSpec(), StoreUserSpec.class));
     return user;
   }
 
-  private static String refusal(UserRules.Verdict verdict) {
-    assertThat(verdict.grant()).isNull();
-    return Objects.requireNonNull(verdict.fault()).message();
+  private AccountStep next(String spec, StoreUser user, StoreUser... others) {
+    return new UserRules(seen(spec), user)
+        .next(
+            List.of(others),
+            new ObservedCredentials(
+                new ObservedCredentials.Usable(
+                    UserRules.username(user), "secret", false, false, Instant.EPOCH),
+                null,
+                List.of()),
+            Instant.EPOCH);
+  }
+
+  private static String refusal(AccountStep step) {
+    return Objects.requireNonNull(((AccountStep.Report) step).finding()).message();
+  }
+
+  private static List<String> requests(AccountStep step) {
+    return ((AccountStep.Update) step)
+        .changes().stream().map(change -> change.request().toString().strip()).toList();
+  }
+
+  private void addTenant(String namespace, String prefix) {
+    store
+        .setEnabled(true)
+        .addRolesBuilder()
+        .setName("kvorum:tenant:" + namespace + ":" + prefix)
+        .getTenantBuilder()
+        .setPrefix(ByteString.copyFromUtf8(prefix));
+  }
+
+  private AccountStep sweep(boolean isConfirmed) {
+    ObservedAccounts seen = seen("");
+    List<String> orphans = AuthRules.orphans(seen.store(), Set.of(), Set.of());
+    return AuthRules.next(
+        seen,
+        Map.of(),
+        new AuthRules.Users(
+            Set.of(),
+            Set.of(),
+            isConfirmed ? Set.copyOf(orphans) : Set.of(),
+            Set.of(),
+            Duration.ZERO));
   }
 
   @Test
@@ -67,15 +115,15 @@ final class UserRulesTest {
                 default -> "key: \"%s\", rangeEnd: \"%s\"".formatted(key(random), key(random));
               };
           Grant grant =
-              Objects.requireNonNull(
-                  rules(TENANTS)
-                      .judge(
-                          user(
-                              "a",
-                              "app",
-                              "root: %s, username: root, existingUser: Adopt, permissions: [{%s}]"
-                                  .formatted(random.nextBoolean(), asked)))
-                      .grant());
+              new UserRules(
+                      seen(TENANTS),
+                      user(
+                          "a",
+                          "app",
+                          "root: %s, username: root, existingUser: Adopt, permissions: [{%s}]"
+                              .formatted(random.nextBoolean(), asked)))
+                  .judge()
+                  .grant();
 
           assertThat(grant.roles()).containsOnly("kvorum:user:a/app", "kvorum:tenant:a:b");
           for (Permission granted : grant.permissions()) {
@@ -93,70 +141,352 @@ final class UserRulesTest {
   }
 
   @Test
-  void ofTwoPrefixesThatOverlap_theOneInUseStays_andItsTenantIsNotNamedToTheOther() {
-    assertThat(rules(TENANTS).tenants()).containsOnlyKeys("a");
-    store.addRolesBuilder().setName("kvorum:tenant:c:bc");
-    // The first one had another prefix so far.
-    store.addRolesBuilder().setName("kvorum:tenant:a:x");
+  void prefixThatOverlaps_leavesBothTenantsAsTheyWere_andAdmitsNoNewOne() {
+    addTenant("a", "/a/");
+    addTenant("b", "/b/");
+    String spec =
+        "auth: {tenants: [{namespace: a, prefix: /b/a/}, {namespace: b, prefix: /b/}, {namespace: c, prefix: /a/}]}";
 
-    UserRules rules = rules(TENANTS);
+    TenantRules.Tenants tenants = seen(spec).tenants();
 
-    assertThat(rules.tenants()).containsOnlyKeys("c");
-    assertThat(rules.fault()).asString().contains("a has a prefix that overlaps that of c");
-    assertThat(refusal(rules.judge(user("a", "app", ""))))
+    assertThat(tenants.byNamespace().values())
+        .map(each -> each.getPrefix().toStringUtf8())
+        .containsExactly("/a/", "/b/");
+    assertThat(tenants.fault()).asString().contains("a has a prefix that overlaps that of b");
+    assertThat(refusal(next(spec, user("c", "app", ""))))
         .isEqualTo(
-            "StoreCluster demo in namespace own does not allow this namespace; ask its owner to correct its entry in spec.auth.tenants");
+            "StoreCluster demo in namespace own does not allow this namespace; ask its owner for a valid entry in spec.auth.tenants");
   }
 
   @Test
   void userMadeByHand_isTakenOverOnlyOnRequest_andNeverDeleted() {
     store.addUsersBuilder().setName("old");
     store.addUsersBuilder().setName("a/old");
+    assertThat(sweep(true)).isInstanceOf(AccountStep.Report.class);
+    addTenant("a", "b");
 
-    assertThat(refusal(rules("").judge(user("own", "old", ""))))
+    assertThat(refusal(next("", user("own", "old", ""))))
         .contains("set spec.existingUser to Adopt");
-    assertThat(refusal(rules(TENANTS).judge(user("a", "old", "existingUser: Adopt"))))
+    assertThat(refusal(next(TENANTS, user("a", "old", "existingUser: Adopt"))))
         .contains("did not make");
-    assertThat(rules("").judge(user("own", "old", "existingUser: Adopt")).grant()).isNotNull();
-    assertThat(AccountRules.revoke(StoredAccounts.of(store.build()), Set.of(), Set.of())).isEmpty();
+    assertThat(requests(next("", user("own", "old", "existingUser: Adopt")))).isNotEmpty();
   }
 
   @Test
-  void userWithoutAnObject_goesWithItsRotations_andNoOther() {
+  void userWithoutAnObject_goesWithItsRotations_onceThatIsConfirmed() {
     store.addRolesBuilder().setName("kvorum:user:app");
     store.addRolesBuilder().setName("kvorum:user:root");
     List.of("root", "app", "app~12", "app~1x", "apple")
         .forEach(name -> store.addUsersBuilder().setName(name));
 
-    assertThat(AccountRules.revoke(StoredAccounts.of(store.build()), Set.of(), Set.of()))
-        .map(change -> change.request().toString().strip())
+    assertThat(sweep(false)).isInstanceOf(AccountStep.Report.class);
+    assertThat(requests(sweep(true)))
         .containsExactly("name: \"app\"", "name: \"app~12\"", "role: \"kvorum:user:app\"");
   }
 
   @Test
-  void secondObjectForAUser_reservedNames_andCertificatesWithoutTls_areRefused() {
-    UserRules rules = rules("");
-    assertThat(rules.judge(user("own", "first", "username: app")).grant()).isNotNull();
+  void builtInUser_hasNoRotations() {
+    for (String name : List.of("root", "kvorum-backup")) {
+      store.addRolesBuilder().setName("kvorum:user:" + name);
+      store.addUsersBuilder().setName(name + "~1");
+      StoredAccounts stored = StoredAccounts.of(store.setEnabled(true).build());
 
-    assertThat(refusal(rules.judge(user("own", "app", ""))))
+      assertThat(AccountRules.rights(stored, new Grant(name, true, List.of(), null))).isEmpty();
+      assertThat(AuthRules.undeclared(stored, Set.of()).orElseThrow().message())
+          .contains(name + "~1");
+    }
+  }
+
+  /// The user `app` after its first rotation, whose overlap ends at the epoch.
+  private UserRules rotated(String credentials) {
+    store.addRolesBuilder().setName("kvorum:user:app");
+    addUsers("app", "app~1");
+    StoreUser user = user("own", "app", "credentials: {%s}".formatted(credentials));
+    user.setStatus(
+        new StoreUserStatus(
+            null, null, "app~1", null, List.of("app"), Instant.EPOCH, null, null, null));
+    return new UserRules(seen(""), user);
+  }
+
+  private void addUsers(String... names) {
+    List.of(names)
+        .forEach(name -> store.addUsersBuilder().setName(name).addRoles("kvorum:user:app"));
+  }
+
+  private static AccountStep withUnwritableSecret(UserRules rules, String username, Instant now) {
+    var usable = new ObservedCredentials.Usable(username, "secret", true, false, now);
+    return rules.next(List.of(), new ObservedCredentials(usable, null, List.of()), now);
+  }
+
+  private static ObservedCredentials unusable(Reason reason) {
+    return new ObservedCredentials(null, new Finding(reason, "unusable"), List.of());
+  }
+
+  @Test
+  void leakedCredentials_end_althoughTheSecretCannotBeWritten() {
+    addUsers("app~2");
+
+    assertThat(
+            requests(
+                withUnwritableSecret(
+                    rotated("rotation: 2, overlap: 0s"), "app~2", Instant.EPOCH.minusSeconds(1))))
+        .containsExactly("name: \"app~1\"", "name: \"app\"");
+  }
+
+  @Test
+  void rotations_areBounded_althoughTheSecretCannotBeWritten() {
+    addUsers("app~2", "app~3", "app~4");
+
+    assertThat(
+            requests(
+                withUnwritableSecret(
+                    rotated("rotation: 4"), "app~4", Instant.EPOCH.minusSeconds(1))))
+        .containsExactly("name: \"app\"");
+  }
+
+  @Test
+  void overlap_endsWhenTheStatusSays_althoughTheNextRotationFails() {
+    UserRules rules = rotated("rotation: 2");
+    ObservedCredentials missing = unusable(Reason.INVALID_SECRET);
+
+    assertThat(rules.next(List.of(), missing, Instant.EPOCH.minusSeconds(1)))
+        .isInstanceOf(AccountStep.Report.class);
+    assertThat(requests(rules.next(List.of(), missing, Instant.EPOCH)))
+        .containsExactly("name: \"app\"");
+    assertThat(requests(withUnwritableSecret(rules, "app~2", Instant.EPOCH)))
+        .containsExactly("name: \"app\"");
+  }
+
+  @Test
+  void rights_areRevoked_whileTheSecretCannotBeRead() {
+    store.addUsersBuilder().setName("app~2").addRoles("kvorum:user:app").addRoles("root");
+
+    assertThat(
+            requests(
+                rotated("rotation: 2")
+                    .next(List.of(), unusable(Reason.PROGRESSING), Instant.EPOCH.minusSeconds(1))))
+        .containsExactly("name: \"app~2\"\nrole: \"root\"");
+  }
+
+  @Test
+  void passwordOfADeletedObject_neverGetsTheRightsOfItsSuccessor() {
+    store.addRolesBuilder().setName("kvorum:user:app");
+    addUsers("app");
+    var rules =
+        new UserRules(seen(""), user("own", "app", "root: true, credentials: {rotation: 1}"));
+    var fresh = new ObservedCredentials.Usable("app~1", "secret", false, false, Instant.EPOCH);
+
+    assertThat(
+            requests(
+                rules.next(
+                    List.of(),
+                    new ObservedCredentials(fresh, null, List.of()),
+                    Instant.EPOCH.plus(Duration.ofDays(2)))))
+        .containsExactly("name: \"app\"");
+  }
+
+  private AccountStep open(Set<String> declared, Set<String> verified) {
+    store.setEnabled(true).setDecided(false);
+    ObservedAccounts seen = seen("auth: {}");
+    return AuthRules.next(
+        ObservedAccounts.of(seen.settings(), seen.store(), true),
+        Map.of(),
+        new AuthRules.Users(declared, declared, Set.of(), verified, AuthRules.MAX_WAIT_FOR_USERS));
+  }
+
+  @Test
+  void restoredStore_opensWithoutThePasswordFromBeforeAnAdoption() {
+    store.addUsersBuilder().setName("adopted");
+    store.addUsersBuilder().setName("other");
+
+    assertThat(requests(open(Set.of("adopted", "later"), Set.of())))
+        .containsExactly("name: \"adopted\"", "");
+  }
+
+  @Test
+  void newCluster_waitsForAnAdoption_butDeletesNoUserThatItNeverHad() {
+    addImported("app", "app");
+    store.setEnabled(true).setDecided(false);
+    var early = new AuthRules.Users(Set.of("app"), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+    var late =
+        new AuthRules.Users(
+            Set.of("app"), Set.of(), Set.of(), Set.of(), AuthRules.MAX_WAIT_FOR_USERS);
+
+    assertThat(AuthRules.next(seen(""), Map.of(), early)).isInstanceOf(AccountStep.Report.class);
+    assertThat(requests(AuthRules.next(seen(""), Map.of(), late))).containsExactly("");
+  }
+
+  @Test
+  void restoredStore_opensWithoutADeletedUser_alsoWithoutSpecAuth() {
+    store.setEnabled(true).setDecided(false).addRolesBuilder().setName("kvorum:user:app");
+    addUsers("app");
+
+    assertThat(seen("").closed()).isTrue();
+    assertThat(requests(sweep(false)))
+        .containsExactly("name: \"app\"", "role: \"kvorum:user:app\"", "");
+  }
+
+  @Test
+  void prefixOfAForeignRole_isInvalid_andDelaysNoRevocation() {
+    addTenant("a", "a");
+    addTenant("old", "bb");
+    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:old:bb");
+    store.addRolesBuilder().setName("kvorum:user:gone");
+    var gone = new AuthRules.Users(Set.of(), Set.of(), Set.of("gone"), Set.of(), Duration.ZERO);
+    String moved = "auth: {tenants: [{namespace: a, prefix: b}, {namespace: old, prefix: c}]}";
+    assertThat(seen(moved).tenants().fault()).isNull();
+
+    for (String name : List.of("kvorum:tenant:old:bb", "by-hand")) {
+      store.getRolesBuilder(1).setName(name);
+      assertThat(requests(AuthRules.next(seen(TENANTS), Map.of(), gone)))
+          .containsExactly("role: \"kvorum:user:gone\"");
+      assertThat(seen(TENANTS).tenants().fault()).asString().contains("the role " + name);
+    }
+  }
+
+  @Test
+  void importedUser_outlastsARecovery_whileItsEntryIsInvalid() {
+    addTenant("a", "b");
+    addImported("a/app", "a/app");
+    ListedRole.Builder role = role("kvorum:user:a/app");
+    Permission granted = role.addPermissionsBuilder().setKey(ByteString.copyFromUtf8("b1")).build();
+    store.setDecided(false);
+    String invalid = "auth: {tenants: [{namespace: a, prefix: cc}, {namespace: c, prefix: c}]}";
+    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+
+    assertThat(requests(AuthRules.next(seen(invalid), Map.of(), none)))
+        .doesNotContain("name: \"a/app\"");
+    changePermissions(invalid, 2);
+    assertThat(role.getPermissionsList()).isEmpty();
+    changePermissions(TENANTS, 2);
+    assertThat(role.getPermissionsList()).containsExactly(granted);
+  }
+
+  @Test
+  void importedUser_losesAPrefixThatAnotherHasNow_ifAJobHasDroppedItsInvalidTenant() {
+    addImported("a/app", "a/app");
+    ListedRole.Builder role = role("kvorum:user:a/app");
+    role.addPermissionsBuilder().setKey(ByteString.copyFromUtf8("b1"));
+
+    changePermissions(
+        "auth: {tenants: [{namespace: a, prefix: a, quotaBytes: 0}, {namespace: c, prefix: b}]}",
+        2);
+
+    assertThat(role.getPermissionsList()).isEmpty();
+  }
+
+  /// Neither an import nor a backup has the limits of a tenant.
+  private void addImportedTenant(String prefix) {
+    store.setEnabled(true).addRolesBuilder().setName("kvorum:tenant:old:" + prefix);
+    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:old:" + prefix);
+    addImported("old/app", "old/app");
+  }
+
+  @Test
+  void unlistedTenant_keepsItsPrefix_whenAnEditOverlapsIt() {
+    addImportedTenant("bb");
+
+    assertThat(seen(TENANTS).tenants().byNamespace()).isEmpty();
+    assertThat(seen(TENANTS).tenants().fault()).asString().contains("kvorum:tenant:old:bb");
+
+    String withoutAdminPort = TENANTS + ", tls: {peer: {source: None}}";
+    assertThat(seen(withoutAdminPort).tenants().byNamespace()).isEmpty();
+
+    store.setDecided(false);
+    assertThat(seen(TENANTS).closed()).isTrue();
+    assertThat(seen(TENANTS).tenants().byNamespace()).isEmpty();
+    assertThat(seen(TENANTS).tenants().fault())
+        .asString()
+        .contains("list that imported tenant", "delete its users");
+  }
+
+  @Test
+  void importedTenant_keepsItsPrefix_whileItsOwnEntryIsNotInForce() {
+    addImportedTenant("b");
+    addTenant("c", "c");
+    String spec = "auth: {tenants: [{namespace: a, prefix: b}, {namespace: old, prefix: c}, %s]}";
+
+    assertThat(seen(spec.formatted("{namespace: c, prefix: d}")).tenants().byNamespace())
+        .containsOnlyKeys("a", "c", "old");
+    assertThat(
+            seen(spec.formatted("{namespace: c, prefix: d, quotaBytes: 0}"))
+                .tenants()
+                .byNamespace())
+        .containsOnlyKeys("c");
+    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:c:c");
+    assertThat(seen(spec.formatted("{namespace: d, prefix: d}")).tenants().byNamespace())
+        .containsOnlyKeys("d");
+  }
+
+  @Test
+  void importedUser_staysATenant_whileNoPrefixIsInForce() {
+    addTenant("a", "b");
+    addImported("a/app", "a/app");
+    store.setDecided(false);
+    String invalid = "auth: {tenants: [{namespace: a, prefix: a, quotaBytes: 0}]}";
+    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+
+    var step = (AccountStep.Update) AuthRules.next(seen(invalid), Map.of(), none);
+
+    assertThat(requests(step)).contains("user: \"a/app\"\nrole: \"kvorum:tenant:a\"");
+    var limits = (SetTenantRequest) step.changes().getLast().request();
+    assertThat(limits.getTenant().getPrefix().isValidUtf8()).as("a spec can name it").isFalse();
+    role("kvorum:tenant:a:b").setName(limits.getRole()).setTenant(limits.getTenant());
+    store.setDecided(true).getUsersBuilder(0).addRoles(limits.getRole());
+    assertThat(seen(invalid).tenants().byNamespace()).isEmpty();
+    assertThat(AuthRules.next(seen(invalid), Map.of(), none))
+        .isInstanceOf(AccountStep.Report.class);
+    assertThat(requests(AuthRules.next(seen(TENANTS), Map.of(), none)))
+        .containsSubsequence(
+            "user: \"a/app\"\nrole: \"kvorum:tenant:a:b\"", "role: \"kvorum:tenant:a\"");
+  }
+
+  @Test
+  void restoredStore_opensWithoutAUserThatWasDeletedWhileItWaited() {
+    store.addRolesBuilder().setName("kvorum:user:app");
+    addUsers("app");
+
+    assertThat(requests(open(Set.of(), Set.of("app")))).startsWith("name: \"app\"");
+  }
+
+  @Test
+  void tenantWithANewPrefix_staysATenant_withoutItsUsersLoops() {
+    addTenant("a", "b/x");
+    store.addRolesBuilder().setName("kvorum:user:a/app");
+    store.addUsersBuilder().setName("a/app").addRoles("kvorum:tenant:a:b/x");
+    var users = new AuthRules.Users(Set.of("a/app"), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+
+    assertThat(requests(AuthRules.next(seen(TENANTS), Map.of(), users)))
+        .containsSubsequence(
+            "user: \"a/app\"\nrole: \"kvorum:tenant:a:b\"", "role: \"kvorum:tenant:a:b/x\"");
+  }
+
+  @Test
+  void secondObjectForAUser_reservedNames_andCertificatesWithoutTls_areRefused() {
+    assertThat(
+            refusal(
+                next(
+                    "",
+                    user("own", "second", "username: app"),
+                    user("own", "first", "username: app"))))
         .startsWith("StoreUser first has the user app");
-    assertThat(refusal(rules.judge(user("own", "root", "")))).contains("reserved");
-    assertThat(refusal(rules.judge(user("own", "kvorum-member", "")))).contains("reserved");
-    assertThat(refusal(rules.judge(user("own", "b", "credentials: {type: Certificate}"))))
+    assertThat(refusal(next("", user("own", "root", "")))).contains("reserved");
+    assertThat(refusal(next("", user("own", "kvorum-member", "")))).contains("reserved");
+    assertThat(refusal(next("", user("own", "b", "credentials: {type: Certificate}"))))
         .contains("asks for no client certificates");
   }
 
   @Test
   void tenant_cannotHaveAccountsWithoutEnd() {
-    UserRules rules = rules(TENANTS);
+    addTenant("a", "b");
     String wide = "permissions: [{key: b%s}]".formatted("x".repeat(1_000));
+    IntStream.range(0, 598).forEach(i -> store.addRolesBuilder().setName("kvorum:user:a/u" + i));
 
-    assertThat(
-            IntStream.range(0, 300)
-                .filter(i -> rules.judge(user("a", "u" + i, wide)).grant() != null)
-                .count())
-        .isBetween(100L, 200L);
-    assertThat(rules.judge(user("own", "app", wide)).grant()).isNotNull();
+    assertThat(requests(next(TENANTS, user("a", "app", "")))).isNotEmpty();
+    assertThat(refusal(next(TENANTS, user("a", "app", wide)))).contains("too many");
+    assertThat(new UserRules(seen(TENANTS), user("a", "u1", wide)).judge().grant().permissions())
+        .isEmpty();
+    assertThat(requests(next(TENANTS, user("own", "app", wide)))).isNotEmpty();
 
     IntStream.rangeClosed(7, 12)
         .forEach(rotation -> store.addUsersBuilder().setName("app~" + rotation));
@@ -164,7 +494,7 @@ final class UserRulesTest {
             AccountRules.retire(
                 StoredAccounts.of(store.build()),
                 new Grant("app", false, List.of(), null),
-                "app~12",
+                List.of("app~12"),
                 false))
         .map(change -> change.request().toString().strip())
         .containsExactly("name: \"app~8\"", "name: \"app~7\"");
@@ -173,10 +503,9 @@ final class UserRulesTest {
   @Test
   void secondPermissionOnARange_whichUpstreamEtcdKeeps_isRevoked() {
     Grant grant =
-        Objects.requireNonNull(
-            rules("")
-                .judge(user("own", "app", "permissions: [{prefix: a, access: Read}]"))
-                .grant());
+        new UserRules(seen(""), user("own", "app", "permissions: [{prefix: a, access: Read}]"))
+            .judge()
+            .grant();
     Permission read = grant.permissions().getFirst();
     store
         .addRolesBuilder()
@@ -189,28 +518,122 @@ final class UserRulesTest {
         .containsExactly("AuthRoleRevokePermissionRequest", "AuthRoleGrantPermissionRequest");
   }
 
+  private void addImported(String name, String username) {
+    store.addUsersBuilder().setName(username).addRoles("kvorum:user:" + name);
+    store.addRolesBuilder().setName("kvorum:user:" + name);
+    store.addRolesBuilder().setName("kvorum:imported:kvorum:user:" + name);
+  }
+
+  @Test
+  void importedUser_isRevokedWithItsTenant_unlessThatWasNeverDeclared() {
+    addTenant("a", "b");
+    addImported("a/app", "a/app");
+
+    assertThat(requests(sweep(false))).startsWith("name: \"a/app\"");
+    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:a:b");
+    assertThat(sweep(true)).isInstanceOf(AccountStep.Report.class);
+  }
+
+  @Test
+  void importedUser_staysInItsTenant_whenThePrefixChanges() {
+    addTenant("a", "bb");
+    addImported("a/app", "a/app");
+    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+
+    assertThat(requests(AuthRules.next(seen(TENANTS), Map.of(), none)))
+        .containsSubsequence(
+            "name: \"kvorum:tenant:a:b\"", "user: \"a/app\"\nrole: \"kvorum:tenant:a:b\"");
+  }
+
+  @Test
+  void importedUser_getsItsPermissionsBack_whenAnEditOfThePrefixIsUndone() {
+    addTenant("a", "b");
+    addImported("a/app", "a/app");
+    ListedRole.Builder role = role("kvorum:user:a/app");
+    Permission granted = role.addPermissionsBuilder().setKey(ByteString.copyFromUtf8("b1")).build();
+    for (int calls = 1; calls <= 3; calls++) {
+      changePermissions("auth: {tenants: [{namespace: a, prefix: typo}]}", calls);
+      assertThat(role.getPermissionsCount()).isLessThanOrEqualTo(calls == 1 ? 1 : 0);
+      changePermissions(TENANTS, 2);
+      assertThat(role.getPermissionsList()).containsExactly(granted);
+      assertThat(role("kvorum:imported:kvorum:user:a/app").getPermissionsList()).isEmpty();
+    }
+  }
+
+  /// The operator crashes after each call. No role has more than one permission.
+  private void changePermissions(String spec, int calls) {
+    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+    for (int i = 0; i < calls; i++) {
+      var step = (AccountStep.Update) AuthRules.next(seen(spec), Map.of(), none);
+      Object request = step.changes().getFirst().request();
+      if (request instanceof AuthRoleGrantPermissionRequest grant) {
+        role(grant.getName()).addPermissions(grant.getPerm());
+      } else if (request instanceof AuthRoleRevokePermissionRequest revoke) {
+        role(revoke.getRole()).clearPermissions();
+      }
+    }
+  }
+
+  private ListedRole.Builder role(String name) {
+    return store.getRolesBuilderList().stream()
+        .filter(each -> each.getName().equals(name))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
+  void importedUser_isNotReplaced_byAnotherRotationOrType() {
+    addImported("app", "app~2");
+    String named = "credentials: {passwordSecretRef: {name: old}, rotation: %d}";
+
+    assertThat(refusal(next("", user("own", "app", named.formatted(0))))).contains("was imported");
+    assertThat(next("", user("own", "app", named.formatted(2))))
+        .isInstanceOf(AccountStep.Update.class);
+    store.getUsersBuilder(0).setNoPassword(true);
+    assertThat(refusal(next("", user("own", "app", named.formatted(2))))).contains("was imported");
+  }
+
   @Test
   void importedAccounts_stay_untilAnObjectTakesThemOver() {
     store.setEnabled(true).addUsersBuilder().setName("app");
+    store.addUsersBuilder().setName("root").addRoles("root");
     store.addRolesBuilder().setName("kvorum:user:app");
     store.addRolesBuilder().setName("kvorum:tenant:a:b");
-    AccountRules.markImported(StoredAccounts.of(store.build()), "id", false)
-        .forEach(change ->
-            store.addRolesBuilder().setName(((AuthRoleAddRequest) change.request()).getName()));
-    StoredAccounts marked = StoredAccounts.of(store.build());
+    for (String role : List.of("user:app", "user:root", "tenant:a:b")) {
+      store.addRolesBuilder().setName("kvorum:imported:kvorum:" + role);
+    }
 
-    assertThat(AccountRules.revoke(marked, Set.of(), Set.of())).isEmpty();
-    assertThat(UserRules.managesRoot(new AuthSpec(true, null, null), marked)).isFalse();
-    assertThat(refusal(rules("").judge(user("own", "app", "")))).contains("was imported");
+    assertThat(sweep(true)).isInstanceOf(AccountStep.Report.class);
+    assertThat(AuthRules.builtIn(seen("auth: {}"), true)).isEmpty();
+    assertThat(refusal(next("", user("own", "app", "")))).contains("was imported");
     assertThat(
-            rules("")
-                .judge(user("own", "app", "credentials: {passwordSecretRef: {name: old}}"))
-                .grant())
-        .isNotNull();
-    assertThat(AccountRules.revoke(marked, Set.of("app"), Set.of()))
-        .map(change -> change.request().toString().strip())
-        .containsExactly("role: \"kvorum:imported:kvorum:user:app\"");
-    store.addRolesBuilder().setName("kvorum:user:later");
-    assertThat(AccountRules.markImported(StoredAccounts.of(store.build()), "id", true)).isEmpty();
+            requests(next("", user("own", "app", "credentials: {passwordSecretRef: {name: old}}"))))
+        .as("an adoption whose password is rejected has not begun")
+        .startsWith(
+            "name: \"app\"\npassword: \"secret\"", "role: \"kvorum:imported:kvorum:user:app\"");
+  }
+
+  @Test
+  void importedRoot_keepsItsPassword_whenAuthenticationIsEnabledAgain() {
+    addImported("root", "root");
+    assertThat(AuthRules.builtIn(seen("auth: {}"), true)).as("it has lost its role").hasSize(1);
+    store.getUsersBuilder(0).addRoles("root");
+    assertThat(AuthRules.builtIn(seen("auth: {}"), true)).isEmpty();
+  }
+
+  @Test
+  void importedUser_isRevoked_ifARestoreHasDroppedItsRemovedTenant() {
+    addImported("a/app", "a/app");
+    assertThat(requests(sweep(false))).startsWith("name: \"a/app\"");
+  }
+
+  @Test
+  void importedTenant_isTakenOver_byAnEntryWithAnotherPrefix() {
+    addTenant("a", "old");
+    store.addRolesBuilder().setName("kvorum:imported:kvorum:tenant:a:old");
+    var none = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+
+    assertThat(requests(AuthRules.next(seen(TENANTS), Map.of(), none)))
+        .contains("role: \"kvorum:imported:kvorum:tenant:a:old\"");
   }
 }

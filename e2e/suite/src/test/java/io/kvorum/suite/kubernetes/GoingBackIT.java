@@ -131,7 +131,8 @@ final class GoingBackIT {
           applyFromGit(BackupTrial.bucket(s3, "git"));
         }
       }
-      assertThat(kubernetes.storeCluster("git").at("/status/restoredFrom/ancestors")).hasSize(3);
+      assertThat(kubernetes.storeCluster("git").at("/status/restoredFrom/ancestors")).hasSize(1);
+      trial.awaitSaved("git", 1);
     }
   }
 

@@ -44,7 +44,7 @@ final class MonitoringIT {
       apiVersion: kvorum.io/v1beta1
       kind: StoreBackupSchedule
       metadata: {name: monitored}
-      spec: {clusterRef: {name: monitored}, schedule: '0 0 29 2 *', destination: {s3: {bucket: none}}}
+      spec: {clusterRef: {name: monitored}, schedule: '0 0 29 2 *', firstBackup: Scheduled, destination: {s3: {bucket: none}}}
       """;
 
   @AfterEach

@@ -48,7 +48,7 @@ final class MoveBackIT {
       String commands =
           GoingBack.commands("moving-in.md").replace("default", kubernetes.namespace());
       Program.Result mistaken = run(commands.replace("/data/etcd", "/data"));
-      assertThat(mistaken.errors()).contains("etcd-0-rehearse has not succeeded");
+      assertThat(mistaken.errors()).contains("correct DATA_DIR");
       Kubernetes.mustSucceed(client(host, "etcdctl --user=root:first put still open"));
 
       Program.Result result = run(commands);
@@ -58,7 +58,7 @@ final class MoveBackIT {
       assertThat(kubernetes.dataDirectory("data-etcd-0").resolveSibling("etcd/member/snap/db"))
           .exists();
       assertThat(kubernetes.dataDirectory("store-1")).isNotEmptyDirectory();
-      assertThat(run(commands).errors()).contains("must be scaled to 0");
+      assertThat(run(commands).output()).contains("etcd is back").doesNotContain("Fencing");
     }
   }
 
@@ -104,7 +104,7 @@ final class MoveBackIT {
     assertThat(
             trial.operate(
                 "cut-over",
-                "clusterRef: {name: store}, type: CutOver, cutOver: {fence: Alarm, maxPause: 1m, serviceRef: {name: etcd}, statefulSetRef: {name: etcd}}"))
+                "clusterRef: {name: store}, type: CutOver, cutOver: {fence: Alarm, maxPause: 1m, accept: [SingleNode], serviceRef: {name: etcd}, statefulSetRef: {name: etcd}}"))
         .startsWith("Succeeded");
     kubernetes.kubectl(
         "wait", "statefulset/etcd", "--for=jsonpath={.status.replicas}=0", "--timeout=2m");

@@ -320,7 +320,9 @@ final class MoveInIT {
   }
 
   private static String cutOver(String fields) {
-    return "clusterRef: {name: new}, type: CutOver, cutOver: {" + fields + "}";
+    return "clusterRef: {name: new}, type: CutOver, cutOver: {accept: [SingleNode], "
+        + fields
+        + "}";
   }
 
   private static String cacheInitializations(ApiServerProcess api) {

@@ -90,7 +90,7 @@ final class OrdinaryDaysIT {
         volumeBindingMode: WaitForFirstConsumer
         """);
     apply("", "storageClassName: typo,");
-    kubernetes.awaitCondition(NAME, "Stalled", "");
+    kubernetes.awaitCondition(NAME, "Stalled", "\"typo\" not found");
     apply("", "storageClassName: local,");
     try (var client = new StoreClient(kubernetes.awaitEndpoints(NAME, 3).getFirst())) {
       client.put("kept", "yes");

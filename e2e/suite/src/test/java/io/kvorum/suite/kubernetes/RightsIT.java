@@ -126,8 +126,8 @@ final class RightsIT {
     awaitAsked("delete :persistentvolumeclaims");
     awaitAsked("delete kvorum.io:storemembers");
     backUp();
-    kubernetes.apply("StoreUser", "app", "clusterRef: {name: demo}, keysWhenDeleted: Delete");
-    awaitAsked("patch kvorum.io:storeusers");
+    kubernetes.apply("StoreUser", "app", "clusterRef: {name: demo}");
+    awaitAsked("get kvorum.io:storeusers");
     awaitAsked("update kvorum.io:storeusers/status");
     kubernetes.kubectl("delete", "kvu", "app");
     kubernetes.kubectl("delete", "secret", "demo-peer-ca");

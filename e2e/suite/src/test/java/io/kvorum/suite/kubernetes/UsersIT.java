@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What docs/run/users.md promises.
 @ExtendWith(SharedKubernetes.class)
@@ -209,8 +211,11 @@ final class UsersIT {
           clients.put(user, client("busy", UserClient.awaitSecret(kubernetes, user)));
         }
         assertThat(
-                Kubernetes.mustSucceed(kubernetes.plugin("ctl", "--cluster=busy", "user", "list")))
+                Kubernetes.mustSucceed(
+                    kubernetes.plugin("ctl", "--cluster=busy", "user", "list").patient()))
             .isEqualTo("certificate\ncertificate~1\npassword\npassword~1\nroot\n");
+        assertThat(trial.awaitReason("storeusers/password", "AsExpected"))
+            .contains("those of password still work until 2");
         users.forEach(user ->
             kubernetes.kubectl(
                 "patch",
@@ -241,7 +246,7 @@ final class UsersIT {
     applyUser(
         "late",
         "app",
-        "permissions: [{prefix: /app/}], keysWhenDeleted: Delete, credentials: {passwordSecretRef: {name: given}}");
+        "permissions: [{prefix: /app/}], credentials: {passwordSecretRef: {name: given}}");
     assertThat(trial.awaitReason("storeusers/app", "NoSuchCluster")).contains("StoreCluster late");
     trial.applyCluster("late", "auth: {rootPasswordSecretRef: {name: chart}}");
     kubernetes.awaitCondition("late", "Stalled", "Secret chart does not exist");
@@ -283,7 +288,8 @@ final class UsersIT {
                   _ -> "OK"));
       awaitAnswer("OK", () -> app.put("/app/key", "value"));
 
-      try (Program watch = kubernetes.plugin("ctl", "--as=app", "watch", "/app/key").start()) {
+      try (Program watch =
+          kubernetes.plugin("ctl", "--as=app", "watch", "/app/key").patient().start()) {
         watch.awaitWhileAlive(
             "it watches",
             BOUND,
@@ -292,7 +298,116 @@ final class UsersIT {
         assertThat(watch.awaitExit(BOUND)).isNotZero();
       }
       assertThat(app.get("/app/key")).contains("authentication failed");
-      assertThat(root.get("/app/key")).isEmpty();
+      assertThat(root.get("/app/key")).isEqualTo("seen");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Kvorum", "Etcd"})
+  @Tag("nightly")
+  void restore_neverAcceptsARevokedPassword_notEvenAtThePodsAddress(String engine)
+      throws IOException {
+    applyPassword("chart", "first");
+    String spec = engine.equals("Etcd") ? ETCD : "engine: Kvorum";
+    trial.applyCluster("back", spec, "auth: {rootPasswordSecretRef: {name: chart}}");
+    List.of("kept", "gone")
+        .forEach(name -> applyUser("back", name, "permissions: [{prefix: /app/}]"));
+    Map<String, String> kept = UserClient.awaitSecret(kubernetes, "kept");
+    Map<String, String> gone = UserClient.awaitSecret(kubernetes, "gone");
+    kubernetes.awaitCondition("back", "Ready", "");
+    Map<String, String> oldRoot = UserClient.secret(kubernetes, "back-root");
+    kubernetes.apply(
+        "StoreBackup",
+        "before",
+        "clusterRef: {name: back}, type: Full, " + BackupTrial.claim(kubernetes, "archive"));
+    trial.await(
+        "storebackups/before",
+        "it has succeeded",
+        object -> object.at("/status/phase").asText().equals("Succeeded"));
+    kubernetes.kubectl("delete", "kvu", "gone");
+    applyPassword("chart", "second");
+
+    kubernetes.apply(
+        "StoreOperation",
+        "restore-" + engine.toLowerCase(Locale.ROOT),
+        "clusterRef: {name: back}, type: Restore, restore: {confirmClusterID: '%s', backupRef: {name: before}}"
+            .formatted(trial.clusterId("back")));
+    var address = new AtomicReference<>("");
+    Kubernetes.await(
+        "the restored member has an address",
+        BackupTrial.BOUND,
+        () -> {
+          address.set(
+              kubernetes
+                      .kubectl(
+                          "get",
+                          "pod/back-2",
+                          "--ignore-not-found",
+                          "-o",
+                          "jsonpath={.status.podIP}")
+                      .strip()
+                  + ":2379");
+          return !":2379".equals(address.get());
+        });
+    var answers = new HashSet<String>();
+    awaitAnswer(
+        "OK",
+        () -> {
+          answers.add(putOnce(gone, String.valueOf(address.get())));
+          answers.add(putOnce(oldRoot, String.valueOf(address.get())));
+          return putOnce(kept, String.valueOf(address.get()));
+        });
+    assertThat(answers).doesNotContain("OK");
+    assertThat(putOnce(oldRoot, String.valueOf(address.get()))).contains("authentication failed");
+    assertThat(putOnce(gone, String.valueOf(address.get()))).contains("authentication failed");
+
+    trial.applyCluster(
+        "copy", spec, "auth: {}", "bootstrap: {restore: {backupRef: {name: before}}}");
+    String copy = trial.awaitEndpoint("copy");
+    kubernetes.awaitCondition("copy", "Ready", "");
+    assertThat(putOnce(UserClient.secret(kubernetes, "copy-root"), copy)).isEqualTo("OK");
+    assertThat(putOnce(kept, copy)).contains("authentication failed");
+  }
+
+  /// A new connection has no backoff.
+  private static String putOnce(Map<String, String> secret, String address) throws IOException {
+    try (var client = new UserClient(secret, address)) {
+      return client.put("/app/key", "value");
+    }
+  }
+
+  @Test
+  void tenant_survivesAHostileSecretAndAnInvalidEdit_andIsDeletedAfterItsCluster()
+      throws Exception {
+    try (var team = kubernetes.withNamespace("team")) {
+      String tenants =
+          "{\"tenants\": [{\"namespace\": \"team\", \"prefix\": \"%s\"}, {\"namespace\": \"b\", \"prefix\": \"/b/\"}]}";
+      trial.applyCluster(
+          "shared", "tls: {client: {source: Operator}}", "auth: " + tenants.formatted("/app/"));
+      team.apply(
+          "StoreUser",
+          "app",
+          "clusterRef: {name: shared, namespace: %s}".formatted(kubernetes.namespace()));
+      Map<String, String> secret = UserClient.awaitSecret(team, "app");
+      Kubernetes.mustSucceed(
+          team.launch("patch", "secret", "app-credentials", "--patch-file=/dev/stdin"),
+          "{\"stringData\": {\"tls.crt\": \"%s\"}}"
+              .formatted("a:-----BEGIN A-----\\n".repeat(50_000)));
+
+      kubernetes.patch("shared", "{\"auth\": %s}".formatted(tenants.formatted("/b/a/")));
+
+      kubernetes.awaitCondition("shared", "Stalled", "overlaps that of b");
+      Kubernetes.await(
+          "the certificate is issued again",
+          BOUND,
+          () ->
+              UserClient.secret(team, "app-credentials")
+                  .getOrDefault("tls.crt", "")
+                  .startsWith("-----BEGIN CERTIFICATE"));
+      awaitAnswer("OK", () -> putOnce(secret, kubernetes.service("shared")));
+      kubernetes.kubectl("delete", "kvc", "shared");
+      new BackupTrial(team).awaitReason("storeusers/app", "NoSuchCluster");
+      team.kubectl("delete", "kvu", "app");
     }
   }
 
@@ -321,7 +436,7 @@ final class UsersIT {
 
   @Test
   @Tag("nightly")
-  void manyUsers_becomeReady_andThenCostFewRequests() throws Exception {
+  void manyUsers_becomeReady_andThenCostOnlyReads() throws Exception {
     int count = Integer.getInteger("suite.users.count", Effort.choose(20, 500));
     trial.applyCluster("many", "auth: {}");
     trial.awaitEndpoint("many");

@@ -80,6 +80,11 @@ final class MigrateIT {
         var source = new GeneratedWrites(etcd.member(0).endpoint(), random.split())) {
       source.writeBeyond(1);
       seed(etcd, kvorum);
+      rejected("far behind", ctl("migrate", "status", "--endpoints=" + kvorum.endpoints()));
+      try (var other = new MemberCluster(Product.ETCD, dir("other"), 1).start();
+          Program mistaken = follow(other, kvorum, "a")) {
+        mistaken.awaitLine("its cluster ID is", BOUND);
+      }
       agents.add(follow(etcd, kvorum, "a"));
       agents.add(follow(etcd, kvorum, "b"));
       agents.getFirst().awaitLine(EQUAL, BOUND);
@@ -199,6 +204,7 @@ final class MigrateIT {
             "user add alice:wonder",
             "role add root",
             "role add reader",
+            "role add kvorum:user:alice",
             "role grant-permission reader read app/ app0",
             "user grant-role root root",
             "user grant-role alice reader")) {
@@ -210,6 +216,8 @@ final class MigrateIT {
     assertThat(cluster.succeed("role", "get", "reader"))
         .isEqualTo("Role reader\nKV Read:\n\t[app/, app0) (prefix app/)\nKV Write:\n");
     assertThat(cluster.succeed("user", "get", "alice")).isEqualTo("User: alice\nRoles: reader\n");
+    cluster.succeed("role", "get", "kvorum:imported:kvorum:user:alice");
+    assertThat(cluster.succeed("role", "list")).isEqualTo("kvorum:user:alice\nreader\nroot\n");
     cluster.succeed("auth", "enable");
     cluster.succeed("put", "app/k", "v", "--user=root:secret");
     assertThat(cluster.succeed("get", "app/k", "--user=alice:wonder")).isEqualTo("app/k\nv\n");

@@ -1,10 +1,11 @@
 package io.kvorum.node.archive;
 
+import io.kvorum.node.archive.catalog.ArchiveListing;
+import io.kvorum.node.archive.catalog.ArchiveWriter;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.catalog.ClusterFolder;
-import io.kvorum.node.archive.catalog.ClusterSearch;
 import io.kvorum.node.archive.restore.ChainTarget;
 import io.kvorum.node.archive.restore.RestorePoint;
 import io.kvorum.node.archive.restore.Retrieval;
@@ -59,6 +60,9 @@ final class ArchiveFixture {
   final ModelStore store = new ModelStore(() -> now);
   final MemoryDestination destination = new MemoryDestination(() -> now);
 
+  /// The timeline to restore; empty for the newest.
+  String timeline = "";
+
   /// Gets each file that a verification has saved from its data directory.
   Consumer<Path> afterSave = _ -> {};
 
@@ -70,7 +74,12 @@ final class ArchiveFixture {
 
   static BackupRequest request(String owner, String id, RetentionPolicy retention) {
     return new BackupRequest(
-        new BackupManifest.Labels(owner, id), false, 1, DELTA_BYTES, retention);
+        new BackupManifest.Labels(owner, id),
+        new ArchiveWriter(""),
+        false,
+        1,
+        DELTA_BYTES,
+        retention);
   }
 
   BackupOutcome run(Run run) {
@@ -78,8 +87,12 @@ final class ArchiveFixture {
   }
 
   BackupOutcome run(Run run, BackupRequest request) {
+    return run(run, request, store);
+  }
+
+  BackupOutcome run(Run run, BackupRequest request, ModelStore from) {
     try (WorkFolder work = WorkFolder.in(folder)) {
-      var archiver = new Archiver(destination, store, work, () -> now, _ -> {});
+      var archiver = new Archiver(destination, from, work, () -> now, _ -> {});
       return switch (run) {
         case FULL -> archiver.saveFull(request);
         case DELTA -> archiver.saveChanges(request);
@@ -90,7 +103,7 @@ final class ArchiveFixture {
 
   Restored restore(RestorePoint point, String backup) {
     try (WorkFolder work = WorkFolder.in(folder)) {
-      var retrieval = new Retrieval(ClusterSearch.find(destination, ""), work, _ -> {});
+      var retrieval = new Retrieval(new ArchiveListing(destination).find(timeline), work, _ -> {});
       ChainTarget target = retrieval.find(point, backup);
       Retrieval.Retrieved retrieved = retrieval.retrieve(target);
       return new Restored(
@@ -101,6 +114,8 @@ final class ArchiveFixture {
   }
 
   Catalog catalog() {
-    return new ClusterFolder(destination, ModelStore.CLUSTER_ID).list();
+    return ClusterFolder.parse(destination, timeline.isEmpty() ? ModelStore.CLUSTER_ID : timeline)
+        .orElseThrow()
+        .list();
   }
 }

@@ -6,6 +6,7 @@ import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.ArchiveFixture.Restored;
 import io.kvorum.node.archive.ArchiveFixture.Run;
 import io.kvorum.node.archive.ModelState.Change;
+import io.kvorum.node.archive.catalog.ArchiveListing;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.destination.DestinationException;
@@ -79,6 +80,7 @@ final class ArchiveSimulationTest {
       this.fixture = fixture;
       this.random = random;
       this.seen = seen;
+      fixture.timeline = ModelStore.CLUSTER_ID + "-1";
       store = fixture.store;
       destination = fixture.destination;
       store.isEtcd = oneIn(12);
@@ -116,7 +118,10 @@ final class ArchiveSimulationTest {
       String key = "k" + random.nextInt(6);
       switch (random.nextInt(10)) {
         case 0 -> store.revoke(lease);
-        case 1 -> store.users.add("u" + values++);
+        case 1 -> {
+          store.users.add("u" + values++);
+          store.authRevision++;
+        }
         case 2 -> store.compactRevision = Math.max(store.compactRevision, recentRevision());
         case 3 -> store.write(List.of(key, key + "a", key + "b"), "v" + values++, 0);
         case 4 -> store.write(List.of(key), "", 0);
@@ -172,10 +177,14 @@ final class ArchiveSimulationTest {
       store.atCall = this::maybeFault;
       BackupOutcome outcome = runSome();
       callsUntilFault = -1;
-      for (BackupName name : fixture.catalog().backups()) {
-        histories.putIfAbsent(name, List.copyOf(store.history));
-      }
-      if (outcome != null && outcome.gap().contains("same cluster ID")) {
+      var listing = new ArchiveListing(destination);
+      listing
+          .ancestry()
+          .saved()
+          .flatMap(each -> listing.catalog(each).backups().stream())
+          .forEach(name -> histories.putIfAbsent(name, List.copyOf(store.history)));
+      fixture.timeline = outcome == null ? fixture.timeline : outcome.timeline();
+      if (outcome != null && !outcome.fork().isEmpty()) {
         assertThat(forks).as("a fork is seen only if there is one").isTrue();
         seen.add("fork");
       }
@@ -296,7 +305,7 @@ final class ArchiveSimulationTest {
     private Restored checked(Restored restored) {
       ModelState state = restored.state();
       List<Change> history = Objects.requireNonNull(histories.get(restored.last()));
-      var model = new ModelState(history, -1, state.leases(), state.users());
+      var model = new ModelState(history, -1, state.leases(), state.users(), state.authRevision());
       assertThat(state.left(state.revision(), state.compactRevision()))
           .isEqualTo(model.left(state.revision(), state.compactRevision()));
       assertThat(state.keysAt(state.revision()).values())

@@ -10,7 +10,6 @@ import io.kvorum.node.archive.ArchiveFixture.Run;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
-import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.restore.RestorePoint;
 import io.kvorum.node.archive.retention.Pruner;
 import io.kvorum.node.archive.retention.RetentionPolicy;
@@ -28,6 +27,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// The rules of an archive that the simulation does not state.
 final class ArchiveTest {
@@ -47,6 +48,7 @@ final class ArchiveTest {
     writeAnd(Run.FULL);
     assertThat(fixture.run(Run.DELTA).unchanged()).isTrue();
     fixture.store.users.add("alice");
+    fixture.store.authRevision++;
     BackupName delta = fixture.run(Run.DELTA).backup().backup();
     assertThat(newest().state().users()).containsExactly("alice");
     alter(delta.manifestObject());
@@ -54,6 +56,26 @@ final class ArchiveTest {
         .startsWith("memory://c1/" + delta.manifestObject() + " is truncated or altered")
         .endsWith("restored is 2 (--revision 2)");
     assertThat(fixture.restore(new RestorePoint.AtRevision(2), "").warnings()).hasSize(1);
+  }
+
+  /// The hold keeps the skipped revisions readable, and they have no changes.
+  @ParameterizedTest
+  @EnumSource
+  void promotedStandby_getsAFullBackup_evenIfItIsIdle(Run run) {
+    writeAnd(Run.FULL);
+    writeAnd(Run.DELTA);
+    fixture.store.write(List.of("last"), "copied", 0);
+    fixture.store.compactRevision = 1_000;
+    fixture.store.atCall = () -> assertThat(fixture.destination.objects.size()).isLessThan(30);
+
+    BackupName next = fixture.run(run).backup().backup();
+
+    assertThat(next.isFull()).isTrue();
+    assertThat(next.revision()).isEqualTo(1_000);
+    assertThat(writeAnd(Run.DELTA).isFull()).isFalse();
+    assertThat(newest().state().keysAt(1_001)).isEqualTo(fixture.store.state().keysAt(1_001));
+    assertThat(fixture.restore(new RestorePoint.AtRevision(1_000), "").state().keysAt(1_000))
+        .containsKey("last");
   }
 
   @Test
@@ -115,20 +137,22 @@ final class ArchiveTest {
   }
 
   @Test
-  void forkThatEndsWithTheSameChange_startsANewChain_andTheOldOneStays() {
+  void forkThatEndsWithTheSameChange_startsANewTimeline_andTheOldOneStays() {
     BackupRequest request = ArchiveFixture.request("", "", KEEP_ONE);
     fixture.store.write(List.of("a"), "old", 0);
     BackupName old = writeAnd(Run.FULL);
     fixture.store.forkAt(1);
     fixture.store.write(List.of("a"), "new", 0);
     write();
-    assertThat(fixture.run(Run.DELTA, request).gap()).contains("same cluster ID");
+    assertThat(fixture.run(Run.DELTA, request).fork())
+        .contains("--supersede=c1-1/1/3 --supersede-by=c1-2");
     for (int day = 0; day < 12; day++) {
-      assertThat(fixture.catalog().backups().contains(old)).isEqualTo(day < 10);
+
       fixture.now = fixture.now.plus(Duration.ofDays(1));
       fixture.run(Run.FULL, request);
     }
-    assertThat(fixture.catalog().backups()).hasSize(1);
+    assertThat(fixture.catalog().backups()).containsExactly(old);
+    refusal(this::newest, Reason.AMBIGUOUS_CLUSTER);
   }
 
   @Test
@@ -149,9 +173,9 @@ final class ArchiveTest {
   void hold_movesOnlyAfterTheManifest() {
     writeAnd(Run.FULL);
     fixture.destination.atCall =
-        () -> assertThat(fixture.store.heldFrom).as("while the archive is written").isEqualTo(3);
+        () -> assertThat(fixture.store.heldFrom).as("while the archive is written").isEqualTo(2);
     writeAnd(Run.DELTA);
-    assertThat(fixture.store.heldFrom).isEqualTo(4);
+    assertThat(fixture.store.heldFrom).isEqualTo(3);
   }
 
   @Test
@@ -164,7 +188,7 @@ final class ArchiveTest {
     BackupRequest other = ArchiveFixture.request("b", "", KEEP_ONE);
     assertThat(refusal(() -> fixture.run(Run.FULL, other), Reason.DESTINATION_IN_USE))
         .contains("belongs to \"a\"");
-    fixture.run(Run.FULL, new BackupRequest(other.labels(), true, 0, 1, KEEP_ONE));
+    fixture.run(Run.FULL, new BackupRequest(other.labels(), other.writer(), true, 0, 1, KEEP_ONE));
     refusal(() -> new Pruner(fixture.catalog()).deleteAll("a"), Reason.DESTINATION_IN_USE);
     assertThat(new Pruner(fixture.catalog()).deleteAll("b")).isPositive();
     assertThat(fixture.catalog().backups()).containsExactly(first.backup());
@@ -178,8 +202,36 @@ final class ArchiveTest {
     writeAnd(Run.DELTA);
     BackupName second = fixture.run(Run.FULL).backup().backup();
     BackupName last = writeAnd(Run.DELTA);
-    assertThat(new Pruner(fixture.catalog()).deleteWithDeltas(first)).isEqualTo(2);
+    assertThat(new Pruner(fixture.catalog()).deleteWithDeltas(first, "")).isEqualTo(2);
     assertThat(fixture.catalog().backups()).containsExactly(second, last);
+  }
+
+  @Test
+  void delete_byACopyOfTheStoreBackup_isRejected() {
+    BackupName made =
+        fixture.run(Run.FULL, ArchiveFixture.request("", "uid", KEEP_ONE)).backup().backup();
+    refusal(
+        () -> new Pruner(fixture.catalog()).deleteWithDeltas(made, "copy"),
+        Reason.DESTINATION_IN_USE);
+    assertThat(new Pruner(fixture.catalog()).deleteWithDeltas(made, "uid")).isOne();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FULL", "DELTA"})
+  void delete_ofOneRun_takesNoDeltaOfAnother(Run type) {
+    BackupRequest schedule = ArchiveFixture.request("schedule", "", RetentionPolicy.KEEP_ALL);
+    if (type == Run.DELTA) {
+      fixture.run(Run.FULL, schedule);
+    }
+    write();
+    BackupRequest once = ArchiveFixture.request("", "uid", RetentionPolicy.KEEP_ALL);
+    BackupName made = fixture.run(type, once).backup().backup();
+    write();
+    BackupName newest = fixture.run(Run.DELTA, schedule).backup().backup();
+    refusal(
+        () -> new Pruner(fixture.catalog()).deleteWithDeltas(made, "uid"),
+        Reason.DESTINATION_IN_USE);
+    assertThat(fixture.catalog().backups()).contains(made, newest);
   }
 
   @Test
@@ -192,7 +244,7 @@ final class ArchiveTest {
     assertThat(fixture.catalog().orphans()).containsExactly(orphan);
     fixture.now = fixture.now.plus(Duration.ofHours(25));
     fixture.run(Run.FULL, request);
-    assertThat(fixture.destination.objects).as("data, manifest and number").hasSize(3);
+    assertThat(fixture.destination.objects).as("writer, data, manifest and number").hasSize(4);
   }
 
   @Test
@@ -276,11 +328,15 @@ final class ArchiveTest {
     Path file = folder.resolve("survivor.db");
     fixture.store.saveSnapshot(file);
     writeAnd(Run.FULL);
-    var cluster = new ClusterFolder(fixture.destination, ModelStore.CLUSTER_ID);
-    BackupManifest copy = SurvivorCopy.upload(cluster, file, "ab", fixture.now);
-    assertThat(SurvivorCopy.upload(cluster, file, "ab", fixture.now)).isEqualTo(copy);
+
+    String copy = SurvivorCopy.upload(fixture.catalog(), file, "ab", fixture.now);
+    assertThat(SurvivorCopy.upload(fixture.catalog(), file, "ab", fixture.now)).isEqualTo(copy);
     assertThat(newest().state().revision()).isEqualTo(3);
-    assertThat(fixture.restore(new RestorePoint.Newest(), copy.name()).state().revision())
+    assertThat(
+            fixture
+                .restore(new RestorePoint.Newest(), copy.replaceAll(".*/|\\.db", ""))
+                .state()
+                .revision())
         .isEqualTo(2);
   }
 
@@ -291,7 +347,7 @@ final class ArchiveTest {
         .forEach((name, bytes) -> fixture.destination.objects.put("d" + name.substring(1), bytes));
     assertThat(refusal(this::newest, Reason.AMBIGUOUS_CLUSTER))
         .endsWith(
-            "c1 (newest backup 2027-01-01T00:00:00Z), d1 (newest backup 2027-01-01T00:00:00Z)");
+            "c1-1 (revision 2 of 2027-01-01T00:00:00Z), d1-1 (revision 2 of 2027-01-01T00:00:00Z)");
   }
 
   @Test

@@ -15,19 +15,20 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// A destination in memory. A test can change its objects by hand, and step in at each call.
 final class MemoryDestination implements Destination {
 
-  final SortedMap<String, byte[]> objects = new TreeMap<>();
+  final NavigableMap<String, byte[]> objects = new TreeMap<>();
   final Set<String> locked = new HashSet<>();
 
   /// Runs before each call, and again after each one that changes something.
   Runnable atCall = () -> {};
 
+  final Set<String> listed = new HashSet<>();
   int reads;
   int maxObjects = Integer.MAX_VALUE;
 
@@ -74,6 +75,7 @@ final class MemoryDestination implements Destination {
 
   @Override
   public List<StoredObject> list(String prefix) {
+    listed.add(prefix);
     atCall.run();
     return objects.entrySet().stream()
         .filter(object -> object.getKey().startsWith(prefix))
@@ -82,6 +84,16 @@ final class MemoryDestination implements Destination {
                 object.getKey(),
                 object.getValue().length,
                 modified.getOrDefault(object.getKey(), Instant.EPOCH)))
+        .toList();
+  }
+
+  @Override
+  public List<String> directories() {
+    atCall.run();
+    return objects.keySet().stream()
+        .filter(name -> name.contains("/"))
+        .map(name -> name.substring(0, name.indexOf('/')))
+        .distinct()
         .toList();
   }
 

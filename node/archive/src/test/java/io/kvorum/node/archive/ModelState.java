@@ -7,6 +7,7 @@ import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.bolt.BoltImage;
 import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.LeasesAndAccounts;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.ByteArrayOutputStream;
@@ -28,7 +29,11 @@ import java.util.stream.Stream;
 
 /// The state of a store, as the tests model it. It reads and writes etcd's backup format.
 record ModelState(
-    List<Change> history, long compactRevision, SortedSet<Long> leases, SortedSet<String> users) {
+    List<Change> history,
+    long compactRevision,
+    SortedSet<Long> leases,
+    SortedSet<String> users,
+    long authRevision) {
 
   /// A put, or a deletion if the value is empty.
   record Change(long revision, long position, String key, String value, long lease) {
@@ -43,7 +48,7 @@ record ModelState(
   }
 
   long revision() {
-    return history.isEmpty() ? 1 : history.getLast().revision();
+    return Math.max(compactRevision, history.isEmpty() ? 1 : history.getLast().revision());
   }
 
   SortedMap<String, Change> keysAt(long revision) {
@@ -65,7 +70,7 @@ record ModelState(
   }
 
   ModelState compactedAt(long revision) {
-    return new ModelState(left(revision(), revision), revision, leases, users);
+    return new ModelState(left(revision(), revision), revision, leases, users, authRevision);
   }
 
   long hash(long upTo) {
@@ -73,14 +78,13 @@ record ModelState(
   }
 
   List<BackupRow> leasesAndUsers() {
-    return Stream.concat(
-            users.stream().map(ByteString::copyFromUtf8).map(name -> row("authUsers", name, name)),
-            leases.stream()
-                .map(id ->
-                    row(
-                        "lease",
-                        ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(id).array()),
-                        ByteString.EMPTY)))
+    return Stream.of(
+            Stream.of(row("auth", ByteString.copyFromUtf8("authRevision"), number(authRevision))),
+            users.stream()
+                .map(ByteString::copyFromUtf8)
+                .map(name -> row("authUsers", name, ByteString.EMPTY)),
+            leases.stream().map(id -> row("lease", number(id), ByteString.EMPTY)))
+        .flatMap(rows -> rows)
         .toList();
   }
 
@@ -92,7 +96,7 @@ record ModelState(
       rows.add(row("meta", ByteString.copyFromUtf8("scheduledCompactRev"), revision));
     }
     var buckets = new ArrayList<BoltBucket>();
-    for (String name : List.of("authUsers", "key", "lease", "meta")) {
+    for (String name : List.of("auth", "authUsers", "key", "lease", "meta")) {
       Map<byte[], byte[]> bucket = new TreeMap<>(Arrays::compareUnsigned);
       rows.stream()
           .filter(row -> row.getBucket().equals(name))
@@ -118,7 +122,8 @@ record ModelState(
               new ArrayList<>(),
               new BackupContents(bolt).compaction().scheduled(),
               new TreeSet<>(),
-              new TreeSet<>());
+              new TreeSet<>(),
+              LeasesAndAccounts.of(bolt).authRevision().orElseThrow());
       for (String bucket : bolt.buckets()) {
         try (BoltEntries rows = bolt.entries(bucket)) {
           while (rows.next()) {
@@ -148,6 +153,10 @@ record ModelState(
       }
       default -> {}
     }
+  }
+
+  private static ByteString number(long value) {
+    return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(value).array());
   }
 
   private static byte[] revisionKey(long revision, long position) {

@@ -1,5 +1,6 @@
 package io.kvorum.node.archive;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.node.archive.ModelState.Change;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.save.LiveStore;
@@ -7,7 +8,9 @@ import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import io.kvorum.node.proto.archive.ClockNote;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +37,10 @@ final class ModelStore implements LiveStore {
 
   List<Change> history = new ArrayList<>();
   long compactRevision = -1;
+  long authRevision = 1;
   long heldFrom;
+  String clusterId = CLUSTER_ID;
+  Optional<Instant> startTime = Optional.of(Instant.EPOCH);
   boolean isEtcd;
   boolean isCorrupt;
 
@@ -46,7 +52,11 @@ final class ModelStore implements LiveStore {
 
   ModelState state() {
     return new ModelState(
-        List.copyOf(history), compactRevision, new TreeSet<>(leases), new TreeSet<>(users));
+        List.copyOf(history),
+        compactRevision,
+        new TreeSet<>(leases),
+        new TreeSet<>(users),
+        authRevision);
   }
 
   /// Writes keys in one revision. The empty value deletes them.
@@ -81,12 +91,17 @@ final class ModelStore implements LiveStore {
 
   @Override
   public BackupManifest.Origin origin() {
-    return new BackupManifest.Origin(CLUSTER_ID, "3.6.0", "", 0, List.of("a"));
+    return new BackupManifest.Origin(clusterId, "3.6.0", "", 0, List.of("a"), null);
+  }
+
+  @Override
+  public Optional<Instant> startTime() {
+    return startTime;
   }
 
   @Override
   public long revision() {
-    return history.isEmpty() ? 1 : history.getLast().revision();
+    return Math.max(compactRevision, history.isEmpty() ? 1 : history.getLast().revision());
   }
 
   @Override
@@ -118,6 +133,15 @@ final class ModelStore implements LiveStore {
         bytes += change.row().getSerializedSize();
         messages.add(ChangesResponse.newBuilder().addRows(change.row()).build());
       }
+    }
+    // A member ends with an empty row if its revision is above all changes.
+    if (last < compactRevision && !history.isEmpty() && last >= history.getLast().revision()) {
+      last = compactRevision;
+      var key = ByteString.copyFrom(ByteBuffer.allocate(17).putLong(last).put((byte) '_').array());
+      messages.add(
+          ChangesResponse.newBuilder()
+              .addRows(history.getLast().row().toBuilder().setKey(key).clearValue())
+              .build());
     }
     var end = ChangesResponse.newBuilder().addAllRows(state().leasesAndUsers());
     writtenMillis

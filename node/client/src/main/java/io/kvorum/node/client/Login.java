@@ -31,6 +31,11 @@ public final class Login implements ClientInterceptor {
     this.password = password;
   }
 
+  /// The same user, who has yet to log in.
+  public Login withoutToken() {
+    return new Login(user, password);
+  }
+
   /// The user who has logged in; empty if there is none.
   public String user() {
     return headers.containsKey(TOKEN) ? user : "";

@@ -78,7 +78,7 @@ final class ArchiveServiceTest {
       LocalStatus.Summary status = follower.status().currentStatus();
       assertThat(status.heldBytes()).isGreaterThan(9_000);
       assertThat(status.storeBytesInUse()).isLessThan(9_000);
-      assertThat(status.unarchivedRevisions()).isEqualTo(status.revision() - 1);
+      assertThat(status.unarchivedRevisions()).isEqualTo(status.revision() - 2);
 
       holdUntilDone(follower, 3, 2_000);
       Await.until(

@@ -13,6 +13,7 @@ import io.kvorum.node.standby.AgentState.Streak;
 import io.kvorum.node.standby.KeyComparison.Divergence;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -113,15 +114,16 @@ public final class Agent {
       case LEASES -> copier().copyLeases();
       case ACCOUNTS -> copier().copyAccounts(state.standby, partBytes);
       case COMPACT -> copier().copyCompaction(state.standby);
+      case CHECK_SOURCE -> checkSource();
       case RELEASE -> release();
     }
   }
 
   private void failed(Action action, StoreFailure failure) {
-    if (failure.side() == StoreFailure.Side.SOURCE) {
-      disconnect();
-    } else {
+    if (failure.side() == StoreFailure.Side.TARGET) {
       state.isCurrent = false;
+    } else if (queue == null || !AgentRules.keepsConnection(state, failure)) {
+      disconnect();
     }
     if (failure.kind() == StoreFailure.Kind.CONFLICT) {
       return;
@@ -172,6 +174,7 @@ public final class Agent {
     state.isCurrent = true;
     state.versionAt = next.getVersion() == before.getVersion() ? state.versionAt : now;
     state.fenceAt = record.getFence() == old.getFence() ? state.fenceAt : now;
+    state.splitBrain = record.getFence() == old.getFence() ? state.splitBrain : null;
     // By hand, a new import may have the ID of the old one.
     if (next.getClusterId() != before.getClusterId() || next.getVersion() < before.getVersion()) {
       state.verdict = null;
@@ -191,9 +194,13 @@ public final class Agent {
     if (isNewPhase) {
       state.phaseAt = now;
       state.failures.clear();
+      // An agent outlives a new import.
+      state.isDrained = false;
+      leaseDeadlines.clear();
       stores.log("phase %s %s".formatted(record.getPhase(), record.getResult()).strip());
     }
-    if (!record.getMessage().equals(old.getMessage())) {
+    if (!record.getMessage().equals(old.getMessage())
+        && !(record.getMessage().isEmpty() && Phases.takesWrites(record))) {
       stores.log(
           record.getMessage().isEmpty() ? "the standby equals its source" : record.getMessage());
     }
@@ -218,6 +225,9 @@ public final class Agent {
     state.source = facts;
     state.polledAt = at;
     state.failures.remove(Action.CONNECT);
+    if (AgentRules.isUnfenced(state.record(), facts)) {
+      state.splitBrain = "the source's fence was lifted, so both sides take writes; shut one down";
+    }
     // The standby's revision was read before the source's.
     if (facts.getRevision() < state.standby.getRevision() && !AgentRules.isOver(state)) {
       throw new Divergence(
@@ -232,11 +242,14 @@ public final class Agent {
   private Optional<StoreFailure> identityProblem(SourceFacts facts) {
     long known = state.record().getSource().getClusterId();
     if (facts.getClusterId() == state.standby.getClusterId()) {
+      // Unless the source is known to have another ID, this may be its answer.
       return Optional.of(
           new StoreFailure(
               StoreFailure.Side.SOURCE,
-              StoreFailure.Kind.UNAVAILABLE,
-              "its endpoints lead to the standby itself"));
+              known == 0 || known == facts.getClusterId()
+                  ? StoreFailure.Kind.WRONG_CLUSTER
+                  : StoreFailure.Kind.UNAVAILABLE,
+              "it has the standby's cluster ID; correct the endpoints, or import it with another --initial-cluster-token"));
     }
     return known == 0 || known == facts.getClusterId()
         ? Optional.empty()
@@ -321,29 +334,50 @@ public final class Agent {
     }
   }
 
+  private void checkSource() throws StoreFailure, Divergence {
+    poll();
+    if (source().authVersion().fingerprint() != state.record().getAuthFingerprint()
+        && state.splitBrain == null) {
+      state.splitBrain =
+          "users or roles were changed at the fenced source; repeat that here, and shut the source down";
+    }
+  }
+
   /// Releases the pinned leases that nobody can renew at the source any more.
   private void release() throws StoreFailure, Divergence {
     Map<Long, Long> pinned = stores.target().get(true).getLeasesMap();
-    state.isDrained = pinned.isEmpty();
-    long end = stores.now() + Copier.SHARE_MILLIS;
+    // Nobody looks for a split brain after DRAINING.
+    if (pinned.isEmpty() && source != null) {
+      checkSource();
+    }
+    state.isDrained =
+        pinned.isEmpty() && (source != null || AgentRules.hasOutlivedSource(state, 0));
+    long now = stores.now();
     var released = new LinkedHashMap<Long, Long>();
-    for (Map.Entry<Long, Long> lease : pinned.entrySet()) {
-      if (source == null
-          ? AgentRules.hasOutlivedSource(state, lease.getValue())
-          : stores.now() < end && hasExpired(lease.getKey())) {
-        released.put(lease.getKey(), 0L);
+    if (source == null) {
+      pinned.forEach((id, ttl) -> {
+        if (AgentRules.hasOutlivedSource(state, ttl)) {
+          released.put(id, 0L);
+        }
+      });
+    } else {
+      List<Long> due =
+          pinned.keySet().stream()
+              .filter(id -> now >= leaseDeadlines.getOrDefault(id, now))
+              .toList();
+      Copier.askLeases(stores, source, due, now + Copier.SHARE_MILLIS)
+          .forEach((id, answer) -> {
+            // 0 is the last second of a living lease. A deposed leader of etcd may tell 292 years.
+            leaseDeadlines.put(
+                id, now + 1_000 * (Math.min(answer.getTTL(), answer.getGrantedTTL()) + 1));
+            if (answer.getTTL() < 0) {
+              released.put(id, 0L);
+            }
+          });
+      if (!released.isEmpty()) {
+        poll();
       }
     }
-    Copier.sendLeases(this::send, released);
-  }
-
-  private boolean hasExpired(long lease) throws StoreFailure {
-    if (stores.now() < leaseDeadlines.getOrDefault(lease, AgentState.NEVER)) {
-      return false;
-    }
-    // 0 is the last second of a living lease.
-    long seconds = source().lease(lease).getTTL();
-    leaseDeadlines.put(lease, stores.now() + 1_000 * (seconds + 1));
-    return seconds < 0;
+    Copier.sendLeases(this::send, AgentRules.hasLostFence(state) ? Map.of() : released);
   }
 }

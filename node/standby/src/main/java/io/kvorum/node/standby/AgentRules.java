@@ -1,5 +1,6 @@
 package io.kvorum.node.standby;
 
+import io.kvorum.node.proto.standby.SourceFacts;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyRecord.Problem;
@@ -31,6 +32,9 @@ final class AgentRules {
 
   /// A failure is forgotten once its action has not been due for this long.
   static final long FORGET = 120_000;
+
+  /// Nobody expects a fence long after the request. The comparison of the keys does not count.
+  private static final long CATCH_UP = 600_000;
 
   private static final long WITNESS_WAIT = 30_000;
   private static final long TIMEOUT = 5_000;
@@ -66,6 +70,7 @@ final class AgentRules {
           s.source != null
               && !Phases.takesWrites(s.record())
               && ((s.copy == null || isOver(s)) ? since >= RETRY : s.isCurrent && !s.isWatching);
+      case CHECK_SOURCE -> s.source != null && s.phase() == Phase.DRAINING && since >= LEASES_EVERY;
       case RELEASE ->
           s.isCurrent && s.isFollower() && s.phase() == Phase.DRAINING && since >= HEARTBEAT;
       case COMPARE, APPEND, LEASES, ACCOUNTS, COMPACT ->
@@ -100,7 +105,7 @@ final class AgentRules {
               && !copy.isStaging
               && (copy.hasAccounts ? isQuiet && since >= UPKEEP_EVERY : since >= FAST);
       case COMPACT -> isSettled && isQuiet && since >= UPKEEP_EVERY;
-      case READ, CONNECT, POLL, LIFT, WRITE, RAISE, WATCH, RELEASE -> false;
+      case READ, CONNECT, POLL, LIFT, WRITE, RAISE, WATCH, CHECK_SOURCE, RELEASE -> false;
     };
   }
 
@@ -110,6 +115,15 @@ final class AgentRules {
     boolean isProbe = action == Action.CONNECT || action == Action.READ;
     return (Phases.mayBeFenced(s.record()) ? FENCED_TIMEOUT : TIMEOUT)
         << Math.min(doublings, isProbe ? 1 : 3);
+  }
+
+  /// One timeout must not cost the watch: the source may have compacted what is in its spool. A
+  /// connection that has broken fails again.
+  static boolean keepsConnection(AgentState s, StoreFailure failure) {
+    return s.phase() == Phase.FOLLOWING
+        && s.source != null
+        && failure.kind() == StoreFailure.Kind.UNAVAILABLE
+        && s.failures.values().stream().noneMatch(old -> old.last().side() == failure.side());
   }
 
   /// A fence under which the standby can never open. An old record is enough to show that.
@@ -162,11 +176,11 @@ final class AgentRules {
         failure.isPresent()
             ? Phases.rollBack(s.record(), failure.get()).toBuilder()
             : advance(s, now);
-    if (s.isStopping) {
+    if (s.isStopping || next.getPhase() == Phase.OPEN) {
       return (s.isFollower() ? next.clearFollower() : next).build();
     }
     boolean follows = s.isFollower() || takesOver(s, now);
-    if ((follows || s.verdict != null) && !Phases.isFinal(next.getProblem())) {
+    if ((follows || s.verdict != null || s.hasSplitBrain()) && !Phases.isFinal(next.getProblem())) {
       Finding finding = finding(s, now);
       next.setProblem(finding.problem()).setMessage(finding.message());
     }
@@ -178,6 +192,10 @@ final class AgentRules {
       if (s.copy.completeUnixMillis != 0) {
         next.setCompleteUnixMillis(s.copy.completeUnixMillis);
       }
+    } else if (s.source != null && Phases.isFinal(next.getProblem())) {
+      // A promotion counts from here. The source may have bumped its own revision.
+      next.getSourceBuilder()
+          .setRevision(Math.max(next.getSource().getRevision(), s.source.getRevision()));
     }
     return next.build();
   }
@@ -205,14 +223,19 @@ final class AgentRules {
       case PREPARED -> isWitness(s, now) ? next.setPhase(Phase.FENCED).setFence(newFence(s)) : next;
       case FENCED ->
           copy != null && isEqual && copy.lastRevision == s.standby.getRevision()
-              ? next.setPhase(Phase.COPIED).setFencedUnixMillis(s.raisedUnixMillis)
+              ? next.setPhase(Phase.COPIED)
+                  .setFencedUnixMillis(s.raisedUnixMillis)
+                  .setAuthFingerprint(copy.authFingerprint)
               : next;
       case UNFENCING -> s.lifted == next.getFence() ? next.setPhase(Phase.FOLLOWING) : next;
       case PROBING ->
           isPersistent(s.failures.get(Action.CONNECT), now)
               ? next.setPhase(Phase.SOURCE_LOST)
               : next;
-      case DRAINING -> s.isDrained ? next.setPhase(Phase.OPEN) : next;
+      case DRAINING ->
+          s.isDrained && finding(s, now).problem() != Problem.SOURCE_UNFENCED
+              ? next.setPhase(Phase.OPEN).clearProblem().clearMessage()
+              : next;
       case FOLLOWING, COPIED, SOURCE_LOST, OPEN, UNRECOGNIZED -> next;
     };
   }
@@ -233,7 +256,12 @@ final class AgentRules {
 
   private static Optional<String> reasonToRollBack(AgentState s, long now) {
     return switch (s.phase()) {
-      case PREPARING -> obstacle(s, now);
+      case PREPARING ->
+          obstacle(s, now)
+              .or(() ->
+                  when(
+                      s.copy != null && s.copy.hasKeys && s.since(Action.COMPARE, now) >= CATCH_UP,
+                      "the standby has not caught up with the source's changes, leases and users in ten minutes"));
       case PREPARED ->
           when(
                   now - s.phaseAt >= WITNESS_WAIT,
@@ -244,8 +272,12 @@ final class AgentRules {
               .or(() ->
                   when(
                       isLate(s, now),
-                      "the source's writes were stopped for more than %d ms"
-                          .formatted(s.record().getRequest().getMaxPauseMillis())));
+                      "the source's writes were stopped for more than %d ms%s"
+                          .formatted(
+                              s.record().getRequest().getMaxPauseMillis(),
+                              s.record().getSource().getVersion().startsWith("3.4.")
+                                  ? "; with users, etcd 3.4 needs a pause as long as a snapshot"
+                                  : "")));
       case PROBING, SOURCE_LOST ->
           when(
               !s.record().getRequest().getWithoutProbe() && sourceAnswers(s),
@@ -271,12 +303,20 @@ final class AgentRules {
             && (s.source.getRevision() != copy.lastRevision
                 || !s.source.getAlarmsList().contains(s.raised));
     return when(s.isStopping, "an agent was stopped")
+        .or(() -> Optional.ofNullable(s.failures.get(Action.RAISE)).map(each -> each.last().text()))
         .or(() -> when(!s.isFollower() && takesOver(s, now), "the follower was lost"))
         .or(() ->
             when(
                 s.isFollower() && (copy == null || !copy.hasKeys),
                 "the follower lost its connection to the source"))
-        .or(() -> when(fenceFails, "somebody has lifted the fence"))
+        .or(() ->
+            when(
+                fenceFails || (s.phase() == Phase.COPIED && s.splitBrain != null),
+                "somebody has lifted the fence"))
+        .or(() ->
+            when(
+                copy != null && copy.hasSuspectAccounts,
+                "the source's users, roles or passwords have changed, and behind the fence any user can do that; check them before you try again"))
         .or(() -> obstacle(s, now));
   }
 
@@ -302,7 +342,21 @@ final class AgentRules {
                 "the source has another alarm, perhaps of another cut-over; see etcdctl alarm list"));
   }
 
+  /// The source must have been asked after the record was read.
+  static boolean isUnfenced(StandbyRecord record, SourceFacts source) {
+    return (record.getPhase() == Phase.COPIED || record.getPhase() == Phase.DRAINING)
+        && (!source.getAlarmsList().contains(record.getFence())
+            || source.getRevision() > record.getSource().getRevision());
+  }
+
   private static Finding finding(AgentState s, long now) {
+    // A source that has stopped still has the writes that this cluster lacks.
+    if (s.record().getProblem() == Problem.SOURCE_UNFENCED) {
+      return new Finding(Problem.SOURCE_UNFENCED, s.record().getMessage());
+    }
+    if (s.hasSplitBrain()) {
+      return new Finding(Problem.SOURCE_UNFENCED, "split brain: " + s.splitBrain);
+    }
     boolean isOpen = Phases.takesWrites(s.record());
     if (s.verdict != null && !isOpen) {
       return s.verdict;
@@ -321,14 +375,6 @@ final class AgentRules {
     }
     if (s.source == null && s.record().getProblem() != Problem.NONE) {
       return new Finding(s.record().getProblem(), s.record().getMessage());
-    }
-    if (isOpen
-        && s.source != null
-        && s.polledAt > s.phaseAt
-        && !s.source.getAlarmsList().contains(s.record().getFence())) {
-      return new Finding(
-          Problem.SOURCE_UNFENCED,
-          "split brain: the source's fence was lifted, so both sides take writes; shut one down");
     }
     return isOpen || (s.copy != null && s.copy.isVerified)
         ? new Finding(Problem.NONE, "")
@@ -349,12 +395,18 @@ final class AgentRules {
     };
   }
 
+  /// A source that has lost its fence may also have lost a lease that is still held.
+  static boolean hasLostFence(AgentState s) {
+    return s.source != null && !s.source.getAlarmsList().contains(s.record().getFence());
+  }
+
   /// Whether a pinned lease has run out at a source that no agent can ask. Silence proves nothing.
   /// The follower first reports the failure, so that an agent that reaches the source takes over.
   static boolean hasOutlivedSource(AgentState s, long ttlSeconds) {
     Streak streak = s.failures.get(Action.CONNECT);
     long askedAt = s.endedAt.getOrDefault(Action.CONNECT, AgentState.NEVER);
     return streak != null
+        && s.record().getProblem() == Problem.SOURCE_UNAVAILABLE
         && streak.last().kind() == StoreFailure.Kind.STOPPED
         && isPersistent(streak, askedAt - TAKEOVER)
         && (askedAt - streak.since()) / 1_000 > ttlSeconds;

@@ -28,6 +28,7 @@ final class AgentState {
     LEASES,
     ACCOUNTS,
     COMPACT,
+    CHECK_SOURCE,
     RELEASE
   }
 
@@ -80,6 +81,9 @@ final class AgentState {
   /// Whether the standby is open, and no lease is pinned any more.
   boolean isDrained;
 
+  /// What it has seen pass the record's fence. The source may stop before it is reported.
+  @Nullable String splitBrain;
+
   /// What the follower knows of the copy, on one connection.
   static final class Copy {
     /// It has compared enough to append, and then all keys.
@@ -95,10 +99,14 @@ final class AgentState {
     boolean isStaging;
     boolean hasBacklog;
 
+    /// Whether the users have changed while any of them could do that. They are not copied then.
+    boolean hasSuspectAccounts;
+
     /// Whether it has reached the last polled revision within a second.
     boolean isClose;
 
     long completeUnixMillis;
+    long authFingerprint;
 
     /// The source's last revision, once this connection has fenced it; 0 until then.
     long lastRevision;
@@ -115,6 +123,11 @@ final class AgentState {
 
   Phase phase() {
     return record().getPhase();
+  }
+
+  /// A fence that has failed does no harm unless the standby opens under it.
+  boolean hasSplitBrain() {
+    return splitBrain != null && phase() == Phase.DRAINING;
   }
 
   boolean isFollower() {

@@ -24,19 +24,31 @@ public final class CoordinatorRules {
   /// The record, and how old it is by the coordinator's own clock, in milliseconds.
   ///
   /// @param changedAt when it first saw this version
+  /// @param changedAfter this version was written after this time; null if it has seen no other
   /// @param phaseAfter the phase has begun after this time; null if it has seen no other phase
-  public record Seen(StandbyState state, long at, long changedAt, @Nullable Long phaseAfter) {
+  public record Seen(
+      StandbyState state,
+      long at,
+      long changedAt,
+      @Nullable Long changedAfter,
+      @Nullable Long phaseAfter) {
     /// Adds a state that was asked for at the time `at`. `before` is null for the first.
     public static Seen of(@Nullable Seen before, StandbyState state, long at) {
       if (before == null || before.state.getClusterId() != state.getClusterId()) {
-        return new Seen(state, at, at, null);
+        return new Seen(state, at, at, null, null);
       }
+      boolean isSameVersion = before.state.getVersion() == state.getVersion();
       boolean isSamePhase = before.state.getRecord().getPhase() == state.getRecord().getPhase();
       return new Seen(
           state,
           at,
-          before.state.getVersion() == state.getVersion() ? before.changedAt : at,
+          isSameVersion ? before.changedAt : at,
+          isSameVersion ? before.changedAfter : Long.valueOf(before.at),
           isSamePhase ? before.phaseAfter : Long.valueOf(before.at));
+    }
+
+    private boolean isRecent(@Nullable Long time) {
+      return time != null && at - time <= Phases.MARGIN.toMillis();
     }
 
     /// Whether no agent has reported for [#MAX_SILENCE].
@@ -85,7 +97,7 @@ public final class CoordinatorRules {
   public static Next next(Seen seen, CutOverRequest request) {
     StandbyRecord record = seen.state().getRecord();
     if (!record.getRequest().getId().equals(request.getId())) {
-      return begin(record, request);
+      return begin(seen, request);
     }
     return switch (record.getPhase()) {
       case PREPARING, UNRECOGNIZED ->
@@ -95,9 +107,11 @@ public final class CoordinatorRules {
       case PROBING -> await(seen, "asking the source");
       case COPIED, SOURCE_LOST -> open(seen, request);
       case UNFENCING ->
-          new Next.Wait(
-              "lifting the fence, because %s; if no agent can reach the source, run etcdctl alarm disarm there"
-                  .formatted(record.getResult()));
+          request.getWithoutFence()
+              ? new Next.Failed(Failure.SOURCE_NOT_LOST, record.getResult())
+              : new Next.Wait(
+                  "lifting the fence, because %s; if no agent can reach the source, run etcdctl alarm disarm there"
+                      .formatted(record.getResult()));
       case FOLLOWING ->
           request.getWithoutFence()
               ? new Next.Failed(Failure.SOURCE_NOT_LOST, record.getResult())
@@ -119,13 +133,19 @@ public final class CoordinatorRules {
         : rollBack(seen, "it was canceled");
   }
 
-  private static Next begin(StandbyRecord record, CutOverRequest request) {
+  private static Next begin(Seen seen, CutOverRequest request) {
+    StandbyRecord record = seen.state().getRecord();
     StandbyRecord.Builder next = record.toBuilder().setRequest(request);
     Phase phase = record.getPhase();
     if (phase == Phase.DRAINING && request.getWithoutFence()) {
-      return request.getWithoutProbe() || record.getProblem() == Problem.SOURCE_UNAVAILABLE
+      if (!request.getWithoutProbe()
+          && (record.getProblem() != Problem.SOURCE_UNAVAILABLE || seen.isSilent())) {
+        return new Next.Failed(Failure.SOURCE_NOT_LOST, "the source may still renew leases");
+      }
+      // The agent that has missed the source may be gone, and the source back.
+      return request.getWithoutProbe() || seen.isRecent(seen.changedAfter())
           ? new Next.Write(sourceStopped(next.build()), "the source is shut down")
-          : new Next.Failed(Failure.SOURCE_NOT_LOST, "the source may still renew leases");
+          : new Next.Wait("waiting for an agent to ask the source");
     }
     if (Phases.takesWrites(record)) {
       return new Next.Failed(Failure.NOT_A_STANDBY, "the cluster takes writes already");
@@ -135,6 +155,7 @@ public final class CoordinatorRules {
     }
     next.clearResult().clearFencedUnixMillis();
     if (request.getWithoutFence()) {
+      next.setFence(phase == Phase.UNFENCING ? record.getFence() : 0);
       return new Next.Write(
           next.setPhase(request.getWithoutProbe() ? Phase.SOURCE_LOST : Phase.PROBING).build(),
           "the promotion begins");
@@ -156,8 +177,7 @@ public final class CoordinatorRules {
 
   /// An old verdict proves nothing: the agents may be gone, and the source at work again.
   private static Next open(Seen seen, CutOverRequest request) {
-    Long after = seen.phaseAfter();
-    if (after == null || seen.at() - after > Phases.MARGIN.toMillis()) {
+    if (!seen.isRecent(seen.phaseAfter())) {
       return rollBack(seen, "its coordinator was interrupted");
     }
     StandbyRecord record = seen.state().getRecord();

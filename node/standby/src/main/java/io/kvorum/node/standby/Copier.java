@@ -1,5 +1,6 @@
 package io.kvorum.node.standby;
 
+import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.proto.standby.CopiedAccounts;
 import io.kvorum.node.proto.standby.CopiedLeases;
@@ -12,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +26,12 @@ final class Copier {
   /// Bounds one request.
   private static final int MAX_LEASES = 5_000;
 
+  private static final int LEASES_AT_ONCE = 16;
+
   static final long SHARE_MILLIS = 200;
+
+  /// Of a store that has never had a user or a role.
+  private static final Stores.AuthVersion NO_ACCOUNTS = new Stores.AuthVersion(false, 1, true);
 
   /// Sends an update for the standby's current version.
   interface Sender {
@@ -49,9 +54,13 @@ final class Copier {
 
   private KeyComparison comparison;
   private long comparedMillis;
+  private boolean doubtsKeylessLeases;
   private @Nullable Mark mark;
   private Stores.@Nullable AuthVersion copiedAccounts;
   private @Nullable PendingAccounts pendingAccounts;
+
+  /// The standby's is higher if the source was restored.
+  private long copiedAuthRevision;
 
   Copier(Stores stores, Stores.Source source, Sender sender) {
     this.stores = stores;
@@ -60,11 +69,9 @@ final class Copier {
     comparison = new KeyComparison(source, stores.target());
   }
 
-  /// A cut-over begins, and trusts nothing that was compared before.
+  /// A cut-over begins, and compares all keys again.
   void prepare() {
     comparison = new KeyComparison(source, stores.target());
-    ttls.clear();
-    copiedAccounts = null;
     copy.hasKeys = false;
     copy.isClose = false;
     fenced(0);
@@ -74,6 +81,18 @@ final class Copier {
     copy.lastRevision = lastRevision;
     copy.hasLeases = false;
     copy.hasAccounts = false;
+    copy.hasSuspectAccounts = false;
+    pendingAccounts = lastRevision == 0 ? pendingAccounts : null;
+    doubtSilentChanges();
+  }
+
+  /// Only another snapshot shows whether a password of etcd 3.4 has changed. No event shows that a
+  /// lease without keys was granted again.
+  private void doubtSilentChanges() {
+    doubtsKeylessLeases = true;
+    if (copiedAccounts != null && !copiedAccounts.coversPasswords()) {
+      copiedAccounts = null;
+    }
   }
 
   /// The source had this revision at or after these times.
@@ -94,6 +113,7 @@ final class Copier {
     if (copy.hasKeys) {
       comparison = new KeyComparison(source, stores.target());
       copy.hasKeys = false;
+      doubtSilentChanges();
     }
     long began = stores.now();
     try {
@@ -110,6 +130,9 @@ final class Copier {
     }
     comparedMillis += Math.min(stores.now() - began, SHARE_MILLIS);
     copy.hasKeys = comparison.isDone();
+    // Leases and users come last, so that few are left for the time of a fence.
+    copy.hasLeases &= !copy.hasKeys;
+    copy.hasAccounts &= !copy.hasKeys;
     copy.isVerified |= copy.hasKeys;
     copy.mayAppend |= copy.hasKeys || comparedMillis >= HOLD_MILLIS;
   }
@@ -135,6 +158,8 @@ final class Copier {
     if (!copy.isVerified && last != null && last.getModRevision() == revision) {
       comparison.compareChange(last);
     }
+    // A lease that gets a key may have been granted again, with another TTL.
+    batch.part().getChangesList().forEach(change -> ttls.remove(change.getLease()));
     if (batch.isLast()) {
       sender.send(UpdateStandbyRequest.newBuilder().setAppend(batch.part()));
     } else {
@@ -148,16 +173,20 @@ final class Copier {
   void copyLeases() throws StoreFailure, Divergence {
     copy.hasLeases = false;
     long began = stores.now();
-    Map<Long, Long> present = stores.target().get(true).getLeasesMap();
+    StandbyState standby = stores.target().get(true);
+    Map<Long, Long> present = standby.getLeasesMap();
+    if (doubtsKeylessLeases) {
+      ttls.keySet().retainAll(new LinkedHashSet<>(standby.getLeasesWithKeysList()));
+      doubtsKeylessLeases = false;
+    }
     var living = new LinkedHashSet<>(source.leases());
     ttls.keySet().retainAll(living);
     // Long lists must not take most of the time.
     long end = stores.now() + Math.max(SHARE_MILLIS, stores.now() - began);
+    askLeases(stores, source, living.stream().filter(id -> !ttls.containsKey(id)).toList(), end)
+        .forEach((id, answer) -> ttls.put(id, answer.getGrantedTTL()));
     var changes = new LinkedHashMap<Long, Long>();
     for (long id : living) {
-      if (!ttls.containsKey(id) && stores.now() < end) {
-        ttls.put(id, source.lease(id).getGrantedTTL());
-      }
       long ttl = ttls.getOrDefault(id, 0L);
       if (ttl > 0 && ttl != present.getOrDefault(id, 0L)) {
         changes.put(id, ttl);
@@ -170,6 +199,19 @@ final class Copier {
     if (copy.hasLeases) {
       ttls.values().removeIf(ttl -> ttl <= 0);
     }
+  }
+
+  /// Asks the source for as many of these leases as it answers before the time `end`.
+  static Map<Long, LeaseTimeToLiveResponse> askLeases(
+      Stores stores, Stores.Source source, List<Long> ids, long end) throws StoreFailure {
+    var answers = new LinkedHashMap<Long, LeaseTimeToLiveResponse>();
+    for (int at = 0; at < ids.size() && stores.now() < end; ) {
+      for (LeaseTimeToLiveResponse answer :
+          source.timesToLive(ids.subList(at, Math.min(ids.size(), at + LEASES_AT_ONCE)))) {
+        answers.put(ids.get(at++), answer);
+      }
+    }
+    return answers;
   }
 
   static void sendLeases(Sender sender, Map<Long, Long> ttls) throws StoreFailure, Divergence {
@@ -187,21 +229,26 @@ final class Copier {
   void copyAccounts(StandbyState standby, int partBytes) throws StoreFailure, Divergence {
     if (pendingAccounts == null) {
       Stores.AuthVersion version = source.authVersion();
+      copy.authFingerprint = version.fingerprint();
+      // A restored source may have the standby's auth revision with other users.
       copy.hasAccounts =
-          version.equals(
-              Objects.requireNonNullElse(
-                  copiedAccounts,
-                  new Stores.AuthVersion(
-                      standby.getAuthEnabled(), standby.getAuthRevision(), true)));
+          version.equals(copiedAccounts)
+              || (version.equals(NO_ACCOUNTS) && standby.getAuthRevision() == version.revision());
       pendingAccounts =
           copy.hasAccounts ? null : new PendingAccounts(version, source.downloadAccounts());
       return;
     }
     PendingAccounts pending = pendingAccounts;
     CopiedAccounts accounts = pending.download().result().orElse(null);
-    if (accounts != null) {
+    copy.hasSuspectAccounts =
+        accounts != null
+            && copy.lastRevision != 0
+            && Phases.fenceExposesUsers(standby)
+            && (accounts.getRevision() > copiedAuthRevision || !accounts.getEnabled());
+    if (accounts != null && !copy.hasSuspectAccounts) {
       sendAccounts(accounts, partBytes);
       copiedAccounts = pending.version();
+      copiedAuthRevision = accounts.getRevision();
       pendingAccounts = null;
       // Behind the fence the version is read once more. Before it, that could download for ever.
       copy.hasAccounts = copy.lastRevision == 0;

@@ -47,11 +47,13 @@ final class KeyComparison {
     RangeRequest.Builder range = key(from, revision).setRangeEnd(ZERO).setLimit(limit);
     try {
       RangeResponse page = target.range(range.build());
-      if (page.getMore()) {
-        range.setRangeEnd(page.getKvsList().getLast().getKey().concat(ZERO));
+      ByteString end = page.getMore() ? page.getKvsList().getLast().getKey().concat(ZERO) : ZERO;
+      // Two large keys do not fit in one request. The limit then ends the page.
+      if (end.size() <= PAGE_BYTES) {
+        range.setRangeEnd(end).setLimit(page.getKvsCount() + 1L);
       }
-      requireEqual(page, source.range(range.setLimit(page.getKvsCount() + 1L).build()), revision);
-      from = range.getRangeEnd();
+      requireEqual(page, source.range(range.build()), revision);
+      from = end;
       isDone = !page.getMore();
       limit =
           Math.clamp(

@@ -3,6 +3,7 @@ package io.kvorum.node.standby;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyRecord.Problem;
+import io.kvorum.node.proto.standby.StandbyState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -30,6 +31,9 @@ public final class Phases {
 
   private static final int FENCE_BITS = 40;
 
+  /// As a restore's default.
+  private static final long BUMP = 1_000_000_000;
+
   private Phases() {}
 
   /// Whether the member takes `to` in place of `from`.
@@ -54,11 +58,19 @@ public final class Phases {
       case FENCED -> Set.of(Phase.COPIED, Phase.UNFENCING);
       case COPIED -> Set.of(Phase.DRAINING, Phase.UNFENCING);
       case UNFENCING -> Set.of(Phase.FOLLOWING, Phase.PROBING);
-      case PROBING -> Set.of(Phase.SOURCE_LOST, Phase.FOLLOWING);
-      case SOURCE_LOST -> Set.of(Phase.OPEN, Phase.FOLLOWING);
+      case PROBING -> Set.of(Phase.SOURCE_LOST, Phase.FOLLOWING, Phase.UNFENCING);
+      case SOURCE_LOST -> Set.of(Phase.OPEN, Phase.FOLLOWING, Phase.UNFENCING);
       case DRAINING -> Set.of(Phase.OPEN);
       case OPEN, UNRECOGNIZED -> Set.of();
     };
+  }
+
+  /// The revision at which a promoted standby opens; 0 for any other transition. Clients may have
+  /// seen the revisions of lost writes, so those are never used again.
+  public static long bumpTo(StandbyState from, StandbyRecord to) {
+    return from.getRecord().getPhase() == Phase.SOURCE_LOST && takesWrites(to)
+        ? Math.max(from.getRevision(), from.getRecord().getSource().getRevision()) + BUMP
+        : 0;
   }
 
   /// Whether the standby's clients can write.
@@ -71,6 +83,13 @@ public final class Phases {
     return Set.of(Phase.FENCED, Phase.COPIED, Phase.UNFENCING).contains(record.getPhase());
   }
 
+  /// Whether any user of the source may be able to change all users behind the fence. etcd 3.4 and
+  /// 3.5 skip that permission check under an alarm. The version is empty until an agent reports it.
+  public static boolean fenceExposesUsers(StandbyState state) {
+    return state.getAuthEnabled()
+        && state.getRecord().getSource().getVersion().matches("(3\\.[45]\\..*)?");
+  }
+
   /// Whether only a new import ends the problem.
   public static boolean isFinal(Problem problem) {
     return problem == Problem.DIVERGED || problem == Problem.SOURCE_COMPACTED;
@@ -80,8 +99,14 @@ public final class Phases {
   public static StandbyRecord rollBack(StandbyRecord record, String why) {
     List<Long> fences = record.getAbandonedFencesList();
     return switch (record.getPhase()) {
-      case PREPARING, PREPARED, PROBING, SOURCE_LOST ->
+      case PREPARING, PREPARED ->
           record.toBuilder().setPhase(Phase.FOLLOWING).setResult(why).build();
+      // A promotion has a fence only if it has interrupted UNFENCING.
+      case PROBING, SOURCE_LOST ->
+          record.toBuilder()
+              .setPhase(record.getFence() == 0 ? Phase.FOLLOWING : Phase.UNFENCING)
+              .setResult(why)
+              .build();
       case FENCED, COPIED ->
           record.toBuilder()
               .setPhase(Phase.UNFENCING)

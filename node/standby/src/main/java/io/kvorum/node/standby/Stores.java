@@ -62,7 +62,8 @@ public interface Stores {
     /// The IDs of all leases, as of the last [#facts] or later.
     List<Long> leases() throws StoreFailure;
 
-    LeaseTimeToLiveResponse lease(long id) throws StoreFailure;
+    /// Asks for these leases at the same time. The answers have the same order.
+    List<LeaseTimeToLiveResponse> timesToLive(List<Long> ids) throws StoreFailure;
 
     AuthVersion authVersion() throws StoreFailure;
 
@@ -75,8 +76,12 @@ public interface Stores {
 
   /// Changes with the users and roles.
   ///
-  /// @param coversPasswords false for etcd 3.4, where `revision` is only a hash of what it lists
-  record AuthVersion(boolean enabled, long revision, boolean coversPasswords) {}
+  /// @param coversPasswords false for etcd 3.4 with users, whose `revision` is a hash of its lists
+  record AuthVersion(boolean enabled, long revision, boolean coversPasswords) {
+    long fingerprint() {
+      return revision << 1 | (enabled ? 1 : 0);
+    }
+  }
 
   /// Accounts that are being read.
   interface Download {

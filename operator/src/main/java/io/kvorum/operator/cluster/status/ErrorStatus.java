@@ -15,23 +15,29 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 
-/// The status of a cluster whose reconciliation keeps throwing: the last known status, marked as
-/// stale.
+/// The status of a cluster that is no longer observed: the last known status, marked as stale.
 public final class ErrorStatus {
 
   private static final KubernetesSerialization JSON = new KubernetesSerialization();
 
+  public static final Finding DELETED =
+      new Finding(
+          Reason.TERMINATING,
+          "the StoreCluster is deleted and waits for its finalizers, so the rest of this status is out of date");
+
   private ErrorStatus() {}
 
-  public static StoreClusterStatus of(StoreCluster cluster, Exception cause, Instant now) {
+  public static StoreClusterStatus of(StoreCluster cluster, Finding why, Instant now) {
     StoreClusterStatus before =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
     Long generation = cluster.getMetadata().getGeneration();
     List<Condition> conditions =
         new ConditionList(before.conditions(), generation, now)
             .add(
-                ConditionList.Readiness.STALLED,
-                new Finding(Reason.RECONCILE_ERROR, message(cause)))
+                why.equals(DELETED)
+                    ? ConditionList.Readiness.RECONCILING
+                    : ConditionList.Readiness.STALLED,
+                why)
             .list();
     ObjectNode status = JSON.convertValue(before, ObjectNode.class);
     status
@@ -42,10 +48,12 @@ public final class ErrorStatus {
     return JSON.convertValue(status, StoreClusterStatus.class);
   }
 
-  private static String message(Exception cause) {
-    return "reconciliation keeps failing, so the rest of this status is out of date: "
-        + (cause instanceof KubernetesClientException e && e.getStatus() != null
-            ? ApiRejection.message(e)
-            : cause);
+  public static Finding failure(Exception cause) {
+    return new Finding(
+        Reason.RECONCILE_ERROR,
+        "reconciliation keeps failing, so the rest of this status is out of date: "
+            + (cause instanceof KubernetesClientException e && e.getStatus() != null
+                ? ApiRejection.message(e)
+                : cause));
   }
 }

@@ -10,6 +10,7 @@ import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Outlook;
 import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Duration;
 import java.util.Objects;
@@ -38,7 +39,8 @@ final class MemberProblems {
 
   /// The members that a recovery has stopped have no trouble of their own.
   Stream<Finding> troubles() {
-    return cluster.clusterRecord().origin().recovery() != null
+    RecoveryRecord recovery = cluster.clusterRecord().origin().recovery();
+    return recovery != null && !recovery.copiesInPlace()
         ? Stream.empty()
         : observed.members().stream().flatMap(member -> trouble(member).stream());
   }
@@ -167,16 +169,26 @@ final class MemberProblems {
   }
 
   private Finding finding(ObservedMember member) {
-    return new Finding(
+    return finding(
+        member,
         isBlocked(member)
             ? Reason.CANNOT_START
-            : cluster.situation().outlook(member).diagnosis().reason(),
-        message(member));
+            : cluster.situation().outlook(member).diagnosis().reason());
+  }
+
+  /// The planner cannot tell a lack of nodes from a lack of volumes.
+  Finding finding(ObservedMember member, Reason reason) {
+    return new Finding(
+        cluster.details(member).unbound() ? Reason.VOLUME_UNBOUND : reason, message(member));
   }
 
   /// What is wrong now, in Kubernetes' or the member's words too, and what happens next. The last
   /// words from a node that is away are not about this outage.
   String message(ObservedMember member) {
+    if (cluster.details(member).unbound()) {
+      return "%s: %s; check spec.storage and its StorageClass"
+          .formatted(member.name(), cluster.details(member).trouble());
+    }
     Outlook outlook = cluster.situation().outlook(member);
     Reason reason = outlook.diagnosis().reason();
     String words =

@@ -36,7 +36,9 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
           .map(why ->
               new Stall(
                   Reason.RECOVERY_BLOCKED,
-                  why + "; fix that, or delete the StoreOperation to get the old members back",
+                  why
+                      + "; fix that, or delete the StoreOperation"
+                      + (recovery.copiesInPlace() ? "" : " to get the old members back"),
                   Optional.empty()));
     }
     return s.hibernates()
@@ -56,16 +58,27 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
 
   /// The operator never forms a second cluster in place of one that has lost everything.
   private static Optional<Stall> nothingLeft(Situation s) {
-    return s.clusterRecord().bootstrapped()
-            && s.observed().members().isEmpty()
-            && s.observed().leftovers().volumes().isEmpty()
-            && !s.listKnown()
-        ? Optional.of(
-            new Stall(
-                Reason.DATA_LOST,
-                "the cluster has no member and no volume left; restore a backup into a new cluster",
-                Optional.empty()))
-        : Optional.empty();
+    if (!s.clusterRecord().bootstrapped()
+        || !s.observed().members().isEmpty()
+        || !s.observed().leftovers().volumes().isEmpty()
+        || s.listKnown()) {
+      return Optional.empty();
+    }
+    String unlabelled =
+        Stream.concat(
+                s.observed().recovery().unexplainedVolumes().stream(),
+                s.observed().existingVolumes().stream())
+            .collect(Collectors.joining(", "));
+    return Optional.of(
+        of(
+            unlabelled.isEmpty()
+                ? new Finding(
+                    Reason.DATA_LOST,
+                    "the cluster has no member and no volume left; restore a backup into a new cluster")
+                : new Finding(
+                    Reason.VOLUMES_EXIST,
+                    "the cluster has no member left, and PersistentVolumeClaims %s lack its labels; if they are its own, copy kvorum.io/cluster and kvorum.io/cluster-uid from its StoreState, or else restore a backup into a new cluster"
+                        .formatted(unlabelled))));
   }
 
   private static Optional<Stall> dataLost(Situation s) {

@@ -8,6 +8,7 @@ import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.members.CorruptionRules;
 import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
@@ -15,11 +16,13 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.recovery.RecoveryRequests;
 import io.kvorum.operator.standby.StandbyHealthRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 
 /// Finds the problem that the operator cannot fix by itself, for the `Stalled` condition.
 final class StallDetector {
@@ -59,7 +62,8 @@ final class StallDetector {
                 .filter(found ->
                     !Set.of(Reason.CONFIGURING_AUTH, Reason.CATCHING_UP, Reason.SOURCE_COMPACTED)
                         .contains(found.reason())))
-        .or(() -> expandingVolume().filter(_ -> hasLasted(ConditionType.READY, "True")));
+        .or(() ->
+            expandingVolume(this::isOverdue).filter(_ -> hasLasted(ConditionType.READY, "True")));
   }
 
   /// A certificate problem, or a Pod or write that Kubernetes rejects.
@@ -83,7 +87,7 @@ final class StallDetector {
                         first.step() instanceof Step.UpdateCertificates
                             ? Reason.INVALID_CERTIFICATES
                             : Reason.REQUEST_REJECTED,
-                        first.step().reason() + ": " + first.why())));
+                        first.step().text() + ": " + first.why())));
   }
 
   private Optional<Finding> volumesOfAnother() {
@@ -93,7 +97,9 @@ final class StallDetector {
           case ADOPT -> observed.leftovers().earlier().areSeveral();
           case IGNORE -> new Situation(settings.desired(), observed).hasVolumesWithoutRecord();
         };
-    return undecided && observed.members().isEmpty() && !cluster.clusterRecord().bootstrapped()
+    return (undecided || RecoveryRequests.lostSuccessor(cluster.situation()).isPresent())
+            && observed.members().isEmpty()
+            && !cluster.clusterRecord().bootstrapped()
         ? Optional.of(new Finding(Reason.VOLUMES_EXIST, cluster.activity()))
         : Optional.empty();
   }
@@ -159,7 +165,10 @@ final class StallDetector {
   }
 
   private Finding trouble(Stall found) {
-    return new Finding(found.reason(), found.member().map(members::message).orElse(found.why()));
+    return found
+        .member()
+        .map(member -> members.finding(member, found.reason()))
+        .orElseGet(() -> new Finding(found.reason(), found.why()));
   }
 
   /// Reports a cluster that has had no quorum for too long, whatever the cause.
@@ -198,10 +207,21 @@ final class StallDetector {
     return restores || origin.recovery() != null;
   }
 
+  private boolean isOverdue(ObservedMember member, VolumeState.Present claim) {
+    return claim.bytes() >= settings.desired().volumeBytes()
+        && cluster.details(member).expandedAt().isBefore(observed.now().minus(PROGRESS_LIMIT));
+  }
+
   Optional<Finding> expandingVolume() {
+    return expandingVolume((_, _) -> true);
+  }
+
+  private Optional<Finding> expandingVolume(
+      BiPredicate<ObservedMember, VolumeState.Present> counts) {
     return observed.members().stream()
         .filter(member ->
             member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
+                && counts.test(member, claim)
                 && claim.capacity() > 0
                 && claim.capacity() < settings.desired().volumeBytes())
         .findFirst()

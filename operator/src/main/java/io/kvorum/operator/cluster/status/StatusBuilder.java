@@ -22,6 +22,7 @@ import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.standby.StandbyHealthRules;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -36,9 +37,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Builds the status of a StoreCluster after one reconciliation.
 ///
-/// The status of a stable cluster never changes, so it costs no writes: sizes lag, and the only
+/// A stable cluster costs one write a minute, for `observedTime`: sizes lag, and the other
 /// timestamps are those of changes.
 public final class StatusBuilder {
+  /// A dead operator cannot mark a status as stale, so a live one confirms it this often.
+  public static final Duration HEARTBEAT = Duration.ofMinutes(1);
+
   private static final long MIB = 1024 * 1024;
 
   /// A size is reported anew when it differs by this share.
@@ -95,7 +99,9 @@ public final class StatusBuilder {
             space),
         Optional.ofNullable(status.warnings()).stream()
             .flatMap(List::stream)
-            .filter(warning -> warning.reason() == Reason.RESTORED_WITH_WARNING));
+            .filter(warning ->
+                warning.reason() == Reason.RESTORED_WITH_WARNING
+                    || warning.reason() == Reason.UNDECLARED_USERS));
   }
 
   private StoreClusterStatus status(@Nullable Long generation) {
@@ -103,8 +109,13 @@ public final class StatusBuilder {
     ClusterRecord record = cluster.clusterRecord();
     ClusterRecord.Replacement replaced = record.lastReplacement();
     List<Finding> warnings = Warnings.of(cluster);
+    Instant confirmed = previous.observedTime();
     return new StoreClusterStatus(
         generation,
+        confirmed != null
+                && Duration.between(confirmed, observed.now()).abs().compareTo(HEARTBEAT) < 0
+            ? confirmed
+            : seconds(observed.now()),
         conditions.health(),
         conditions.list(),
         warnings.isEmpty() ? null : warnings,

@@ -11,12 +11,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param accessDenied the store's message, if it refused the operator as not root
 /// @param auth why the store is not as `spec.auth` says
+/// @param undeclared names the users that the operator does not manage
 public record StepResult(
-    Decision decision, StepOutcome outcome, @Nullable String accessDenied, @Nullable Finding auth) {
+    Decision decision,
+    StepOutcome outcome,
+    @Nullable String accessDenied,
+    @Nullable Finding auth,
+    @Nullable Finding undeclared) {
 
   /// A step that met no resistance.
   public static StepResult of(Decision decision) {
-    return new StepResult(decision, new StepOutcome.Made(), null, null);
+    return new StepResult(decision, new StepOutcome.Made(), null, null, null);
   }
 
   Step step() {
@@ -34,7 +39,7 @@ public record StepResult(
   }
 
   String text() {
-    return step().reason()
+    return step().text()
         + switch (outcome) {
           case StepOutcome.Conflict(String why) -> "; the last attempt failed: " + why;
           case StepOutcome.NotMade(String why) -> "; the last attempt failed: " + why;

@@ -7,6 +7,7 @@ import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.members.SuspensionRules;
+import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -29,6 +30,7 @@ final class Warnings {
             StandbyHealthRules.draining(cluster.situation()),
             ignoredBootstrap(cluster),
             unusedVolumes(cluster),
+            Optional.ofNullable(cluster.result().undeclared()).filter(_ -> wasRestored(cluster)),
             SuspensionRules.refusal(settings.desired(), cluster.observed())
                 .map(
                     why -> new Finding(Reason.SUSPENSION_REFUSED, "spec.suspendedMembers: " + why)),
@@ -47,6 +49,13 @@ final class Warnings {
                 .map(why -> new Finding(Reason.RESTORED_WITH_WARNING, why)))
         .flatMap(Optional::stream)
         .toList();
+  }
+
+  /// An import is recorded as a restore, but its users are current.
+  private static boolean wasRestored(ClusterHealth cluster) {
+    DataOrigin origin = cluster.clusterRecord().origin();
+    return origin.committedRecovery() != null
+        || (origin.restore() != null && cluster.settings().importFrom() == null);
   }
 
   private static Optional<Finding> otherCluster(ClusterHealth cluster) {

@@ -59,6 +59,12 @@ final class ConditionsPageTest {
     assertThat(unknown).as("words of docs/run/conditions.md that the API lacks").isEmpty();
   }
 
+  @Test
+  void everyStep_isOnThePageOfDeletions() throws IOException {
+    assertThat(words(Files.readString(DOCS.resolve("deletions.md"))))
+        .containsAll(texts(Action.values()));
+  }
+
   private static List<String> texts(ApiName[]... constants) {
     return Stream.of(constants).flatMap(Stream::of).map(ApiName::text).toList();
   }

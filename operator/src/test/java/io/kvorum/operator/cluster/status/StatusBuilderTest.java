@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.kubernetes.ConditionList;
@@ -31,6 +32,8 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// The status of a cluster with one healthy voter and one learner.
 final class StatusBuilderTest {
@@ -103,7 +106,9 @@ final class StatusBuilderTest {
   void degraded_staysFalse_ifAClusterIsWokenWhileItsOldPodTerminates() {
     var silent = new MemberHealth.Silent("refused");
     var members = List.of(member(1, MemberPhase.VOTER, pod(0, Trouble.NONE, true), silent));
-    var old = new MemberDetails(null, null, 0, 0, null, Instant.EPOCH.minusSeconds(600));
+    var old =
+        new MemberDetails(
+            null, null, 0, 0, null, false, Instant.EPOCH.minusSeconds(600), Instant.MIN);
 
     assertThat(
             condition(
@@ -111,6 +116,58 @@ final class StatusBuilderTest {
                 status(
                     members, new ReadResult.Unknown<>("no answer"), Map.of("demo-1", old), null)))
         .startsWith("False");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, 900, False", "1073741824, 10, False", "1073741824, 301, True VolumeExpanding"})
+  void expansion_isTimedFromItsRequest(long requested, int secondsAgo, String stalled) {
+    var up = new MemberHealth.Up("1", "1", false);
+    ObservedMember was = voter(up);
+    var member =
+        new ObservedMember(
+            "demo-1",
+            "u",
+            1,
+            true,
+            Instant.EPOCH,
+            was.record(),
+            was.pod(),
+            new ReadResult.Known<>(
+                new VolumeState.Present("v", false, false, requested, 100, false)),
+            up);
+    StoreCluster cluster = Demo.cluster("");
+    cluster.setStatus(
+        ErrorStatus.of(cluster, ErrorStatus.DELETED, Instant.EPOCH.minusSeconds(900)));
+
+    StoreClusterStatus status =
+        StatusBuilder.of(
+            cluster,
+            Demo.settings("replicas: 1, storage: {size: 1Gi}"),
+            Demo.observed(
+                ClusterRecord.NONE.formed("c1"),
+                List.of(member),
+                new ReadResult.Known<>(
+                    List.of(new MemberListEntry("1", "demo-1", url(1), false, up))),
+                CertificateState.NONE),
+            Map.of(
+                "demo-1",
+                new MemberDetails(
+                    null,
+                    null,
+                    0,
+                    0,
+                    null,
+                    false,
+                    Instant.EPOCH,
+                    Instant.EPOCH.minusSeconds(secondsAgo))),
+            new StepResult(
+                new Decision(new Step.Done(""), List.of()),
+                new StepOutcome.Nothing(),
+                null,
+                null,
+                null));
+
+    assertThat(condition(ConditionType.STALLED, status)).startsWith(stalled);
   }
 
   private static String degraded(int restarts, Trouble trouble) {
@@ -143,7 +200,7 @@ final class StatusBuilderTest {
         Demo.observed(
             ClusterRecord.NONE.formed("c1").allocate(2), members, list, CertificateState.NONE),
         details,
-        new StepResult(decision, new StepOutcome.Nothing(), accessDenied, null));
+        new StepResult(decision, new StepOutcome.Nothing(), accessDenied, null, null));
   }
 
   private static String condition(ConditionType type, StoreClusterStatus status) {

@@ -2,6 +2,7 @@ package io.kvorum.node.archive.catalog;
 
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,7 @@ public record BackupDraft(
         BackupName.tag(labels.id()));
   }
 
-  BackupManifest manifest(BackupName name, String sha256) {
+  BackupManifest manifest(BackupName name, String sha256, List<Ancestor> ancestors) {
     return new BackupManifest(
         BackupManifest.FORMAT,
         name.toString(),
@@ -46,6 +47,7 @@ public record BackupDraft(
         contents,
         store,
         labels,
+        ancestors.isEmpty() ? null : ancestors,
         predecessor,
         proof);
   }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Describes one backup. It is written last and never replaced: a backup counts once it is there.
 ///
+/// @param ancestors the timelines that this one claims to succeed
 /// @param predecessor the backup that a delta continues
 public record BackupManifest(
     int format,
@@ -27,6 +28,7 @@ public record BackupManifest(
     Contents contents,
     Origin store,
     Labels labels,
+    @Nullable List<Ancestor> ancestors,
     @Nullable Predecessor predecessor,
     @Nullable Proof proof) {
 
@@ -43,6 +45,7 @@ public record BackupManifest(
   /// @param stateRevision the revision at which the leases and accounts were read. It is above
   ///   `revision` for a delta that was cut at the size bound.
   /// @param stateSha256 the hash of the leases and accounts
+  /// @param authRevision starts at 1, and rises with each change of a user or role
   /// @param lastChanges marks of the last few changes, by which the same history is recognised
   public record Contents(
       long afterRevision,
@@ -50,6 +53,8 @@ public record BackupManifest(
       long compactRevision,
       long stateRevision,
       String stateSha256,
+      long authRevision,
+      String accountsSha256,
       List<String> lastChanges) {
 
     /// Whether the leases and accounts are those of `revision`.
@@ -62,12 +67,23 @@ public record BackupManifest(
   ///
   /// @param version the version of etcd's API
   /// @param members the members' names
+  /// @param witnesses see [ArchiveWriter]
   public record Origin(
       String clusterID,
       String version,
       String kvorumVersion,
       int featureLevel,
-      List<String> members) {}
+      List<String> members,
+      @Nullable List<String> witnesses) {
+
+    public Origin seenBy(List<String> present) {
+      return new Origin(clusterID, version, kvorumVersion, featureLevel, members, present);
+    }
+
+    public boolean wasSeenBy(String witness) {
+      return witnesses != null && witnesses.contains(witness);
+    }
+  }
 
   /// Whose backup it is, and which command made it. Both may be empty.
   public record Labels(String owner, String id) {}

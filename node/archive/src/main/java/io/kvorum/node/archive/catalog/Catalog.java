@@ -5,11 +5,13 @@ import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.destination.StoredObject;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -17,6 +19,8 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// What one listing of a cluster's folder shows, and what this run has learned or added since.
 /// Manifests are read only when they are asked for.
@@ -31,6 +35,9 @@ public final class Catalog {
   /// The folder of the claims. The one with the highest number names the owner.
   public static final String OWNER = "owner/";
 
+  /// The object that names the only writer, and on a second line its site. It may be empty.
+  public static final String WRITER = "writer";
+
   private static final Pattern NUMBERED = Pattern.compile("[a-z]+/(\\d{8,18})\\b");
 
   private final ClusterFolder folder;
@@ -40,11 +47,16 @@ public final class Catalog {
   private final Map<BackupName, String> damage = new HashMap<>();
   private final Set<BackupName> noted = new HashSet<>();
   private long lastSequence;
+  private @Nullable String writer;
+  private @Nullable DestinationException denial;
+
+  /// What the manifests of this run list.
+  private List<Ancestor> ancestors = List.of();
 
   Catalog(ClusterFolder folder, List<StoredObject> listed) {
     this.folder = folder;
     for (StoredObject object : listed) {
-      objects.put(object.name().substring(folder.clusterId().length() + 1), object);
+      objects.put(object.name().substring(folder.name().length() + 1), object);
     }
     for (String object : objects.keySet()) {
       lastSequence = Math.max(lastSequence, object.startsWith(OWNER) ? 0 : number(object));
@@ -119,9 +131,32 @@ public final class Catalog {
         .toList();
   }
 
-  /// Whether a run has taken a sequence number after the last backup's.
+  /// The backup with the latest writes, even if it has no manifest or chain.
+  public Optional<BackupName> lastUpload() {
+    return Stream.concat(backups.stream(), orphans().stream())
+        .max(
+            Comparator.comparingLong(BackupName::revision).thenComparingLong(BackupName::sequence));
+  }
+
+  /// A backup's manifest, or else the draft that took its number. That has no hash or ancestors.
+  public Optional<BackupManifest> manifestOrDraft(BackupName name) {
+    // A store that continues a survivor's unproven copy may still lack the writes of the chains.
+    if (name.chain() == BackupName.NO_CHAIN
+        && Stream.concat(backups.stream(), orphans().stream())
+            .anyMatch(other -> other.chain() != BackupName.NO_CHAIN)) {
+      return Optional.empty();
+    }
+    Optional<BackupManifest> found = backups.contains(name) ? manifest(name) : Optional.empty();
+    String draft = ClusterFolder.numbered(SEQUENCE, name.sequence());
+    return found.isEmpty() && objects.containsKey(draft)
+        ? BackupManifest.parse(folder.readText(draft))
+        : found;
+  }
+
+  /// Whether a run has taken a sequence number after the last backup's, or left later writes.
   public boolean hasLaterNumber() {
-    return backups.stream().allMatch(name -> name.sequence() < lastSequence);
+    return backups.stream().allMatch(name -> name.sequence() < lastSequence)
+        || orphans().stream().anyMatch(name -> name.isAfter(backups.getLast()));
   }
 
   /// Reads a manifest. Empty if it is damaged, which [#damage] then says.
@@ -215,9 +250,72 @@ public final class Catalog {
         : Optional.empty();
   }
 
+  /// The timeline. One that has lost its manifests still counts, or another would be restored in
+  /// its place. One that is not for us to read succeeds no other.
+  public Timeline timeline() {
+    List<Ancestor> listed = List.of();
+    try {
+      if (writer == null) {
+        writer = objects.containsKey(WRITER) ? folder.readText(WRITER) : "";
+      }
+      listed =
+          lastManifest(Comparator.comparingLong(BackupName::sequence))
+              .map(BackupManifest::ancestors)
+              .orElse(listed);
+    } catch (DestinationException e) {
+      if (e.kind() != DestinationException.Kind.ACCESS_DENIED) {
+        throw e;
+      }
+      denial = e;
+    }
+    String[] lines = (Objects.requireNonNullElse(writer, "") + "\n").split("\n", -1);
+    return new Timeline(
+        folder.clusterId(),
+        folder.number(),
+        lines[0],
+        lines[1],
+        backups.isEmpty()
+            ? orphans().stream().filter(BackupName::isFull).sorted(BackupName.ORDER).toList()
+            : backups(),
+        listed);
+  }
+
+  /// Fails if [#timeline] was denied a part of its answer.
+  void requireReadable() {
+    if (denial != null) {
+      throw denial;
+    }
+  }
+
+  /// The last manifest that is not damaged.
+  public Optional<BackupManifest> lastManifest(Comparator<BackupName> order) {
+    return backups.stream()
+        .sorted(order.reversed())
+        .map(this::manifest)
+        .filter(Optional::isPresent)
+        .findFirst()
+        .flatMap(found -> found);
+  }
+
+  /// Prepares to publish. Of two writers that begin the same timeline, one fails here.
+  void open(Timeline own, List<Ancestor> newAncestors) {
+    if (objects.isEmpty()) {
+      String newWriter = own.writer().isEmpty() ? "" : own.writer() + "\n" + own.site();
+      folder.requireCreated(folder.createText(WRITER, newWriter), WRITER);
+      writer = newWriter;
+    }
+    ancestors = newAncestors;
+  }
+
   /// Uploads a backup.
   public BackupManifest publish(BackupDraft draft) {
-    BackupManifest manifest = folder.publish(draft, lastSequence);
+    // A change of accounts is a write that the revision does not show.
+    if (lastManifest(Comparator.comparingLong(BackupName::sequence))
+        .filter(last -> last.contents().authRevision() < draft.contents().authRevision())
+        .isPresent()) {
+      ancestors = ancestors.stream().map(Ancestor::diverged).toList();
+    }
+    BackupManifest manifest = folder.publish(draft, lastSequence, ancestors);
     lastSequence = manifest.backup().sequence();
     manifests.put(manifest.backup(), manifest);
     backups.add(manifest.backup());

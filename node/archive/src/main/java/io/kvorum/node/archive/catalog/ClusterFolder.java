@@ -13,11 +13,15 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.Matcher;
 
-/// The objects of one cluster in a destination. Names of objects are relative to it.
-public record ClusterFolder(Destination destination, String clusterId) {
+/// The objects of one [Timeline] in a destination. Names of objects are relative to it.
+public record ClusterFolder(Destination destination, String clusterId, int number) {
 
   /// No manifest or note is longer.
   private static final int MAX_TEXT_BYTES = 1 << 20;
@@ -25,22 +29,45 @@ public record ClusterFolder(Destination destination, String clusterId) {
   /// Each attempt that fails is another writer's success.
   private static final int MAX_ATTEMPTS = 1_000;
 
-  public String uri(String object) {
-    return destination.uri(clusterId + "/" + object);
+  /// The directory of a timeline. A cluster ID stands for its first.
+  public static Optional<ClusterFolder> parse(Destination destination, String timeline) {
+    return Optional.of(Timeline.NAME.matcher(timeline))
+        .filter(Matcher::matches)
+        .map(parts ->
+            new ClusterFolder(
+                destination,
+                parts.group(1),
+                Integer.parseInt(Objects.requireNonNullElse(parts.group(2), "1"))));
   }
 
-  /// The address of the folder. It also names the store's hold for this archive.
+  public String timeline() {
+    return clusterId + "-" + number;
+  }
+
+  String name() {
+    return number == 1 ? clusterId : timeline();
+  }
+
+  public String uri(String object) {
+    return destination.uri(name() + "/" + object);
+  }
+
   public String uri() {
+    return destination.uri(name());
+  }
+
+  /// The name of the store's hold. It follows the store from one timeline to the next.
+  public String hold() {
     return destination.uri(clusterId);
   }
 
   /// Lists the folder.
   public Catalog list() {
-    return new Catalog(this, destination.list(clusterId + "/"));
+    return new Catalog(this, destination.list(name() + "/"));
   }
 
   public InputStream read(String object) {
-    return destination.read(clusterId + "/" + object);
+    return destination.read(name() + "/" + object);
   }
 
   String readText(String object) {
@@ -55,28 +82,28 @@ public record ClusterFolder(Destination destination, String clusterId) {
   /// Creates an object, unless the name is taken.
   boolean createText(String object, String text) {
     return destination.create(
-        clusterId + "/" + object, new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
+        name() + "/" + object, new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
   }
 
   /// Deletes an object, unless it is locked.
   public boolean delete(String object) {
-    return destination.delete(clusterId + "/" + object);
+    return destination.delete(name() + "/" + object);
   }
 
   /// Removes what killed writers left in this folder. Other programs may use the rest of a bucket.
   public void abortUploads(Duration olderThan) {
-    destination.abortUploads(clusterId + "/", olderThan);
+    destination.abortUploads(name() + "/", olderThan);
   }
 
   /// Takes the next free sequence number after `lastSequence`, then uploads the data, then the
   /// manifest.
-  BackupManifest publish(BackupDraft draft, long lastSequence) {
+  BackupManifest publish(BackupDraft draft, long lastSequence, List<Ancestor> ancestors) {
     MessageDigest digest = BackupFile.sha256();
     try (var data = new DigestInputStream(Files.newInputStream(draft.file()), digest)) {
-      BackupName name = draft.name(takeSequence(lastSequence), Files.size(draft.file()));
-      requireCreated(
-          destination.create(clusterId + "/" + name.dataObject(), data), name.dataObject());
-      BackupManifest manifest = draft.manifest(name, HexFormat.of().formatHex(digest.digest()));
+      BackupName name = takeName(draft, lastSequence);
+      requireCreated(destination.create(name() + "/" + name.dataObject(), data), name.dataObject());
+      BackupManifest manifest =
+          draft.manifest(name, HexFormat.of().formatHex(digest.digest()), ancestors);
       requireCreated(createText(name.manifestObject(), manifest.toJson()), name.manifestObject());
       return manifest;
     } catch (IOException e) {
@@ -84,12 +111,14 @@ public record ClusterFolder(Destination destination, String clusterId) {
     }
   }
 
-  private long takeSequence(long lastSequence) {
+  private BackupName takeName(BackupDraft draft, long lastSequence) throws IOException {
     // Equal content would count as this writer's own.
-    String token = UUID.randomUUID() + "\n";
+    String token = UUID.randomUUID().toString();
     for (long sequence = lastSequence + 1; sequence <= lastSequence + MAX_ATTEMPTS; sequence++) {
-      if (createText(numbered(Catalog.SEQUENCE, sequence), token)) {
-        return sequence;
+      BackupName name = draft.name(sequence, Files.size(draft.file()));
+      String intent = draft.manifest(name, token, List.of()).toJson();
+      if (createText(numbered(Catalog.SEQUENCE, sequence), intent)) {
+        return name;
       }
     }
     throw new ArchiveException(
@@ -97,7 +126,7 @@ public record ClusterFolder(Destination destination, String clusterId) {
         "others took %d numbers in %s meanwhile; try again".formatted(MAX_ATTEMPTS, uri()));
   }
 
-  private void requireCreated(boolean created, String object) {
+  void requireCreated(boolean created, String object) {
     if (!created) {
       throw new ArchiveException(
           Reason.DESTINATION_UNAVAILABLE,

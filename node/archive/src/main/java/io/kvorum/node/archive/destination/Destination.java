@@ -31,6 +31,9 @@ public interface Destination extends AutoCloseable {
   /// Returns the objects whose names start with `prefix`, at any depth, sorted by name.
   List<StoredObject> list(String prefix);
 
+  /// Returns the names of the directories at the top. Some may hold no object.
+  List<String> directories();
+
   /// Deletes an object. One that is missing counts as deleted.
   ///
   /// @return false if the object is locked against deletion

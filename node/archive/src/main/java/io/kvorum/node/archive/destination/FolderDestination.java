@@ -18,6 +18,7 @@ import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -30,6 +31,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// A folder whose files are the objects. An object is written under a temporary name, synced, and
 /// only then given its own.
@@ -158,6 +160,20 @@ final class FolderDestination implements Destination {
   @Override
   public List<StoredObject> list(String prefix) {
     return files(prefix).stream().filter(file -> !isNamed(file, HIDDEN)).toList();
+  }
+
+  @Override
+  public List<String> directories() {
+    try (Stream<Path> entries = Files.list(root)) {
+      return entries
+          .filter(entry -> !Files.isRegularFile(entry))
+          .map(entry -> root.relativize(entry).toString())
+          .toList();
+    } catch (NoSuchFileException | NotDirectoryException _) {
+      return List.of();
+    } catch (IOException e) {
+      throw FolderErrors.explain("list", uri(""), e);
+    }
   }
 
   private List<StoredObject> files(String prefix) {

@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
@@ -66,23 +67,46 @@ final class S3Destination implements Destination {
   public List<StoredObject> list(String prefix) {
     String folder = bucket.address().prefix();
     var found = new ArrayList<StoredObject>();
+    listPages(
+        prefix,
+        null,
+        page -> {
+          for (S3Object object : page.contents()) {
+            // Web consoles create an empty object for each folder.
+            if (!object.key().endsWith("/")) {
+              String name = object.key().substring(folder.length());
+              found.add(new StoredObject(name, object.size(), object.lastModified()));
+            }
+          }
+        });
+    found.sort(Comparator.comparing(StoredObject::name));
+    return found;
+  }
+
+  @Override
+  public List<String> directories() {
+    int start = bucket.address().prefix().length();
+    var found = new ArrayList<String>();
+    listPages("", "/", page -> page.commonPrefixes().forEach(each -> found.add(each.prefix())));
+    return found.stream().map(key -> key.substring(start).replace("/", "")).toList();
+  }
+
+  private void listPages(
+      String prefix, @Nullable String delimiter, Consumer<ListObjectsV2Response> reader) {
     var tokens = new HashSet<String>();
-    var request = ListObjectsV2Request.builder().bucket(bucket.name()).prefix(folder + prefix);
+    var request =
+        ListObjectsV2Request.builder()
+            .bucket(bucket.name())
+            .prefix(bucket.address().prefix() + prefix)
+            .delimiter(delimiter);
     while (true) {
       ListObjectsV2Response page =
           bucket
               .attempts("list", prefix)
               .ask(() -> whole(bucket.client().listObjectsV2(request.build())));
-      for (S3Object object : page.contents()) {
-        // Web consoles create an empty object for each folder.
-        if (!object.key().endsWith("/")) {
-          String name = object.key().substring(folder.length());
-          found.add(new StoredObject(name, object.size(), object.lastModified()));
-        }
-      }
+      reader.accept(page);
       if (!page.isTruncated()) {
-        found.sort(Comparator.comparing(StoredObject::name));
-        return found;
+        return;
       }
       String token = page.nextContinuationToken();
       if (token == null || !tokens.add(token) || tokens.size() == MAX_PAGES) {

@@ -62,6 +62,10 @@ public final class Retrieval {
     BackupName newest = catalog.newest().orElseThrow();
     if (backup.isEmpty() && point instanceof RestorePoint.Newest) {
       requireNoLaterBackup(newest);
+      catalog
+          .chain(BackupName.NO_CHAIN)
+          .last(name -> name.revision() > newest.revision())
+          .ifPresent(name -> warnings.add("a survivor's copy may be newer: " + name));
     }
     if (backup.isEmpty() && target.chain().number() != newest.chain()) {
       warnings.add(
@@ -75,6 +79,14 @@ public final class Retrieval {
       warnOfLaterRun(newest);
     }
     return target;
+  }
+
+  /// Finds what a finished restore got. Backups of one revision may differ in their accounts.
+  public ChainTarget findAgain(RestorePoint point, String backupName, long revision) {
+    ChainTarget target = find(point, backupName);
+    return target.revision() == revision
+        ? target
+        : find(new RestorePoint.AtRevision(revision), backupName);
   }
 
   private BackupName named(String text) {

@@ -61,12 +61,25 @@ public record Pruner(Catalog catalog) {
 
   /// Deletes a backup, and the deltas that cannot be restored without it.
   ///
+  /// @param id the run that must have made all of them, or empty
   /// @return how many backups it deleted
-  public int deleteWithDeltas(BackupName name) {
+  public int deleteWithDeltas(BackupName name, String id) {
+    if (!id.isEmpty() && !name.idTag().equals(BackupName.tag(id))) {
+      throw new ArchiveException(
+          Reason.DESTINATION_IN_USE,
+          "another run than %s made %s, so it stays"
+              .formatted(id, catalog.folder().uri(name.dataObject())));
+    }
     BackupChain chain = catalog.chain(name.chain());
     var doomed = new HashSet<>(chain.restorable(_ -> true));
     chain.restorable(other -> !other.equals(name)).forEach(doomed::remove);
     doomed.add(name);
+    if (!id.isEmpty() && doomed.stream().anyMatch(each -> !each.idTag().equals(name.idTag()))) {
+      throw new ArchiveException(
+          Reason.DESTINATION_IN_USE,
+          "the deltas of other runs need %s, so it stays"
+              .formatted(catalog.folder().uri(name.dataObject())));
+    }
     return deleteOrFail(doomed);
   }
 
@@ -92,7 +105,8 @@ public record Pruner(Catalog catalog) {
           backup
               .map(name -> !doomed.contains(name) && !kept.contains(name))
               .orElse(kept.isEmpty() || object.startsWith(Catalog.OWNER));
-      if (isLeftover) {
+      // A writer must not fall back to a timeline that it has forked from.
+      if (isLeftover && !(object.equals(Catalog.WRITER) && catalog.folder().number() > 1)) {
         var _ = catalog.folder().delete(object);
       }
     }
@@ -118,7 +132,9 @@ public record Pruner(Catalog catalog) {
       return false;
     }
     catalog.forget(name);
-    var _ = catalog.folder().delete(name.dataObject());
+    if (catalog.folder().delete(name.dataObject())) {
+      catalog.objects().remove(name.dataObject());
+    }
     if (catalog.objects().containsKey(name.damageObject())) {
       var _ = catalog.folder().delete(name.damageObject());
     }

@@ -1,5 +1,6 @@
 package io.kvorum.node.archive.save;
 
+import io.kvorum.node.archive.catalog.ArchiveWriter;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.retention.RetentionPolicy;
 
@@ -10,6 +11,7 @@ import io.kvorum.node.archive.retention.RetentionPolicy;
 /// @param deltaBytes a delta ends with the revision in which its changes exceed this size
 public record BackupRequest(
     BackupManifest.Labels labels,
+    ArchiveWriter writer,
     boolean takeOver,
     long holdBytes,
     long deltaBytes,

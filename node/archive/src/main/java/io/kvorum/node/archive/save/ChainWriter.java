@@ -7,6 +7,7 @@ import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.destination.DestinationException;
+import java.io.Serial;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,16 +16,19 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /// Adds full backups and deltas to the newest chain, or starts a new one.
-record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
+///
+/// @param needsBackup whether to save a delta even if nothing has changed
+record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, boolean needsBackup) {
 
-  private static final String FORK =
-      "the store does not continue the archived history: it was restored or formed again with the"
-          + " same cluster ID. A new chain begins";
+  /// The store may lack writes that the timeline holds, so it must go on in a new one.
+  static final class Forked extends RuntimeException {
+    @Serial private static final long serialVersionUID = 1;
+  }
 
   /// The end of a step.
   ///
   /// @param made whether the step made `backup`
-  /// @param holdFrom the revision from which the next delta will read, or 0 if that is not known
+  /// @param holdFrom the revision that the next delta will continue, or 0 if that is not known
   record Saved(
       BackupManifest backup, boolean made, long holdFrom, String gap, List<String> warnings) {}
 
@@ -44,25 +48,20 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
           switch (extend(head, new BackupManifest.Labels(deltaOwner, labels.id()))) {
             case Extension.Done(BackupManifest last, boolean made) ->
                 new Saved(
-                    made ? last : head.newest(), made, last.backup().revision() + 1, "", List.of());
+                    made ? last : head.newest(), made, last.backup().revision(), "", List.of());
             case Extension.Refused(Lineage.Verdict verdict) ->
-                saveFull(
-                    verdict == Lineage.Verdict.FORKED
-                        ? new ChainHead.Broken(FORK)
-                        : ChainHead.of(catalog),
-                    labels,
-                    gap(verdict, head.newest()));
+                saveFull(ChainHead.of(catalog), labels, gap(verdict, head.newest()));
           };
     };
   }
 
   private static String gap(Lineage.Verdict verdict, BackupManifest newest) {
     return switch (verdict) {
-      case FORKED -> FORK;
+      case FORKED -> throw new Forked();
       case UNSUPPORTED -> "the store cannot send its changes, as with etcd";
       case UNKNOWN, CONTINUES ->
-          ("the store has compacted its history since revision %d; back up more often, or let it"
-                  + " hold more (--hold-bytes)")
+          ("the store has compacted its history since revision %d, or has other users or roles;"
+                  + " to keep history, back up more often, or let it hold more (--hold-bytes)")
               .formatted(newest.backup().revision());
     };
   }
@@ -84,7 +83,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
               full.backup(),
               new BackupManifest.Labels(deltaOwner(), ""));
       if (across instanceof Extension.Done done) {
-        return new Saved(full.backup(), true, done.last().backup().revision() + 1, "", List.of());
+        return new Saved(full.backup(), true, done.last().backup().revision(), "", List.of());
       }
       // The next delta will start at the full backup, so only this run can tell of the gap.
       boolean isLost =
@@ -116,42 +115,69 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
     maybeHoldMeanwhile();
     archiver.progress().accept("reading a snapshot");
     archiver.store().saveSnapshot(file);
+    // A writer needs proof against the last upload itself.
+    boolean needsProof = catalog.lastUpload().isPresent() && !catalog.timeline().writer().isEmpty();
     Optional<BackupManifest> newest =
-        head instanceof ChainHead.Sound sound ? Optional.of(sound.newest()) : Optional.empty();
+        needsProof
+            ? catalog.lastUpload().flatMap(catalog::manifestOrDraft)
+            : catalog.lastManifest(BackupName.ORDER);
     FullFile full = FullFile.read(file, newest);
-    boolean forked = newest.isPresent() && isFork(full, newest.orElseThrow());
-    OptionalLong chain =
-        newest.isEmpty() || forked
-            ? OptionalLong.empty()
-            : OptionalLong.of(newest.orElseThrow().backup().chain());
     long revision = full.contents().revision();
+    // A broken chain holds writes too, and names tell of them without a manifest.
+    if (revision < catalog.timeline().revision()
+        || newest.map(each -> isFork(full, each)).orElse(needsProof)) {
+      WorkFolder.remove(file);
+      throw new Forked();
+    }
+    OptionalLong chain =
+        head instanceof ChainHead.Sound sound
+            ? OptionalLong.of(sound.newest().backup().chain())
+            : OptionalLong.empty();
     BackupManifest made =
         publish(
             new BackupDraft(
                 file, chain, now(revision), full.contents(), origin(), labels, null, null));
-    return new Saved(made, true, revision + 1, forked ? FORK : gap, List.of());
+    return new Saved(made, true, revision, gap, List.of());
   }
 
   /// Places a first hold, since a compaction during a long upload would leave nothing to continue
-  /// from. It must not look like the hold of an existing backup, which [Lineage] would trust.
+  /// from.
   private void maybeHoldMeanwhile() {
     LiveStore store = archiver.store();
-    if (request.holdBytes() > 0 && store.heldFrom(catalog.folder().uri()) == 0) {
-      long revision = store.revision();
-      if (catalog.backups().stream().noneMatch(name -> name.revision() == revision)) {
-        try {
-          store.hold(catalog.folder().uri(), revision + 1, request.holdBytes());
-        } catch (ArchiveException _) {
-          // The hold after the backup will fail too, and warns.
-        }
+    if (request.holdBytes() > 0 && store.heldFrom(catalog.folder().hold()) == 0) {
+      try {
+        store.hold(catalog.folder().hold(), store.revision(), request.holdBytes());
+      } catch (ArchiveException _) {
+        // The hold after the backup will fail too, and warns.
       }
     }
   }
 
-  /// The file may lack compacted changes that the store still holds.
+  /// The file may lack compacted changes that the store still holds. If neither has them, only a
+  /// witness tells the store from old volumes. A timeline without a writer needs none.
   private boolean isFork(FullFile full, BackupManifest newest) {
-    return full.lineage() == Lineage.Verdict.FORKED
-        || (full.lineage() == Lineage.Verdict.UNKNOWN && lineage(newest) == Lineage.Verdict.FORKED);
+    return switch (full.lineage() == Lineage.Verdict.UNKNOWN ? lineage(newest) : full.lineage()) {
+      case CONTINUES -> false;
+      case FORKED -> true;
+      case UNKNOWN, UNSUPPORTED -> !isWitnessed(newest);
+    };
+  }
+
+  /// A run may wait or be retried for long, and the volumes may be exchanged meanwhile.
+  private boolean isWitnessed(BackupManifest backup) {
+    if (catalog.timeline().writer().isEmpty()) {
+      return true;
+    }
+    if (request.writer().witnesses().stream().noneMatch(backup.store()::wasSeenBy)) {
+      return false;
+    }
+    Optional<Instant> start = archiver.store().startTime();
+    if (start.filter(request.writer().witnessedAt()::isBefore).isPresent()) {
+      throw new ArchiveException(
+          ArchiveException.Reason.STORE_UNAVAILABLE,
+          "the member has restarted since this run was created; start a new one");
+    }
+    return start.isPresent();
   }
 
   /// The member's time, so that all times of a chain are the cluster's own. etcd does not tell it.
@@ -173,6 +199,14 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
   }
 
   private Extension extend(ChainHead.Sound head, BackupManifest.Labels labels) {
+    BackupName last = catalog.lastUpload().orElseThrow();
+    if (!last.equals(head.newest().backup()) && !catalog.timeline().writer().isEmpty()) {
+      Lineage.Verdict verdict =
+          catalog.manifestOrDraft(last).map(this::lineage).orElse(Lineage.Verdict.UNKNOWN);
+      if (verdict != Lineage.Verdict.CONTINUES) {
+        return new Extension.Refused(verdict);
+      }
+    }
     Extension extension = new Extension.Refused(Lineage.Verdict.UNKNOWN);
     for (BackupManifest start : head.starts()) {
       if (extension.equals(new Extension.Refused(Lineage.Verdict.UNKNOWN))) {
@@ -200,7 +234,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
       if (delta == null) {
         return new Extension.Refused(Lineage.Verdict.UNKNOWN);
       }
-      if (changesNothing(delta.contents(), newest.contents())) {
+      if (!needsBackup && changesNothing(delta.contents(), newest.contents())) {
         return new Extension.Done(last, false);
       }
       goal = Math.min(goal, delta.contents().stateRevision());
@@ -229,7 +263,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
   }
 
   private Lineage.Verdict lineage(BackupManifest backup) {
-    return Lineage.of(archiver.store(), backup.contents(), catalog.folder().uri());
+    return Lineage.of(archiver.store(), backup.contents());
   }
 
   private static boolean changesNothing(
@@ -241,7 +275,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
   }
 
   BackupManifest.Origin origin() {
-    return archiver.store().origin();
+    return archiver.store().origin().seenBy(request.writer().witnesses());
   }
 
   BackupManifest publish(BackupDraft draft) {

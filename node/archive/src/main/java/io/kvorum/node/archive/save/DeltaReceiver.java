@@ -50,13 +50,16 @@ final class DeltaReceiver {
     if (end == null || end.getLastRevision() != revision || skipped) {
       return Optional.empty();
     }
+    var rows = new LeasesAndAccounts(state);
     var contents =
         new BackupManifest.Contents(
             before.revision(),
             revision,
             end.getCompactRevision(),
             storeRevision,
-            new LeasesAndAccounts(state).sha256(),
+            rows.sha256(),
+            rows.authRevision().orElse(1L),
+            rows.accountsSha256(),
             last.marks());
     return Optional.of(new Received(contents, Instant.ofEpochMilli(end.getUnixMillis())));
   }

@@ -50,13 +50,21 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
         comparing = comparing && lineage.orElseThrow().add(rows.key(), rows.value());
       }
     }
+    LeasesAndAccounts state = LeasesAndAccounts.of(file);
     if (lineage.isPresent()) {
       lineage.orElseThrow().reaches(revision);
+      lineage.orElseThrow().compareAccounts(state);
     }
-    String state = LeasesAndAccounts.of(file).sha256();
     return new FullFile(
         new BackupManifest.Contents(
-            revision, revision, compactRevision, revision, state, last.marks()),
+            revision,
+            revision,
+            compactRevision,
+            revision,
+            state.sha256(),
+            state.authRevision().orElse(1L),
+            state.accountsSha256(),
+            last.marks()),
         lineage.map(each -> each.verdict(compactRevision + 1)).orElse(Lineage.Verdict.UNKNOWN));
   }
 }

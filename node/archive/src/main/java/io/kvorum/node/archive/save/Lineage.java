@@ -2,10 +2,13 @@ package io.kvorum.node.archive.save;
 
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.backup.etcd.KeyBucket;
+import io.kvorum.node.backup.etcd.LeasesAndAccounts;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesResponse;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.TreeSet;
 
 /// Decides whether a history continues a backup, by comparing the backup's last changes with it.
 ///
@@ -17,7 +20,7 @@ final class Lineage {
   enum Verdict {
     CONTINUES,
     FORKED,
-    /// The changes to compare are compacted.
+    /// The changes to compare are compacted, or the accounts are in doubt.
     UNKNOWN,
     /// The store sends no changes.
     UNSUPPORTED
@@ -28,6 +31,8 @@ final class Lineage {
   private final long firstRevision;
   private final long firstPosition;
   private boolean differs;
+  private boolean hasOtherAccounts;
+  private boolean hasChangeAtEnd;
 
   Lineage(BackupManifest.Contents backup) {
     this.backup = backup;
@@ -39,28 +44,52 @@ final class Lineage {
 
   /// Compares a running store with a backup, as far back as the store can still read.
   ///
-  /// If all of the backup is compacted, the archive's hold vouches for it. That was put right after
-  /// the backup's revision, and survives neither a restore nor a wipe.
-  static Verdict of(LiveStore store, BackupManifest.Contents backup, String archive) {
+  /// The archive's hold keeps the backup's last revision readable.
+  static Verdict of(LiveStore store, BackupManifest.Contents backup) {
     var lineage = new Lineage(backup);
-    long first =
-        Math.min(backup.revision(), Math.max(lineage.firstRevision, backup.compactRevision() + 1));
-    Verdict verdict = lineage.compare(store, first);
-    if (verdict == Verdict.UNKNOWN && first < backup.revision()) {
-      verdict = new Lineage(backup).compare(store, backup.revision());
+    if (backup.authRevision() > 1) {
+      lineage.readAccounts(store);
     }
-    return verdict == Verdict.UNKNOWN && store.heldFrom(archive) == backup.revision() + 1
-        ? Verdict.CONTINUES
-        : verdict;
+    if (lineage.differs) {
+      return Verdict.FORKED;
+    }
+    var starts = new TreeSet<>(Set.of(backup.revision()));
+    backup.lastChanges().forEach(mark -> starts.add(LastChanges.revision(mark)));
+    for (long first : starts) {
+      LiveStore.ChangesOutcome outcome = store.changes(first, 0, lineage::add);
+      if (outcome == LiveStore.ChangesOutcome.SENT) {
+        return lineage.verdict(first);
+      }
+      if (outcome != LiveStore.ChangesOutcome.COMPACTED) {
+        return outcome == LiveStore.ChangesOutcome.FUTURE ? Verdict.FORKED : Verdict.UNSUPPORTED;
+      }
+    }
+    return Verdict.UNKNOWN;
   }
 
-  private Verdict compare(LiveStore store, long first) {
-    return switch (store.changes(first, 0, this::add)) {
-      case SENT -> verdict(first);
-      case COMPACTED -> Verdict.UNKNOWN;
-      case FUTURE -> Verdict.FORKED;
-      case UNSUPPORTED -> Verdict.UNSUPPORTED;
-    };
+  private void readAccounts(LiveStore store) {
+    var rows = new ArrayList<BackupRow>();
+    var _ =
+        store.changes(
+            store.revision() + 1,
+            1,
+            message -> {
+              rows.addAll(message.getRowsList());
+              return true;
+            });
+    if (!rows.isEmpty()) {
+      compareAccounts(new LeasesAndAccounts(rows));
+    }
+  }
+
+  /// Old volumes may lack only the deletion of a user. Other accounts at the same auth revision
+  /// prove no fork, because a standby may copy them from its source.
+  void compareAccounts(LeasesAndAccounts state) {
+    long authRevision = state.authRevision().orElse(1L);
+    differs |= authRevision < backup.authRevision();
+    hasOtherAccounts =
+        authRevision == backup.authRevision()
+            && !state.accountsSha256().equals(backup.accountsSha256());
   }
 
   /// Compares the rows of a message, and returns whether more are needed.
@@ -89,6 +118,7 @@ final class Lineage {
     boolean marked =
         revision > firstRevision || (revision == firstRevision && position >= firstPosition);
     if (marked && revision <= backup.revision() && value.length > 0) {
+      hasChangeAtEnd |= revision == backup.revision();
       // The backup may lack a compacted change that another member still has.
       differs |=
           !unseen.remove(LastChanges.mark(key, value))
@@ -101,9 +131,24 @@ final class Lineage {
 
   /// The verdict on a history that has all its changes from `completeFrom` on.
   Verdict verdict(long completeFrom) {
-    if (differs || unseen.stream().anyMatch(mark -> LastChanges.revision(mark) >= completeFrom)) {
+    // A transaction may replace its own changes, so a compaction at it may leave only the last.
+    boolean lacksChange =
+        unseen.stream().anyMatch(mark -> LastChanges.revision(mark) > completeFrom)
+            || backup.lastChanges().reversed().stream()
+                .filter(mark -> LastChanges.revision(mark) == completeFrom)
+                .limit(1)
+                .anyMatch(unseen::contains);
+    if (differs || lacksChange) {
       return Verdict.FORKED;
     }
-    return completeFrom <= backup.revision() ? Verdict.CONTINUES : Verdict.UNKNOWN;
+    // A compaction spares the last change while its key is not written again.
+    boolean hasLast =
+        backup.lastChanges().stream()
+            .anyMatch(
+                mark -> LastChanges.revision(mark) == backup.revision() && !unseen.contains(mark));
+    boolean hasAll = unseen.isEmpty() && completeFrom <= backup.compactRevision() + 1;
+    // etcd may have compacted the backup's last deletion. No change can be compared with that.
+    boolean endsAlike = !hasChangeAtEnd && (completeFrom <= backup.revision() || hasAll);
+    return !hasOtherAccounts && (hasLast || endsAlike) ? Verdict.CONTINUES : Verdict.UNKNOWN;
   }
 }

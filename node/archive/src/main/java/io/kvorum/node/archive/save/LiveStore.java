@@ -3,6 +3,7 @@ package io.kvorum.node.archive.save;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -28,6 +29,9 @@ public interface LiveStore {
   BackupManifest.Origin origin();
 
   long revision();
+
+  /// When the member's process started. Empty if it does not tell.
+  Optional<Instant> startTime();
 
   /// Saves a snapshot, and checks the hash at its end.
   void saveSnapshot(Path file);

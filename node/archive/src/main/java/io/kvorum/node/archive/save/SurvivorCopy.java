@@ -16,26 +16,29 @@ public final class SurvivorCopy {
 
   private SurvivorCopy() {}
 
-  /// Uploads the file, unless an earlier run has. It joins the newest chain if it continues it. A
-  /// survivor may well be behind the archive, and must not become its newest state then.
-  public static BackupManifest upload(
-      ClusterFolder folder, Path file, String sha256, Instant time) {
-    Catalog catalog = folder.list();
+  /// Uploads the file, unless an earlier run has. It joins the newest chain only if it is proven to
+  /// continue it. A survivor may lack saved writes, and must not become the newest state then.
+  ///
+  /// @return the address of the copy
+  public static String upload(Catalog catalog, Path file, String sha256, Instant time) {
+    ClusterFolder folder = catalog.folder();
     var labels = new BackupManifest.Labels("", "data-directory-" + sha256);
     Optional<BackupManifest> finished = catalog.finished(labels.id());
     if (finished.isPresent()) {
-      return finished.orElseThrow();
+      return folder.uri(finished.orElseThrow().backup().dataObject());
     }
-    Optional<BackupManifest> newest = catalog.newest().flatMap(catalog::manifest);
+    Optional<BackupManifest> newest = catalog.lastUpload().flatMap(catalog::manifestOrDraft);
     FullFile full = FullFile.read(file, newest);
     long chain =
         newest
-            .filter(_ -> full.lineage() != Lineage.Verdict.FORKED)
+            .filter(_ -> full.lineage() == Lineage.Verdict.CONTINUES)
             .map(manifest -> manifest.backup().chain())
             .orElse(BackupName.NO_CHAIN);
-    var origin = new BackupManifest.Origin(folder.clusterId(), "", "", 0, List.of());
-    return catalog.publish(
-        new BackupDraft(
-            file, OptionalLong.of(chain), time, full.contents(), origin, labels, null, null));
+    var origin = new BackupManifest.Origin(folder.clusterId(), "", "", 0, List.of(), null);
+    BackupManifest copy =
+        catalog.publish(
+            new BackupDraft(
+                file, OptionalLong.of(chain), time, full.contents(), origin, labels, null, null));
+    return folder.uri(copy.backup().dataObject());
   }
 }

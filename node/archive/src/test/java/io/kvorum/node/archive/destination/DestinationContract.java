@@ -93,6 +93,15 @@ interface DestinationContract {
   }
 
   @Test
+  default void directories_areThoseAtTheTop() {
+    assertThat(destination().directories()).isEmpty();
+    for (String name : List.of("a/b/c", "a/d", "a-2/e", "file")) {
+      assertThat(destination().create(name, new ByteArrayInputStream(new byte[1]))).isTrue();
+    }
+    assertThat(destination().directories()).containsExactlyInAnyOrder("a", "a-2");
+  }
+
+  @Test
   default void nameThatLeadsOutside_isRefused() {
     for (String name : List.of("../other", "a/../../other", "/etc/passwd", "a//b", "")) {
       assertThatThrownBy(() -> destination().delete(name))

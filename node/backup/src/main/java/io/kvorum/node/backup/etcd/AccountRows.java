@@ -47,7 +47,7 @@ public final class AccountRows {
     try {
       var user = io.kvorum.node.proto.auth.User.parseFrom(value);
       return new User(
-          user.getName().toStringUtf8(),
+          name(user.getName()),
           user.getPassword().toStringUtf8(),
           user.getOptions().getNoPassword(),
           user.getRolesList().stream().sorted().toList(),
@@ -61,11 +61,20 @@ public final class AccountRows {
     try {
       var role = io.kvorum.node.proto.auth.Role.parseFrom(value);
       return new AuthRole(
-          role.getName().toStringUtf8(),
+          name(role.getName()),
           role.getKeyPermissionList().stream().map(AccountRows::permission).toList());
     } catch (InvalidProtocolBufferException e) {
       throw new DamagedBackupException("cannot parse a role: " + e.getMessage());
     }
+  }
+
+  /// etcd takes any bytes. To replace some would lock a user out, or merge two.
+  public static String name(ByteString name) {
+    if (!name.isValidUtf8()) {
+      throw new DamagedBackupException(
+          "the name of a user or role is not UTF-8; replace it in etcd");
+    }
+    return name.toStringUtf8();
   }
 
   public static Permission permission(io.kvorum.node.proto.auth.Permission permission) {

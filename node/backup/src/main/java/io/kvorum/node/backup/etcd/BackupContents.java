@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.core.kv.apply.HistoryImport;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.read.HistoryWalk;
@@ -111,9 +112,9 @@ public final class BackupContents {
     return skippedTo;
   }
 
-  public void addAccounts(HistoryImport target) {
+  public Accounts.Copy usersAndRoles() {
     long revision = authRevision();
-    target.addAccounts(
+    return new Accounts.Copy(
         isAuthEnabled(),
         revision,
         values(EtcdBuckets.AUTH_USERS).stream()

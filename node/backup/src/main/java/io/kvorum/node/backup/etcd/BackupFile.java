@@ -39,7 +39,10 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   }
 
   public static BackupFile open(Path path) throws IOException {
-    FileChannel channel = FileChannel.open(path);
+    return of(FileChannel.open(path));
+  }
+
+  public static BackupFile of(FileChannel channel) throws IOException {
     long size = channel.size();
     boolean hashed = endsWithHash(size);
     return new BackupFile(channel, hashed ? size - HASH_BYTES : size, hashed);

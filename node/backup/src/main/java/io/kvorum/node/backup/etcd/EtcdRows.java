@@ -35,6 +35,9 @@ final class EtcdRows {
   private static final int LEASE_GRANTED = 2;
   private static final int LEASE_REMAINING = 3;
 
+  /// Kvorum's own field. etcd skips it.
+  private static final int LEASE_TENANT = 1000;
+
   private EtcdRows() {}
 
   static byte[] number(long number) {
@@ -104,6 +107,9 @@ final class EtcdRows {
       if (lease.remainingSeconds() != 0) {
         out.writeInt64(LEASE_REMAINING, lease.remainingSeconds());
       }
+      if (!lease.tenant().isEmpty()) {
+        out.writeByteArray(LEASE_TENANT, lease.tenant().array());
+      }
       out.flush();
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
@@ -115,6 +121,7 @@ final class EtcdRows {
     long id = 0;
     long granted = 0;
     long remaining = 0;
+    Bytes tenant = Bytes.EMPTY;
     try {
       CodedInputStream in = CodedInputStream.newInstance(value);
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -122,13 +129,14 @@ final class EtcdRows {
           case LEASE_ID -> id = in.readInt64();
           case LEASE_GRANTED -> granted = in.readInt64();
           case LEASE_REMAINING -> remaining = in.readInt64();
+          case LEASE_TENANT -> tenant = Bytes.wrap(in.readByteArray());
           default -> in.skipField(tag);
         }
       }
     } catch (IOException e) {
       throw new DamagedBackupException("cannot parse a lease: " + e.getMessage());
     }
-    return new Lease(id, granted, remaining);
+    return new Lease(id, granted, remaining, tenant);
   }
 
   static byte[] alarmKey(Alarm alarm) {

@@ -1,9 +1,11 @@
 package io.kvorum.node.backup.etcd;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.proto.archive.BackupRow;
+import io.kvorum.node.proto.auth.User;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,6 +13,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /// The rows of a backup that have no history: leases, users and roles.
@@ -49,6 +52,37 @@ public record LeasesAndAccounts(List<BackupRow> rows) {
     MessageDigest digest = BackupFile.sha256();
     rows.forEach(row -> digest.update(row.toByteArray()));
     return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /// A hash of the users and roles. It omits passwords, which each member of etcd 3.4 salts itself.
+  public String accountsSha256() {
+    MessageDigest digest = BackupFile.sha256();
+    bucket(EtcdBuckets.AUTH_ROLES).values().forEach(digest::update);
+    for (Map.Entry<byte[], byte[]> user : bucket(EtcdBuckets.AUTH_USERS).entrySet()) {
+      digest.update(user.getKey());
+      try {
+        digest.update(
+            User.parseFrom(user.getValue()).toBuilder()
+                .clearPassword()
+                .clearOptions()
+                .build()
+                .toByteArray());
+      } catch (InvalidProtocolBufferException e) {
+        throw new DamagedBackupException("cannot parse a user: " + e.getMessage());
+      }
+    }
+    return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /// The auth revision, if one of the rows has it.
+  public Optional<Long> authRevision() {
+    return rows.stream()
+        .filter(row ->
+            row.getBucket().equals(EtcdBuckets.AUTH)
+                && row.getKey().toStringUtf8().equals(EtcdBuckets.AUTH_REVISION)
+                && row.getValue().size() == Long.BYTES)
+        .map(row -> Math.max(1, row.getValue().asReadOnlyByteBuffer().getLong()))
+        .findFirst();
   }
 
   Map<byte[], byte[]> bucket(String name) {

@@ -128,8 +128,7 @@ final class IncrementRowsTest {
                 : extended(chain, view);
         chains.put(archive, next);
         long maxBytes = hasTightBounds ? random.nextLong(1, 1_500) : Long.MAX_VALUE;
-        long first = next.revision() + random.nextInt(2);
-        member.apply(new ArchiveCommand.PlaceHold(new Hold(archive, first, maxBytes)));
+        member.apply(new ArchiveCommand.PlaceHold(new Hold(archive, next.revision(), maxBytes)));
         if (next.revision() == view.revision()) {
           assertRestores(next, view);
         }

@@ -338,7 +338,11 @@ public final class Lessor {
       int until = Math.min(from + MAX_CHECKPOINTS_PER_COMMAND, checkpoints.size());
       commands.add(new Command.LeaseCheckpoint(checkpoints.subList(from, until)));
     }
-    revoking.keySet().removeIf(id -> !clocks.containsKey(id));
+    // A running clock belongs to a new lease with the same ID.
+    revoking
+        .keySet()
+        .removeIf(
+            id -> Optional.ofNullable(clocks.get(id)).map(LeaseClock::isRunning).orElse(true));
     int revokes = 0;
     for (Map.Entry<Long, Long> expired : revoking.entrySet()) {
       if (expired.getValue() <= now && revokes < MAX_REVOKES_PER_TICK) {

@@ -72,6 +72,7 @@ public final class Replica {
   private long leaderSince;
   private long firstOfTerm = Long.MAX_VALUE;
   private @Nullable SnapshotOffer fetching;
+  private @Nullable Snapshot fetched;
   private boolean upgradeInProgress;
   private boolean removed;
 
@@ -231,15 +232,29 @@ public final class Replica {
     }
   }
 
+  /// A leader offers again until it has the acknowledgement, and so does its successor. The last
+  /// fetched snapshot answers such an offer, because the leader has applied all of its entries.
   private void offered(SnapshotOffer offer) {
-    boolean stale = offer.term() < leadership.term();
-    boolean needless = offer.snapshot().position().index() <= dispatched;
-    if (fetching == null && !stale && !needless) {
-      fetching = offer;
-      stages.fetch(offer);
-    } else if (needless) {
-      raft.step(offer.from(), new Message.InstallSnapshot(offer.term(), offer.snapshot()));
+    long index = offer.snapshot().position().index();
+    if (index <= dispatched) {
+      install(offer, offer.snapshot());
+    } else if (fetching == null && offer.term() >= leadership.term()) {
+      Snapshot last = fetched;
+      if (last == null || last.position().index() < dispatched || last.position().index() > index) {
+        fetching = offer;
+        fetched = null;
+        stages.fetch(offer);
+      } else {
+        if (last.position().index() == dispatched && unsent.isEmpty()) {
+          fetched = null; // One more offer shows that the leader's log does not reach back to it.
+        }
+        install(offer, last);
+      }
     }
+  }
+
+  private void install(SnapshotOffer offer, Snapshot snapshot) {
+    raft.step(offer.from(), new Message.InstallSnapshot(offer.term(), snapshot));
   }
 
   /// An offered snapshot was fetched completely and verified.
@@ -247,8 +262,9 @@ public final class Replica {
   /// @param content its actual position and membership, at least as new as the offer
   public void snapshotFetched(SnapshotOffer offer, Snapshot content) {
     fetching = null;
+    fetched = content;
     if (!stopped) {
-      raft.step(offer.from(), new Message.InstallSnapshot(offer.term(), content));
+      install(offer, content);
     }
   }
 

@@ -67,6 +67,29 @@ class LessorTest {
         });
   }
 
+  @Test
+  void expiredLease_thatIsGrantedAgainBeforeTheNextTick_isNotRevokedAgain() {
+    apply(new Command.LeaseGrant(7, 60));
+    Lessor lessor;
+    try (ReadView view = kv.view()) {
+      lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
+    }
+    lead(lessor, 1);
+    now.addAndGet(TimeUnit.SECONDS.toNanos(70));
+    assertThat(due(lessor)).containsExactly(new Command.LeaseRevoke(7));
+    for (Command command : List.of(new Command.LeaseRevoke(7), new Command.LeaseGrant(7, 60))) {
+      long index = kv.appliedIndex() + 1;
+      Applied applied =
+          kv.apply(
+              List.of(new Committed.CommandEntry(index, 1, CommandCodec.encode(index, command))));
+      lessor.applied(applied, now.get());
+      applied.view().close();
+    }
+    now.addAndGet(TimeUnit.SECONDS.toNanos(4));
+
+    assertThat(due(lessor)).isEmpty();
+  }
+
   /// etcd told a client that its lease goes on when it had just been revoked.
   @Test
   void renewal_neverSucceedsBehindTheRevocation() throws Exception {

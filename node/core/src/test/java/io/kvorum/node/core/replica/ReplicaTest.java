@@ -26,6 +26,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// What a replica takes on, and what it refuses at once.
 final class ReplicaTest {
@@ -46,10 +48,15 @@ final class ReplicaTest {
   /// Stages that keep what they are given: the log at once, the rest for ever.
   private static final class Kept implements Stages, LogView, PeerSender, ReplicaEvents {
     final List<Entry> log = new ArrayList<>();
+    LogPosition base = LogPosition.ZERO;
 
     @Override
     public void log(LogWork work) {
-      if (work instanceof LogWork.Persist(long number, _, _, List<Entry> entries)) {
+      if (work instanceof LogWork.Persist(long number, Snapshot state, _, List<Entry> entries)) {
+        if (state != null) {
+          base = state.position();
+          log.clear();
+        }
         log.addAll(entries);
         synced.add(number);
       }
@@ -60,31 +67,36 @@ final class ReplicaTest {
     @Override
     public void apply(ApplyWork work) {}
 
+    final List<SnapshotOffer> fetches = new ArrayList<>();
+
     @Override
-    public void fetch(SnapshotOffer offer) {}
+    public void fetch(SnapshotOffer offer) {
+      fetches.add(offer);
+    }
 
     @Override
     public long firstIndex() {
-      return 1;
+      return base.index() + 1;
     }
 
     @Override
     public long lastIndex() {
-      return log.size();
+      return base.index() + log.size();
     }
 
     @Override
     public long term(long index) {
-      return index == 0 ? 0 : log.get((int) index - 1).term();
+      return index == base.index() ? base.term() : log.get((int) (index - firstIndex())).term();
     }
 
     @Override
     public List<Entry> entries(long from, long until, long maxBytes) {
-      return log.subList((int) from - 1, (int) until - 1);
+      return log.subList((int) (from - firstIndex()), (int) (until - firstIndex()));
     }
 
     final List<PeerMessage.Forward> forwarded = new ArrayList<>();
     final List<Long> refusedMessages = new ArrayList<>();
+    final List<Message.AppendAccepted> acknowledged = new ArrayList<>();
     boolean campaigns;
 
     @Override
@@ -94,6 +106,8 @@ final class ReplicaTest {
         forwarded.add(forward);
       } else if (message instanceof PeerMessage.NotProposed refusal) {
         refusedMessages.add(refusal.sequence());
+      } else if (message instanceof PeerMessage.Consensus(Message.AppendAccepted accepted)) {
+        acknowledged.add(accepted);
       }
     }
 
@@ -312,15 +326,59 @@ final class ReplicaTest {
     run(replica, kept);
     propose(replica, "p", 1, 0);
     run(replica, kept);
-    var content =
-        new Snapshot(
-            new LogPosition(2, 5),
-            new Membership(List.of(new MemberId(1), OTHER, THIRD), List.of()));
+    Snapshot content = snapshot(2, 5);
     replica.snapshotFetched(new SnapshotOffer(THIRD, 2, content), content);
     run(replica, kept);
     replica.receive(THIRD, heartbeat(3, 1));
     run(replica, kept);
     assertThat(kept.forwarded).hasSize(1);
+  }
+
+  private static Snapshot snapshot(long term, long index) {
+    return new Snapshot(
+        new LogPosition(term, index),
+        new Membership(List.of(new MemberId(1), OTHER, THIRD), List.of()));
+  }
+
+  private static PeerMessage offer(long term, long index) {
+    return new PeerMessage.Consensus(new Message.InstallSnapshot(term, snapshot(1, index)));
+  }
+
+  @Test
+  void offerThatCrossesTheAcknowledgement_startsNoSecondFetch() {
+    var kept = new Kept();
+    Replica replica = replica(kept, 1, 2, 3);
+    replica.receive(OTHER, offer(1, 5));
+    replica.snapshotFetched(kept.fetches.getFirst(), snapshot(1, 5));
+    for (long index = 6; index < 9; index++) {
+      replica.receive(OTHER, offer(1, index));
+      replica.advance();
+    }
+    assertThat(kept.acknowledged).as("before the installation is durable").isEmpty();
+    run(replica, kept);
+    kept.acknowledged.clear();
+    replica.receive(OTHER, offer(1, 9));
+    run(replica, kept);
+    assertThat(kept.fetches).hasSize(1);
+    assertThat(kept.acknowledged).containsExactly(new Message.AppendAccepted(1, 5));
+    replica.receive(OTHER, offer(1, 10));
+    assertThat(kept.fetches).as("the leader's log does not reach back to the first").hasSize(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, true", "7, true", "4, false"})
+  void snapshotOfADeposedLeader_isInstalledIfTheNextHasAppliedAsMuch(long applied, boolean serves) {
+    var kept = new Kept();
+    Replica replica = replica(kept, 1, 2, 3);
+    replica.receive(OTHER, offer(1, 3));
+    replica.receive(THIRD, heartbeat(2, 1));
+    replica.snapshotFetched(kept.fetches.getFirst(), snapshot(1, 5));
+    run(replica, kept);
+    replica.receive(THIRD, offer(2, applied));
+    run(replica, kept);
+    assertThat(kept.fetches).hasSize(serves ? 1 : 2);
+    assertThat(kept.acknowledged)
+        .isEqualTo(serves ? List.of(new Message.AppendAccepted(2, 5)) : List.of());
   }
 
   /// The sender of what came too late for its term has sent it to the next leader by then, or will.

@@ -2,7 +2,9 @@ package io.kvorum.node.ctl.backup;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.ArchiveWriter;
 import io.kvorum.node.archive.catalog.BackupManifest;
+import io.kvorum.node.archive.catalog.Timeline;
 import io.kvorum.node.archive.destination.Destination;
 import io.kvorum.node.archive.destination.Destinations;
 import io.kvorum.node.archive.destination.S3Options;
@@ -12,7 +14,9 @@ import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// The flags that the archive's commands share, and what they mean.
@@ -31,13 +35,31 @@ record ArchiveFlags(FlagValues values) {
       FlagSpec.text("work-dir", "", "where files are kept during the run (default /tmp)");
 
   static final FlagSpec CLUSTER_ID =
-      FlagSpec.text("cluster-id", "", "the cluster's ID in hex, if the archive has several");
+      FlagSpec.text("cluster-id", "", "the cluster's ID or timeline, if the newest is unclear");
+
+  static final FlagSpec WRITER =
+      FlagSpec.text("writer", "", "tells the cluster from its clones; each gets its own timeline");
+
+  static final FlagSpec WITNESSES =
+      FlagSpec.list("witnesses", "", "with --writer: names of the members' running processes");
+
+  static final FlagSpec WITNESSED_AT =
+      FlagSpec.number("witnessed-at", "when --witnesses were seen, in Unix milliseconds");
 
   static final List<FlagSpec> SAVING =
       List.of(
           WORK_DIR,
           FlagSpec.text("owner", "", "claim the cluster's folder; other owners are refused"),
-          FlagSpec.list("ancestors", "", "the IDs of the clusters that this one was restored from"),
+          WRITER,
+          WITNESSES,
+          WITNESSED_AT,
+          FlagSpec.text("site", "", "with --writer: a place that has one cluster at a time"),
+          FlagSpec.list(
+              "ancestors", "", "each restore's \"ancestor\", and the writer's former cluster IDs"),
+          FlagSpec.list(
+              "supersede", "", "give up each TIMELINE/SEQUENCE/REVISION, unless it has grown"),
+          FlagSpec.text(
+              "supersede-by", "", "with --supersede: only if the cluster has this timeline"),
           FlagSpec.toggle("take-over", "with --owner: replace the folder's owner"),
           FlagSpec.text("id", "", "if a run with this ID has finished, only report its backup"),
           FlagSpec.number(
@@ -75,15 +97,15 @@ record ArchiveFlags(FlagValues values) {
     return Path.of(given.isEmpty() ? System.getProperty("java.io.tmpdir") : given);
   }
 
-  /// A cluster's ID as folders are named, or empty.
+  /// A cluster's ID or a timeline as directories are named, or empty.
   String clusterId(String flag) {
-    String text = values.text(flag);
-    if (!text.matches("[0-9a-fA-F]{0,16}")) {
+    String text = values.text(flag).toLowerCase(Locale.ROOT).replaceFirst("^0+(?=\\w)", "");
+    if (!text.isEmpty() && !Timeline.NAME.matcher(text).matches()) {
       throw invalid(
-          "--%s must be up to 16 hex digits, as `ctl backup list` shows it, not \"%s\""
-              .formatted(flag, text));
+          "--%s must be up to 16 hex digits or a timeline, as `ctl backup list` shows it, not \"%s\""
+              .formatted(flag, values.text(flag)));
     }
-    return text.isEmpty() ? "" : Long.toHexString(Long.parseUnsignedLong(text, 16));
+    return text;
   }
 
   /// The name of a backup. It may be given as the path of its manifest or its data.
@@ -95,12 +117,23 @@ record ArchiveFlags(FlagValues values) {
     if (values.on("take-over") && values.text("owner").isEmpty()) {
       throw invalid("--take-over needs --owner");
     }
+    if (values.isSet("supersede") != values.isSet("supersede-by")) {
+      throw invalid("--supersede and --supersede-by need each other");
+    }
     Duration maxAge = values.duration("max-age");
     if (maxAge.isNegative()) {
       throw invalid("--max-age must not be negative");
     }
     return new BackupRequest(
         new BackupManifest.Labels(values.text("owner"), values.text("id")),
+        new ArchiveWriter(
+            values.text("writer"),
+            values.text("site"),
+            values.list("witnesses"),
+            witnessedAt(),
+            values.list("ancestors"),
+            values.list("supersede"),
+            values.text("supersede-by")),
         values.on("take-over"),
         values.isSet("hold-bytes") ? count("hold-bytes") : defaultHoldBytes,
         BackupRequest.DELTA_BYTES,
@@ -111,6 +144,10 @@ record ArchiveFlags(FlagValues values) {
             count("keep-daily"),
             count("keep-weekly"),
             count("keep-monthly")));
+  }
+
+  Instant witnessedAt() {
+    return values.isSet("witnessed-at") ? Instant.ofEpochMilli(count("witnessed-at")) : Instant.MAX;
   }
 
   long count(String name) {

@@ -76,7 +76,7 @@ final class ArchiveReport {
     while (copy.toString().getBytes(StandardCharsets.UTF_8).length >= MAX_BYTES) {
       String name = "";
       String longest = "";
-      for (String each : List.of("message", "warning", "gap", "uri")) {
+      for (String each : List.of("message", "warning", "gap", "fork", "uri")) {
         if (texts.has(each) && texts.get(each).getAsString().length() > longest.length()) {
           name = each;
           longest = texts.get(each).getAsString();

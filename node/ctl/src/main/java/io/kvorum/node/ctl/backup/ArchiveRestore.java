@@ -26,6 +26,12 @@ final class ArchiveRestore {
                   FlagSpec.number(
                       "bump-from",
                       "with --bump-revision: count from this revision if it is higher"),
+                  FlagSpec.text(
+                      "operator-password-file", "", "give root and the operator this password"),
+                  FlagSpec.toggle(
+                      "drop-managed-users", "drop the users that the operator has made"),
+                  FlagSpec.text("declared-users", "", "count these users as the operator's"),
+                  FlagSpec.toggle("fence", "reject writes, as the source of a cut-over does"),
                   FlagSpec.toggle(
                       "if-missing",
                       "succeed if this member is restored already; redo an unfinished restore")))
@@ -59,6 +65,9 @@ final class ArchiveRestore {
                   "for-etcd",
                   "",
                   "also save DATA-DIR.db for etcdutl, and move this directory aside"),
+              ArchiveFlags.WRITER,
+              ArchiveFlags.WITNESSES,
+              ArchiveFlags.WITNESSED_AT,
               ArchiveFlags.WORK_DIR)
           .withFlags(SecondClusterFlags.accessFlags("source-", "the source"))
           .withFlags(PASSED_ON)
@@ -95,7 +104,17 @@ final class ArchiveRestore {
       }
       long revision = restored.get("backupRevision").getAsLong();
       if (run.flags().values().isSet("for-etcd")) {
+        if (restored.has("fenced")) {
+          throw ArchiveFlags.invalid(
+              "a cut-over has fenced this cluster, and etcd would start without the fence; use its successor");
+        }
         prepareForEtcd(run);
+      }
+      if (report.json().has("ancestor")) {
+        // The source does not know by how much the revision was raised.
+        report.put(
+            "ancestor",
+            report.json().get("ancestor").getAsString() + "/" + restored.get("revision"));
       }
       report.put("revision", revision);
       report.put("clusterID", restored.get("clusterID").getAsString());
@@ -119,7 +138,7 @@ final class ArchiveRestore {
     try {
       return Optional.of(new MemberProgram(run).call(PASSED_ON, "restore-snapshot", nothing));
     } catch (ArchiveException e) {
-      if (!e.text().contains(nothing)) {
+      if (e.reason() != Reason.NO_BACKUP) {
         throw e;
       }
       return Optional.empty();
@@ -130,7 +149,7 @@ final class ArchiveRestore {
     run.progress("restoring");
     try {
       return new MemberProgram(run)
-          .call(PASSED_ON, "restore-snapshot", file.toString(), "--standby=" + source.isStandby());
+          .call(PASSED_ON, "restore-snapshot", file.toString(), source.migrationFlag());
     } catch (ArchiveException e) {
       throw e.reason() == Reason.DAMAGED
           ? new ArchiveException(Reason.DAMAGED, e.text().replace(file.toString(), source.uri()), e)

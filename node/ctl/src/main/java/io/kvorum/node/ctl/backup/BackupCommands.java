@@ -1,16 +1,12 @@
 package io.kvorum.node.ctl.backup;
 
-import io.kvorum.node.archive.ArchiveException;
-import io.kvorum.node.archive.catalog.Ancestry;
+import io.kvorum.node.archive.catalog.ArchiveListing;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
+import io.kvorum.node.archive.catalog.ArchiveWriter;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.ClusterFolder;
-import io.kvorum.node.archive.catalog.ClusterSearch;
 import io.kvorum.node.archive.destination.Destination;
-import io.kvorum.node.archive.destination.DestinationException;
-import io.kvorum.node.archive.retention.AncestorPruner;
 import io.kvorum.node.archive.retention.RetentionPolicy;
 import io.kvorum.node.archive.save.Archiver;
 import io.kvorum.node.archive.save.BackupOutcome;
@@ -20,7 +16,6 @@ import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import java.io.IOException;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Function;
@@ -93,7 +88,7 @@ public final class BackupCommands {
     String clusterId = run.flags().clusterId("cluster-id");
     if (run.flags().values().on("offline")) {
       try (Destination destination = run.flags().open(run.uri())) {
-        return verifyOffline(run, ClusterSearch.find(destination, clusterId));
+        return verifyOffline(run, new ArchiveListing(destination).find(clusterId));
       }
     }
     return save(
@@ -114,39 +109,9 @@ public final class BackupCommands {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run.invocation())) {
       run.progress("listing " + destination.uri(""));
-      BackupOutcome outcome =
+      return report(
           work.apply(
-              new Archiver(destination, store, run.work(), InstantSource.system(), run::progress));
-      ArchiveReport report = report(outcome);
-      if (outcome.backup().backup().isFull()) {
-        followAncestry(
-            run,
-            new ClusterFolder(destination, store.origin().clusterID()),
-            outcome.backup().backup().time(),
-            report);
-      }
-      return report;
-    }
-  }
-
-  private static void followAncestry(
-      ArchiveRun run, ClusterFolder folder, Instant time, ArchiveReport report) {
-    BackupRequest request = run.flags().request(0);
-    Ancestry.note(
-        folder,
-        run.flags().values().list("ancestors").stream()
-            .filter(id -> id.matches("[0-9a-f]{1,16}"))
-            .toList(),
-        time);
-    try {
-      AncestorPruner.prune(
-              Ancestry.of(folder.destination()).clusters(),
-              folder.clusterId(),
-              request.retention(),
-              request.labels().owner())
-          .ifPresent(warning -> report.warn(List.of(warning)));
-    } catch (ArchiveException | DestinationException e) {
-      report.warn(List.of("retention did not finish for earlier clusters: " + e.getMessage()));
+              new Archiver(destination, store, run.work(), InstantSource.system(), run::progress)));
     }
   }
 
@@ -155,6 +120,14 @@ public final class BackupCommands {
     var request =
         new BackupRequest(
             new BackupManifest.Labels(run.flags().values().text("owner"), ""),
+            new ArchiveWriter(
+                run.flags().values().text("writer"),
+                "",
+                run.flags().values().list("witnesses"),
+                run.flags().witnessedAt(),
+                List.of(),
+                List.of(),
+                ""),
             false,
             0,
             BackupRequest.DELTA_BYTES,
@@ -175,6 +148,11 @@ public final class BackupCommands {
     report.put("gap", outcome.gap());
     report.put(outcome.archive());
     report.warn(outcome.warnings());
+    report.put("timeline", outcome.timeline());
+    report.put("fork", outcome.fork());
+    if (!outcome.fork().isEmpty()) {
+      report.say("The archive has forked: " + outcome.fork());
+    }
     if (!outcome.gap().isEmpty()) {
       report.say("A full backup was needed: " + outcome.gap() + ".");
     }

@@ -8,6 +8,7 @@ import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.ctl.client.MetricProbe;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
@@ -18,10 +19,12 @@ import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
@@ -38,6 +41,10 @@ final class FollowerChoice {
   private static final Metadata.Key<String> FEATURE_LEVEL =
       Metadata.Key.of("kvorum-feature-level", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final Metadata.Key<String> START_MILLIS =
+      Metadata.Key.of("kvorum-start-millis", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final CtlConfig settings;
   private final Duration timeout;
   private final List<ArchiveException> failures = new ArrayList<>();
 
@@ -51,8 +58,9 @@ final class FollowerChoice {
     }
   }
 
-  private FollowerChoice(Duration timeout) {
-    this.timeout = timeout;
+  private FollowerChoice(CtlConfig settings) {
+    this.settings = settings;
+    this.timeout = settings.commandTimeout();
   }
 
   /// Connects to the cluster. The caller closes the member.
@@ -69,7 +77,7 @@ final class FollowerChoice {
     }
     List<Client> members = new ArrayList<>(client.each());
     try {
-      RemoteMember chosen = new FollowerChoice(settings.commandTimeout()).among(members);
+      RemoteMember chosen = new FollowerChoice(settings).among(members);
       members.remove(chosen.client());
       return chosen;
     } finally {
@@ -94,7 +102,12 @@ final class FollowerChoice {
     candidates.sort(Comparator.comparing(Candidate::isLeader));
     for (Candidate candidate : candidates) {
       try {
-        var member = new RemoteMember(candidate.client(), origin(candidate), timeout);
+        var member =
+            new RemoteMember(
+                candidate.client(),
+                origin(candidate),
+                timeout,
+                () -> startTime(candidate.client()));
         var _ = member.revision();
         return member;
       } catch (StatusRuntimeException e) {
@@ -124,6 +137,21 @@ final class FollowerChoice {
         member, status, Objects.requireNonNullElse(trailers.get(), new Metadata()));
   }
 
+  /// Asks anew. etcd tells it only as a metric, and an admin port serves no metrics.
+  private Optional<Instant> startTime(Client member) {
+    try {
+      String told = status(member).trailers().get(START_MILLIS);
+      var probe = new MetricProbe(settings, "process_start_time_seconds");
+      long millis =
+          told == null ? Math.round(probe.read(member.endpoint()) * 1_000) : Long.parseLong(told);
+      return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
+    } catch (StatusRuntimeException e) {
+      throw RemoteMember.failure(member, e.getStatus());
+    } catch (CtlFailure e) {
+      throw RemoteMember.failure(member.endpoint().text(), e.type(), e.text());
+    }
+  }
+
   private BackupManifest.Origin origin(Candidate candidate) {
     List<Member> members =
         ClusterGrpc.newBlockingStub(candidate.client().stream())
@@ -136,6 +164,7 @@ final class FollowerChoice {
         candidate.status().getVersion(),
         Objects.requireNonNullElse(candidate.trailers().get(VERSION), ""),
         level.matches("\\d{1,9}") ? Integer.parseInt(level) : 0,
-        members.stream().map(Member::getName).sorted().toList());
+        members.stream().map(Member::getName).sorted().toList(),
+        null);
   }
 }

@@ -28,14 +28,20 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Iterator;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// The member that a backup reads from, over gRPC.
 ///
 /// @param timeout of a small call
-record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeout)
+record RemoteMember(
+    Client client,
+    BackupManifest.Origin origin,
+    Duration timeout,
+    Supplier<Optional<Instant>> start)
     implements LiveStore, AutoCloseable {
 
   /// The limit of a call that reads the whole store. Keepalive pings notice a dead member sooner.
@@ -62,6 +68,11 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
     if (!Long.toHexString(header.getClusterId()).equals(origin.clusterID())) {
       throw failure(client.endpoint().text(), ErrorType.OTHER, "another cluster answers there now");
     }
+  }
+
+  @Override
+  public Optional<Instant> startTime() {
+    return start.get();
   }
 
   @Override

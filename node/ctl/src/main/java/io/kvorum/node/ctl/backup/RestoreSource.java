@@ -3,12 +3,11 @@ package io.kvorum.node.ctl.backup;
 import com.google.gson.JsonObject;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.catalog.Ancestry;
-import io.kvorum.node.archive.catalog.BackupManifest;
+import io.kvorum.node.archive.catalog.ArchiveListing;
+import io.kvorum.node.archive.catalog.ArchiveWriter;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.ClusterFolder;
-import io.kvorum.node.archive.catalog.ClusterSearch;
+import io.kvorum.node.archive.catalog.Timeline;
 import io.kvorum.node.archive.destination.Destination;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.restore.ChainTarget;
@@ -28,8 +27,6 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 
 /// Where a restore gets its file from.
 sealed interface RestoreSource extends AutoCloseable {
@@ -48,9 +45,10 @@ sealed interface RestoreSource extends AutoCloseable {
   @Override
   default void close() {}
 
-  /// Whether the restored store must wait for a cut-over.
-  default boolean isStandby() {
-    return false;
+  /// After [#fetch]: the flag of `restore-snapshot` that gives the store its part in a live
+  /// migration.
+  default String migrationFlag() {
+    return "--standby-of=";
   }
 
   /// Tells by the flags and the address what the source is.
@@ -130,27 +128,27 @@ sealed interface RestoreSource extends AutoCloseable {
       }
       Catalog catalog;
       try {
-        catalog = catalog();
+        catalog = catalog(report);
       } catch (ArchiveException e) {
         return fetchObject(e, report);
       }
       var retrieval = new Retrieval(catalog, run.work(), run::progress);
       ChainTarget target = retrieval.find(point, run.flags().backupName("backup"));
       Retrieval.Retrieved retrieved = retrieval.retrieve(target);
-      put(report, catalog, retrieved.route().all().getLast(), target.time());
+      put(report, catalog, retrieved.route().all().getLast(), target);
       report.warn(retrieval.warnings());
       return retrieved.file();
     }
 
     @Override
     public void describe(long revision, ArchiveReport report) {
-      Catalog catalog = catalog();
-      ChainTarget target =
-          new Retrieval(catalog, run.work(), run::progress)
-              .find(new RestorePoint.AtRevision(revision), run.flags().backupName("backup"));
+      Catalog catalog = catalog(report);
+      var retrieval = new Retrieval(catalog, run.work(), run::progress);
+      ChainTarget target = retrieval.findAgain(point, run.flags().backupName("backup"), revision);
+      report.warn(retrieval.warnings());
       BackupName last =
           target.plannedRoute().map(route -> route.all().getLast()).orElse(target.upTo());
-      put(report, catalog, last, target.time());
+      put(report, catalog, last, target);
     }
 
     private Path fetchEmpty(ArchiveReport report) {
@@ -179,22 +177,29 @@ sealed interface RestoreSource extends AutoCloseable {
       }
     }
 
-    private Catalog catalog() {
+    private Catalog catalog(ArchiveReport report) {
       run.progress("listing " + uri());
-      return ClusterSearch.find(destination, run.flags().clusterId("cluster-id"));
+      String wanted = run.flags().clusterId("cluster-id");
+      var listing = new ArchiveListing(destination);
+      Catalog catalog = listing.findToRestore(wanted);
+      report.warn(listing.doubts(catalog, wanted));
+      return catalog;
     }
 
-    private static void put(ArchiveReport report, Catalog catalog, BackupName last, Instant time) {
+    private static void put(
+        ArchiveReport report, Catalog catalog, BackupName last, ChainTarget target) {
       report.put("sourceClusterID", catalog.folder().clusterId());
+      // A verification or a survivor's copy may have added an older state after the newest.
+      long sequence =
+          catalog.backups().stream()
+              .filter(name -> !name.isAfter(target.upTo()))
+              .mapToLong(BackupName::sequence)
+              .max()
+              .orElseThrow();
       report.put(
-          "ancestors",
-          Ancestry.noted(catalog).entrySet().stream()
-              .sorted(Map.Entry.<String, Instant>comparingByValue().reversed())
-              .map(Map.Entry::getKey)
-              .limit(16)
-              .collect(Collectors.joining(",")));
+          "ancestor", catalog.folder().timeline() + "/" + sequence + "/" + target.revision());
       report.put("uri", catalog.folder().uri(last.dataObject()));
-      report.put("time", time.toString());
+      report.put("time", target.time().toString());
     }
 
     @Override
@@ -284,10 +289,17 @@ sealed interface RestoreSource extends AutoCloseable {
       if (!saveTo.isEmpty()) {
         run.progress("uploading to " + saveTo);
         try (Destination destination = run.flags().open(saveTo)) {
-          var folder = new ClusterFolder(destination, clusterId);
-          BackupManifest copy =
-              SurvivorCopy.upload(folder, file, saved.get("sha256").getAsString(), Instant.now());
-          String uri = folder.uri(copy.backup().dataObject());
+          var listing = new ArchiveListing(destination);
+          Timeline own =
+              listing
+                  .ancestry()
+                  .current(clusterId, new ArchiveWriter(run.flags().values().text("writer")));
+          String uri =
+              SurvivorCopy.upload(
+                  listing.open(own, own.ancestors()),
+                  file,
+                  saved.get("sha256").getAsString(),
+                  Instant.now());
           report.put("uri", uri);
           report.say("Saved the member's data at " + uri);
         }
@@ -318,10 +330,9 @@ sealed interface RestoreSource extends AutoCloseable {
       }
     }
 
-    /// The copy of a standby is one too, or both it and its source would take writes.
     @Override
-    public boolean isStandby() {
-      return !isOfEtcd() && new MemberProgram(run).inspect(directory).has("standby");
+    public String migrationFlag() {
+      return "--copy-of=" + (isOfEtcd() ? "" : directory);
     }
 
     private void put(ArchiveReport report, JsonObject member) {
@@ -332,7 +343,14 @@ sealed interface RestoreSource extends AutoCloseable {
   }
 
   /// A running etcd or Kvorum, which is only read.
-  record FromStore(ArchiveRun run) implements RestoreSource {
+  final class FromStore implements RestoreSource {
+    private final ArchiveRun run;
+    private long clusterId;
+
+    FromStore(ArchiveRun run) {
+      this.run = run;
+    }
+
     @Override
     public String uri() {
       return run.uri();
@@ -343,7 +361,8 @@ sealed interface RestoreSource extends AutoCloseable {
       Path file = run.work().newPath("source.db");
       run.progress("downloading a snapshot of " + uri());
       try {
-        new ImportSource(run.invocation()).download(file, run.flags().count("max-bytes"));
+        clusterId =
+            new ImportSource(run.invocation()).download(file, run.flags().count("max-bytes"));
       } catch (StoreFailure e) {
         throw new ArchiveException(
             e.kind() == StoreFailure.Kind.REJECTED
@@ -366,8 +385,8 @@ sealed interface RestoreSource extends AutoCloseable {
     }
 
     @Override
-    public boolean isStandby() {
-      return true;
+    public String migrationFlag() {
+      return "--standby-of=" + Long.toHexString(clusterId);
     }
   }
 }

@@ -1,10 +1,10 @@
 package io.kvorum.node.ctl.backup;
 
+import io.kvorum.node.archive.catalog.ArchiveListing;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.catalog.ClusterFolder;
-import io.kvorum.node.archive.catalog.ClusterSearch;
 import io.kvorum.node.archive.destination.Destination;
 import io.kvorum.node.archive.retention.Pruner;
 import io.kvorum.node.ctl.command.Subcommand;
@@ -35,9 +35,11 @@ final class UpkeepCommands {
               "backup delete URI",
               "delete a backup and the deltas that need it",
               ArchiveRun.action(UpkeepCommands::delete),
-              FlagSpec.text("cluster-id", "", "the cluster's ID in hex (required)"),
+              FlagSpec.text(
+                  "cluster-id", "", "the timeline; a cluster's ID means its first (required)"),
               FlagSpec.text("name", "", "the backup's name, as `backup list` shows it"),
-              FlagSpec.toggle("all", "delete all backups of the cluster"),
+              FlagSpec.text("id", "", "with --name: delete only what the run with this ID made"),
+              FlagSpec.toggle("all", "delete all backups of the timeline"),
               FlagSpec.text("owner", "", "with --all: only this owner's backups, and its claim"))
           .withFlags(ArchiveFlags.COMMON)
           .withDetails("It succeeds if the backup is gone already.");
@@ -54,7 +56,7 @@ final class UpkeepCommands {
 
   private static ArchiveReport list(ArchiveRun run) {
     try (Destination destination = run.flags().open(run.uri())) {
-      Catalog catalog = ClusterSearch.find(destination, run.flags().clusterId("cluster-id"));
+      Catalog catalog = new ArchiveListing(destination).find(run.flags().clusterId("cluster-id"));
       BackupName last = catalog.newest().orElseThrow();
       run.progress("reading manifests");
       catalog.backups().stream()
@@ -69,8 +71,8 @@ final class UpkeepCommands {
         report.put("revision", name.revision());
         report.put("time", name.time().toString());
         report.say(
-            "Cluster %s can be restored up to revision %d, of %s."
-                .formatted(catalog.folder().clusterId(), name.revision(), name.time()));
+            "Timeline %s can be restored up to revision %d, of %s."
+                .formatted(catalog.folder().timeline(), name.revision(), name.time()));
       });
       report.put(archive);
       archive
@@ -99,11 +101,14 @@ final class UpkeepCommands {
           "backup delete needs --cluster-id, and either --name or --all; --owner goes with --all");
     }
     try (Destination destination = flags.open(run.uri())) {
-      var pruner = new Pruner(new ClusterFolder(destination, clusterId).list());
+      var pruner = new Pruner(ClusterFolder.parse(destination, clusterId).orElseThrow().list());
       run.progress("deleting");
-      int deleted = all ? pruner.deleteAll(owner) : pruner.deleteWithDeltas(parse(name));
+      int deleted =
+          all
+              ? pruner.deleteAll(owner)
+              : pruner.deleteWithDeltas(parse(name), flags.values().text("id"));
       var report = new ArchiveReport();
-      report.put("clusterID", clusterId);
+      report.put("clusterID", pruner.catalog().folder().clusterId());
       report.put("deleted", deleted);
       report.say("Deleted %d %s.".formatted(deleted, deleted == 1 ? "backup" : "backups"));
       return report;
@@ -120,14 +125,14 @@ final class UpkeepCommands {
   private static ArchiveReport release(ArchiveRun run) throws IOException {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run.invocation())) {
-      var folder = new ClusterFolder(destination, store.origin().clusterID());
-      boolean held = store.heldFrom(folder.uri()) > 0;
+      var folder = new ClusterFolder(destination, store.origin().clusterID(), 1);
+      boolean held = store.heldFrom(folder.hold()) > 0;
       if (held) {
-        store.hold(folder.uri(), 0, 0);
+        store.hold(folder.hold(), 0, 0);
       }
       var report = new ArchiveReport();
       report.put("clusterID", folder.clusterId());
-      report.say((held ? "Released the hold of " : "The store has no hold for ") + folder.uri());
+      report.say((held ? "Released the hold of " : "The store has no hold for ") + folder.hold());
       return report;
     }
   }

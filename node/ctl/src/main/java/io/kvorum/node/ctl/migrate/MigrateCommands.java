@@ -11,6 +11,8 @@ import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.console.ShutdownSignals;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
+import io.kvorum.node.proto.etcd.AlarmMember;
+import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MemberListRequest;
@@ -82,9 +84,15 @@ public final class MigrateCommands {
                   "without-fence",
                   "promote the standby of a lost source; shut that down, or you risk split brain"),
               FlagSpec.toggle(
-                  "without-probe", "with --without-fence: even if no agent can ask the source"))
+                  "without-probe",
+                  "with --without-fence: even if no agent can ask the source, or after a split brain"))
           .withDetails(
-              "`migrate follow` must run. Ctrl-C rolls back, unless the standby is open already.");
+              """
+              `migrate follow` must run. Ctrl-C rolls back, unless the standby is open already.
+              --without-fence does not check whether the source was itself a standby or DRAINING,
+              or has another successor. Shut down every cluster that takes these clients' writes
+              or renews their leases, or you risk split brain.
+              """);
 
   public static final Subcommand STATUS =
       Subcommand.of(
@@ -173,6 +181,10 @@ public final class MigrateCommands {
         invocation.printError(
             "Warning: the standby has fewer than three members. If one is lost now, the source can stay fenced until it is back.");
       }
+      if (!request.getWithoutFence() && Phases.fenceExposesUsers(read(client))) {
+        invocation.printError(
+            "Warning: while etcd 3.4 or 3.5 is fenced, any of its users can grant itself the role root, or lift the fence. Shut it down soon after the cut-over.");
+      }
       StandbyRecord record = coordinate(client, request, invocation.console().errors());
       if (!request.getWithoutFence()) {
         invocation.println(
@@ -239,12 +251,25 @@ public final class MigrateCommands {
       if (record.getProblem() != Problem.NONE) {
         throw CtlFailure.error(record.getProblem() + ": " + record.getMessage());
       }
+      long ageMillis = System.currentTimeMillis() - record.getCompleteUnixMillis();
+      if (!Phases.takesWrites(record) && ageMillis > CoordinatorRules.MAX_SILENCE.toMillis()) {
+        throw CtlFailure.error("the standby may be far behind; check that migrate follow runs");
+      }
     }
   }
 
   private static void fence(Invocation invocation) throws CtlFailure, IOException {
     invocation.requireArguments(0, "migrate fence takes no arguments");
     try (Client client = Client.open(invocation.settings(), invocation.console())) {
+      if (client
+          .read(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
+          .getAlarmsList()
+          .stream()
+          .map(AlarmMember::getMemberID)
+          .anyMatch(id -> Phases.isFence(id) && id != Phases.fence(0))) {
+        throw CtlFailure.error(
+            "a cut-over has fenced this cluster already, so its data may be outdated; use its successor");
+      }
       var _ =
           client.read(
               MaintenanceGrpc.getAlarmMethod(), SourceConnection.fence(Phases.fence(0), true));

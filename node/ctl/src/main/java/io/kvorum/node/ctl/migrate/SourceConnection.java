@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.backup.etcd.BackupFile;
@@ -37,6 +38,7 @@ import io.kvorum.node.proto.etcd.MemberListRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.proto.etcd.SnapshotRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.proto.etcd.WatchResponse;
@@ -47,16 +49,21 @@ import io.kvorum.node.standby.StoreFailure.Side;
 import io.kvorum.node.standby.Stores;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +76,7 @@ final class SourceConnection implements Stores.Source {
   private final Supplier<Duration> timeout;
   private final Path work;
   private StatusResponse status = StatusResponse.getDefaultInstance();
+  private Consumer<List<Member>> votersListener = _ -> {};
   private volatile @Nullable WatchSpool spool;
 
   SourceConnection(EndpointClient client, Supplier<Duration> timeout, Path work) {
@@ -77,10 +85,19 @@ final class SourceConnection implements Stores.Source {
     this.work = work;
   }
 
-  /// Checks that the member has a leader, and returns the voters.
-  List<Member> open() throws StoreFailure {
+  /// Checks that the member has a leader.
+  SourceConnection open() throws StoreFailure {
     var _ = header();
     status = call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    return this;
+  }
+
+  /// Each [#facts] reports the voters, because they change while a connection lasts.
+  void reportVotersTo(Consumer<List<Member>> listener) {
+    votersListener = listener;
+  }
+
+  private List<Member> voters() throws StoreFailure {
     return call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
         .getMembersList()
         .stream()
@@ -143,7 +160,10 @@ final class SourceConnection implements Stores.Source {
 
   @Override
   public SourceFacts facts() throws StoreFailure {
-    SourceFacts.Builder facts = SourceFacts.newBuilder().setVersion(status.getVersion());
+    List<Member> voters = voters();
+    votersListener.accept(voters);
+    SourceFacts.Builder facts =
+        SourceFacts.newBuilder().setVersion(status.getVersion()).setVoters(voters.size());
     call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
         .getAlarmsList()
         .forEach(alarm -> facts.addAlarms(alarm.getMemberID()));
@@ -171,12 +191,21 @@ final class SourceConnection implements Stores.Source {
     requireWatch();
     Optional.ofNullable(spool).ifPresent(WatchSpool::close);
     try {
-      var next = new WatchSpool(work.resolve("changes-" + UUID.randomUUID()));
+      var next = new WatchSpool(unnamedFile());
       next.start(client.stream(), revision);
       spool = next;
     } catch (IOException e) {
       throw local(e);
     }
+  }
+
+  /// The file loses its name at once, so a killed agent leaves none of the source's data.
+  private FileChannel unnamedFile() throws IOException {
+    return FileChannel.open(
+        Files.createTempFile(work, "source-", ""),
+        StandardOpenOption.READ,
+        StandardOpenOption.WRITE,
+        StandardOpenOption.DELETE_ON_CLOSE);
   }
 
   private StoreFailure local(Throwable cause) {
@@ -205,10 +234,28 @@ final class SourceConnection implements Stores.Source {
   }
 
   @Override
-  public LeaseTimeToLiveResponse lease(long id) throws StoreFailure {
-    return call(
-        LeaseGrpc.getLeaseTimeToLiveMethod(),
-        LeaseTimeToLiveRequest.newBuilder().setID(id).build());
+  public List<LeaseTimeToLiveResponse> timesToLive(List<Long> ids) throws StoreFailure {
+    var calls = new ArrayList<Future<LeaseTimeToLiveResponse>>();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (long id : ids) {
+        var request = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
+        calls.add(threads.submit(() -> call(LeaseGrpc.getLeaseTimeToLiveMethod(), request)));
+      }
+    }
+    var answers = new ArrayList<LeaseTimeToLiveResponse>();
+    for (Future<LeaseTimeToLiveResponse> call : calls) {
+      answers.add(result(call));
+    }
+    return answers;
+  }
+
+  private <T> T result(Future<T> done) throws StoreFailure {
+    if (done.state() == Future.State.FAILED) {
+      throw done.exceptionNow() instanceof StoreFailure failure
+          ? failure
+          : local(done.exceptionNow());
+    }
+    return done.resultNow();
   }
 
   @Override
@@ -254,7 +301,7 @@ final class SourceConnection implements Stores.Source {
                 BackupFile.sha256()
                     .digest(ByteString.copyFromUtf8(listed.toString()).toByteArray()))
             .getLong();
-    return new Stores.AuthVersion(isAuthEnabled(), hash, false);
+    return new Stores.AuthVersion(isAuthEnabled(), hash, listed.isEmpty());
   }
 
   /// etcd 3.4 has no AuthStatus, but a login tells.
@@ -281,23 +328,24 @@ final class SourceConnection implements Stores.Source {
   public Stores.Download downloadAccounts() {
     var task =
         new FutureTask<>(() -> {
-          Path file = work.resolve("accounts-" + UUID.randomUUID() + ".db");
-          download(file);
-          try (BackupFile backup = BackupFile.open(file)) {
+          try (FileChannel file = unnamedFile()) {
+            var parts =
+                MaintenanceGrpc.newBlockingStub(client.stream())
+                    .withDeadlineAfter(SNAPSHOT_TIMEOUT)
+                    .snapshot(SnapshotRequest.getDefaultInstance());
+            while (parts.hasNext()) {
+              parts.next().getBlob().writeTo(Channels.newOutputStream(file));
+            }
+            requireWatch();
+            BackupFile backup = BackupFile.of(file);
+            backup.requireHash();
             return new BackupContents(BoltFile.open(backup)).accounts();
-          } finally {
-            Files.delete(file);
+          } catch (StatusRuntimeException e) {
+            throw failure(client.failure(e.getStatus()));
           }
         });
     Thread.startVirtualThread(task);
-    return () -> {
-      if (task.state() == Future.State.FAILED) {
-        throw task.exceptionNow() instanceof StoreFailure failure
-            ? failure
-            : local(task.exceptionNow());
-      }
-      return task.isDone() ? Optional.of(task.resultNow()) : Optional.empty();
-    };
+    return () -> task.isDone() ? Optional.of(result(task)) : Optional.empty();
   }
 
   void download(Path file) throws StoreFailure, IOException {
@@ -306,7 +354,6 @@ final class SourceConnection implements Stores.Source {
     } catch (CtlFailure e) {
       throw RemoteStores.failure(Side.SOURCE, e.type(), e.text());
     }
-    requireWatch();
   }
 
   @Override

@@ -14,8 +14,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -32,14 +30,8 @@ final class WatchSpool implements ClientResponseObserver<WatchRequest, WatchResp
   private long read;
   private volatile @Nullable Status end;
 
-  WatchSpool(Path path) throws IOException {
-    file =
-        FileChannel.open(
-            path,
-            StandardOpenOption.CREATE_NEW,
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.DELETE_ON_CLOSE);
+  WatchSpool(FileChannel file) {
+    this.file = file;
   }
 
   void start(Channel channel, long revision) {

@@ -33,10 +33,7 @@ public final class SnapshotCommands {
                   FlagSpec.number(
                       "bump-revision", "increase the revision by this amount after the restore"),
                   FlagSpec.toggle(
-                      "mark-compacted", "with --bump-revision: mark older revisions compacted"),
-                  FlagSpec.number(
-                      "lease-grace",
-                      "do not expire leases for this many seconds after the member starts")))
+                      "mark-compacted", "with --bump-revision: mark older revisions compacted")))
           .toList();
 
   public static final Subcommand STATUS =

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.KeySpan;
+import io.kvorum.node.ctl.client.MetricProbe;
 import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
@@ -185,7 +186,8 @@ public final class CheckCommands {
 
   private static double memory(Invocation invocation, String when) throws CtlFailure, IOException {
     ClientEndpoint first = invocation.settings().endpoints().getFirst();
-    double bytes = new MemoryProbe(invocation.settings()).residentBytes(first);
+    double bytes =
+        new MetricProbe(invocation.settings(), "process_resident_memory_bytes").read(first);
     if (bytes == 0) {
       invocation.println(
           "FAIL: Could not read process_resident_memory_bytes %s the put operations."

@@ -32,10 +32,11 @@ import javax.net.ssl.SSLContext;
 /// name.
 public final class Pem {
 
-  /// Header lines such as `Comment: text` may stand before the body.
+  /// Header lines such as `Comment: text` may stand before the body. No part of a block matches the
+  /// start of another, so the time is linear.
   private static final Pattern BLOCK =
       Pattern.compile(
-          "-----BEGIN ([A-Z0-9 ]+)-----\\s*+(?:[\\w-]++:.*+\\s*+)*+([^-]*+)-----END \\1-----");
+          "-----BEGIN ([A-Z0-9 ]+)-----\\s*+(?:[\\w-]++:(?:(?!-----).)*+\\s*+)*+([^-]*+)-----END \\1-----");
 
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 

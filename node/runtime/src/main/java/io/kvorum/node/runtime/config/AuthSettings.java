@@ -10,6 +10,7 @@ import java.time.Duration;
 /// @param certificateNames whether the common name of a client certificate is a user name
 /// @param certificatesOptional whether clients may come without one
 /// @param awaited whether clients are refused until authentication is enabled or disabled
+/// @param hasAdminPort if true, that holds for restored passwords in any case
 /// @param backupPasswordFile empty if the admin port has no password for backups
 /// @param importPasswordFile empty if it has none for an import
 public record AuthSettings(
@@ -19,6 +20,7 @@ public record AuthSettings(
     boolean certificateNames,
     boolean certificatesOptional,
     boolean awaited,
+    boolean hasAdminPort,
     String backupPasswordFile,
     String importPasswordFile) {
 
@@ -27,6 +29,6 @@ public record AuthSettings(
 
   public AuthSettings(
       TokenSpec tokens, Duration tokenTtl, int bcryptCost, boolean certificateNames) {
-    this(tokens, tokenTtl, bcryptCost, certificateNames, false, false, "", "");
+    this(tokens, tokenTtl, bcryptCost, certificateNames, false, false, false, "", "");
   }
 }

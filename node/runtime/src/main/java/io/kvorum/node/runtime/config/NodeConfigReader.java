@@ -117,6 +117,7 @@ public final class NodeConfigReader {
         settings.value(SecurityFlags.CLIENT_CERT_AUTH),
         settings.value(SecurityFlags.CLIENT_CERT_OPTIONAL),
         awaitsAuth(),
+        !adminUrls().isEmpty(),
         settings.value(SecurityFlags.BACKUP_PASSWORD_FILE),
         settings.value(SecurityFlags.IMPORT_PASSWORD_FILE));
   }

@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.runtime.config.AuthSettings;
@@ -88,7 +89,9 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   boolean isClosed() {
-    return settings.awaited() && !backend.accounts().isDecided();
+    Accounts accounts = backend.accounts();
+    return !accounts.isDecided()
+        && (settings.awaited() || (settings.hasAdminPort() && accounts.enabled()));
   }
 
   static String token(Metadata headers) {

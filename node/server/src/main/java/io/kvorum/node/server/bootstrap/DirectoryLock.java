@@ -34,7 +34,7 @@ final class DirectoryLock implements AutoCloseable {
     if (lock(channel, false) == null) {
       String holder = read(channel);
       channel.close();
-      throw StartFailure.configuration(
+      throw StartFailure.inUse(
           "directory "
               + directory
               + " is in use by process "

@@ -6,6 +6,7 @@ import io.kvorum.node.server.metrics.HealthCounts;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.LocalStatus.AlarmRaised;
 import io.kvorum.node.server.status.LocalStatus.Probe;
+import io.kvorum.node.standby.Phases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -84,8 +85,10 @@ final class HealthChecks {
     };
   }
 
+  /// A fenced member stays ready: it serves reads, renews leases, and can be recovered.
   private String corruption() {
     return status.currentStatus().alarms().stream()
+            .filter(alarm -> !Phases.isFence(alarm.memberId()))
             .anyMatch(alarm -> alarm.kind() == AlarmRaised.Kind.CORRUPT && !alarm.isItsOwn())
         ? "alarm activated: CORRUPT"
         : "";

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.maintenance;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
@@ -39,6 +40,7 @@ import io.kvorum.node.server.api.DowngradeJob;
 import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.backup.Backups;
+import io.kvorum.node.server.standby.StandbyMessages;
 import io.kvorum.node.server.status.DurationHistogram;
 import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
@@ -166,6 +168,17 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
+    // The mode never goes back, so an old view lets no fence through.
+    try (ReadView view = backend.retainView()) {
+      if (StandbyMessages.rejectsFence(view.standby(), command(request))) {
+        client.onError(
+            Status.FAILED_PRECONDITION
+                .withDescription(
+                    "kvorum: a cluster that is a standby or Draining takes no fence; finish its own import first")
+                .asRuntimeException());
+        return;
+      }
+    }
     admission.propose(
         command(request),
         new UnaryCall<>(backend, client) {

@@ -13,6 +13,9 @@ import io.kvorum.node.server.status.LocalStatus;
 public record StatusTrailers(String version, LocalStatus member) implements ServerInterceptor {
   private static final Metadata.Key<String> VERSION = key("kvorum-version");
 
+  /// The class is loaded before the process serves.
+  private static final long START_MILLIS = System.currentTimeMillis();
+
   @Override
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
@@ -25,6 +28,7 @@ public record StatusTrailers(String version, LocalStatus member) implements Serv
           @Override
           public void close(Status status, Metadata trailers) {
             trailers.put(VERSION, version);
+            trailers.put(key("kvorum-start-millis"), Long.toString(START_MILLIS));
             trailers.put(key("kvorum-feature-level"), Integer.toString(summary.featureLevel()));
             trailers.put(key("kvorum-live-bytes"), Long.toString(summary.liveBytes()));
             trailers.put(key("kvorum-disk-free-bytes"), Long.toString(summary.diskFreeBytes()));

@@ -5,6 +5,7 @@ import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.server.api.Departures;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.front.ClientFront;
+import io.kvorum.node.server.standby.StandbyService;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -21,6 +22,9 @@ final class Departure implements Departures {
 
   /// How much longer it waits for another member's answer.
   private static final long ANSWER_MILLIS = 500;
+
+  /// Well below the time limit of a graceful stop.
+  private static final long CUT_OVER_MILLIS = 10_000;
 
   private static final long POLL_MILLIS = 5;
 
@@ -72,6 +76,17 @@ final class Departure implements Departures {
           }
         },
         Thread.ofVirtual().name("departure")::start);
+  }
+
+  /// A deleted namespace stops all members and agents at once. The agents need this cluster's log
+  /// to lift the source's fence.
+  void awaitCutOver() {
+    if (StandbyService.holdsFence(parts.backend)) {
+      LOG.info("waiting for the cut-over to end");
+      if (!await(deadlineAfter(CUT_OVER_MILLIS), () -> !StandbyService.holdsFence(parts.backend))) {
+        LOG.warn("the cut-over has not ended, so its source may still be fenced");
+      }
+    }
   }
 
   /// Transfers leadership, so that clients hardly notice when this member is gone.

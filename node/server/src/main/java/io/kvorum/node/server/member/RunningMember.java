@@ -272,6 +272,9 @@ public final class RunningMember implements Member {
       return;
     }
     stopping.set(true);
+    if (graceful) {
+      parts.departure.awaitCutOver();
+    }
     parts.backend.drain();
     parts.space.close();
     if (graceful) {

@@ -18,6 +18,7 @@ final class OfflineFailure extends RuntimeException {
   enum Reason {
     INVALID_ARGUMENT("InvalidArgument"),
     NO_DATA("NoData"),
+    NO_BACKUP("NoBackup"),
     DAMAGED("Damaged"),
     OUT_OF_RANGE("OutOfRange"),
     DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
@@ -68,7 +69,7 @@ final class OfflineFailure extends RuntimeException {
     String text = String.valueOf(failure.getMessage());
     return switch (failure.exitCode()) {
       // An earlier attempt may still hold the directory's lock.
-      case FATAL -> new OfflineFailure(Reason.INVALID_ARGUMENT, text, text.contains(" is in use "));
+      case FATAL -> new OfflineFailure(Reason.INVALID_ARGUMENT, text, failure.isInUse());
       case UNKNOWN_FLAG, NEWER_DATA, REMOVED, NO_PERMISSION -> invalid(text);
       case DAMAGED_LOG, DAMAGED_STATE, IDENTITY_LOST -> new OfflineFailure(Reason.DAMAGED, text);
       case DISK_FULL ->

@@ -9,9 +9,13 @@ import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.MetaRows;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
@@ -20,6 +24,8 @@ import io.kvorum.node.server.bootstrap.RestoredMember;
 import io.kvorum.node.server.offline.OfflineFailure.Reason;
 import io.kvorum.node.server.snapshot.InitialState;
 import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.server.standby.StandbyMessages;
+import io.kvorum.node.standby.Phases;
 import io.kvorum.node.storage.log.DiskLog;
 import io.kvorum.node.storage.log.SegmentFolder;
 import io.kvorum.node.storage.rocksdb.RocksStore;
@@ -33,13 +39,14 @@ import java.util.List;
 
 /// Restores a backup into the data directory of a member of a new cluster. Keys, history, leases,
 /// users and roles are kept. Members, ids and the log are new. Alarms are dropped, because they
-/// refer to the old members.
+/// refer to the old members. A [Migration] is kept.
 ///
 /// [RestoreTarget] keeps a member from starting on an interrupted restore.
 final class Restore {
   private static final int COMPACTION_STEP_CHANGES = 10_000;
 
   private final Options options;
+  private final Migration migration;
   private final RestoredMember member;
   private final ProgressLines progress;
 
@@ -49,7 +56,6 @@ final class Restore {
   ///   saw; all earlier revisions are then compacted, which cancels old watches
   /// @param bumpFrom the revision that they are added to, if the backup's is lower
   /// @param compact the revision to compact at, or 0
-  /// @param leaseGraceSeconds how long no lease expires, regardless of its remaining TTL
   record Options(
       Path backup,
       Path dataDirectory,
@@ -58,11 +64,39 @@ final class Restore {
       long bumpRevision,
       long bumpFrom,
       long compact,
-      long leaseGraceSeconds,
-      boolean standby) {}
+      OperatorAccounts accounts) {}
 
-  Restore(Options options, RestoredMember member, ProgressLines progress) {
+  /// What a backup lacks of a live migration. Without it, both sides would take writes, or a lock
+  /// would get a second holder.
+  record Migration(boolean fenced, Standby standby, List<Lease> pinned) {
+    static final Migration NONE = new Migration(false, Standby.NONE, List.of());
+
+    static Migration of(ReadView view, boolean fenced) {
+      return new Migration(
+          fenced || view.alarms().stream().anyMatch(alarm -> Phases.isFence(alarm.memberId())),
+          StandbyMessages.recovered(view),
+          view.pinnedLeases());
+    }
+
+    void write(KvStore store) {
+      KvStore.Batch batch = store.newBatch();
+      if (fenced) {
+        batch.put(
+            KvStore.Space.META,
+            MetaRows.alarmRow(new Alarm(Phases.fence(0), Alarm.Type.CORRUPT)),
+            Rows.NOTHING);
+      }
+      if (standby.mode() != Standby.Mode.OPEN) {
+        StandbyRows.write(batch, standby);
+      }
+      pinned.forEach(lease -> StandbyRows.pin(batch, lease));
+      store.write(batch);
+    }
+  }
+
+  Restore(Options options, Migration migration, RestoredMember member, ProgressLines progress) {
     this.options = options;
+    this.migration = migration;
     this.member = member;
     this.progress = progress;
   }
@@ -87,7 +121,7 @@ final class Restore {
     try {
       return BackupFile.open(options.backup());
     } catch (IOException e) {
-      throw OfflineFailure.invalid("cannot open the backup: " + e);
+      throw new OfflineFailure(Reason.NO_BACKUP, "cannot open the backup: " + e);
     }
   }
 
@@ -130,14 +164,15 @@ final class Restore {
     long skippedTo = file.addChanges(filling);
     BackupContents.Compaction found = file.compaction();
     List<Lease> leases = leases(file.leases(), filling.attachedLeases());
-    file.addAccounts(filling);
+    boolean isStandby = migration.standby().closed();
+    OperatorAccounts accounts = isStandby ? OperatorAccounts.UNCHANGED : options.accounts();
+    filling.addAccounts(accounts.applyTo(file.usersAndRoles()), isStandby);
     long revision = Math.max(Math.max(filling.revision(), skippedTo), found.scheduled());
     long compacted = compactRevision(found.scheduled(), revision);
-    // A standby must keep the revisions of its source.
-    long bumped =
-        options.standby()
-            ? revision
-            : Math.addExact(Math.max(revision, options.bumpFrom()), options.bumpRevision());
+    // A promotion that this copy has missed counts from the source's revision too.
+    long ofSource = StandbyMessages.record(migration.standby()).getSource().getRevision();
+    long seen = options.bumpRevision() == 0 ? 0 : Math.max(options.bumpFrom(), ofSource);
+    long bumped = Math.addExact(Math.max(revision, seen), options.bumpRevision());
     long compactRevision = bumped > revision ? bumped : compacted;
 
     var result = new JsonObject();
@@ -151,10 +186,9 @@ final class Restore {
     result.addProperty("keys", filling.keys());
     result.addProperty("leases", leases.size());
     filling.finish(leases, bumped, compactRevision);
-    if (options.standby()) {
-      KvStore.Batch batch = store.newBatch();
-      StandbyRows.write(batch, Standby.NEW);
-      store.write(batch);
+    migration.write(store);
+    if (migration.fenced()) {
+      result.addProperty("fenced", true);
     }
     return result;
   }
@@ -174,23 +208,15 @@ final class Restore {
 
   /// A backup of a past revision lacks the leases that ended since. Without one, their keys would
   /// never expire.
-  private List<Lease> leases(List<Lease> saved, List<Long> attached) {
-    var leases = new ArrayList<Lease>(saved.size());
-    saved.forEach(lease -> leases.add(withGrace(lease)));
+  private static List<Lease> leases(List<Lease> saved, List<Long> attached) {
+    var leases = new ArrayList<>(saved);
     long[] known = saved.stream().mapToLong(Lease::id).sorted().toArray();
-    long seconds = Math.max(options.leaseGraceSeconds(), Lease.UNKNOWN_TTL_SECONDS);
     for (long id : attached) {
       if (Arrays.binarySearch(known, id) < 0) {
-        leases.add(new Lease(id, seconds, 0));
+        leases.add(new Lease(id, Lease.UNKNOWN_TTL_SECONDS, 0));
       }
     }
     return leases;
-  }
-
-  private Lease withGrace(Lease lease) {
-    return lease.effectiveSeconds() >= options.leaseGraceSeconds()
-        ? lease
-        : new Lease(lease.id(), lease.ttlSeconds(), options.leaseGraceSeconds());
   }
 
   private void removeCompacted(KvStore store) {

@@ -2,11 +2,14 @@ package io.kvorum.node.server.offline;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.bootstrap.RestoredMember;
 import io.kvorum.node.server.offline.OfflineCommand.Option;
 import io.kvorum.node.server.offline.OfflineCommand.Report;
+import io.kvorum.node.server.standby.StandbyMessages;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -33,12 +36,20 @@ final class RestoreCommand {
       new Option(
           "bump-from", "0", "With --bump-revision: count from this revision if it is higher.");
   private static final Option STANDBY =
+      new Option("standby-of", "", "Only follow the cluster with this ID (hex), until a cut-over.");
+  private static final Option FENCE =
+      new Option("fence", "false", "Reject writes, as the source of a cut-over does.");
+  private static final Option COPY_OF =
       new Option(
-          "standby", "false", "Take writes only from `ctl migrate follow`, until its cut-over.");
+          "copy-of", "", "The data directory that FILE was saved from; keeps its fence or import.");
+  private static final Option OPERATOR_PASSWORD =
+      new Option("operator-password-file", "", "Give root and the operator this password.");
+  private static final Option DROP_MANAGED =
+      new Option("drop-managed-users", "false", "Drop the users that the operator has made.");
+  private static final Option DECLARED =
+      new Option("declared-users", "", "Count these users as the operator's.");
   private static final Option MARK_COMPACTED =
       new Option("mark-compacted", "false", "With --bump-revision: compact all older revisions.");
-  private static final Option LEASE_GRACE =
-      new Option("lease-grace", "0", "No lease expires for this many seconds after the start.");
   private static final Option COMPACT =
       new Option("compact", "0", "Compact at this revision, and remove the older history.");
   private static final Option IF_MISSING =
@@ -67,7 +78,11 @@ final class RestoreCommand {
               BUMP_FROM,
               MARK_COMPACTED,
               STANDBY,
-              LEASE_GRACE,
+              OPERATOR_PASSWORD,
+              DROP_MANAGED,
+              DECLARED,
+              FENCE,
+              COPY_OF,
               COMPACT,
               IF_MISSING,
               OfflineCommand.RESULT_FILE),
@@ -87,7 +102,34 @@ final class RestoreCommand {
           "already restored", JsonParser.parseString(earlier.get()).getAsJsonObject(), data);
     }
     RestoreTarget.requireFree(data, options.logDirectory(), ifMissing);
-    return report("restored", new Restore(options, member, progress).run(), data);
+    var restore = new Restore(options, migration(arguments, progress), member, progress);
+    return report("restored", restore.run(), data);
+  }
+
+  private static Restore.Migration migration(OfflineArguments arguments, ProgressLines progress) {
+    boolean fences = arguments.isOn(FENCE);
+    Path original = arguments.path(COPY_OF).orElse(null);
+    if (original == null) {
+      return new Restore.Migration(fences, standby(arguments), List.of());
+    }
+    ReadOnlyDirectory directory =
+        ReadOnlyDirectory.find(original, original.resolve("member/log"))
+            .orElseThrow(() -> InspectCommands.empty(original));
+    return ReplayedMember.read(
+        new ReplayedMember.Source(
+            directory, false, arguments.file().toAbsolutePath().resolveSibling("")),
+        progress,
+        member -> Restore.Migration.of(member.view(), fences));
+  }
+
+  private static Standby standby(OfflineArguments arguments) {
+    String source = arguments.text(STANDBY);
+    if (!source.matches("\\p{XDigit}{0,16}")) {
+      throw arguments.invalid(STANDBY, "expected a hexadecimal ID");
+    }
+    return source.isEmpty()
+        ? Standby.NONE
+        : StandbyMessages.following(Long.parseUnsignedLong(source, 16));
   }
 
   private static Report report(String verb, JsonObject result, Path data) {
@@ -116,16 +158,21 @@ final class RestoreCommand {
           "--bump-revision and --mark-compacted must be set together, so that old"
               + " watches are cancelled and no revision is reused");
     }
+    // An import keeps its source's revisions. A copy of a standby may have missed the opening.
+    boolean isImport = !arguments.text(STANDBY).isEmpty();
+    boolean bumps = bump > 0 && !isImport;
     return new Restore.Options(
         arguments.file(),
         data,
         arguments.logDirectory(data),
         arguments.isOn(SKIP_HASH_CHECK),
-        bump,
-        bump > 0 ? arguments.number(BUMP_FROM) : 0,
+        bumps ? bump : 0,
+        arguments.number(BUMP_FROM),
         arguments.number(COMPACT),
-        arguments.number(LEASE_GRACE),
-        arguments.isOn(STANDBY));
+        new OperatorAccounts(
+            arguments.isOn(DROP_MANAGED),
+            List.of(arguments.text(DECLARED).split(",", -1)),
+            arguments.path(OPERATOR_PASSWORD).orElse(null)));
   }
 
   private static RestoredMember member(OfflineArguments arguments) {

@@ -59,8 +59,7 @@ public final class Takeover {
     try (var file = FileChannel.open(wal, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       // A running etcd holds this lock too.
       if (file.tryLock() == null) {
-        throw StartFailure.configuration(
-            "directory " + member + " is in use by another process: stop it");
+        throw StartFailure.inUse("directory " + member + " is in use by another process: stop it");
       }
       Optional<RestoredMember> restored = RestoredWal.read(file);
       if (restored.isPresent()) {
@@ -88,11 +87,18 @@ public final class Takeover {
     }
     var options =
         new Restore.Options(
-            member.resolve("snap/db"), staging, stagedLog(), true, 0, 0, 0, 0, false);
+            member.resolve("snap/db"),
+            staging,
+            stagedLog(),
+            true,
+            0,
+            0,
+            0,
+            OperatorAccounts.UNCHANGED);
     try (var progress =
         new ProgressLines(
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8))) {
-      var _ = new Restore(options, restored, progress).run();
+      var _ = new Restore(options, Restore.Migration.NONE, restored, progress).run();
     } catch (OfflineFailure failure) {
       throw new StartFailure(ExitCode.DAMAGED_STATE, failure.text());
     } catch (RuntimeException failure) {

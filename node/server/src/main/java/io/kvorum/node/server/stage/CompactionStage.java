@@ -3,6 +3,7 @@ package io.kvorum.node.server.stage;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +72,10 @@ public final class CompactionStage implements StateObserver {
   @Override
   public void applied(Applied applied) {
     for (Outcome outcome : applied.outcomes()) {
-      if (outcome instanceof Outcome.Compacted || outcome instanceof Outcome.HoldsChanged) {
+      if (outcome instanceof Outcome.Compacted
+          || outcome instanceof Outcome.HoldsChanged
+          || (outcome instanceof Outcome.StandbyUpdated updated
+              && updated.mode() == Standby.Mode.OPEN)) {
         thread.wake();
         return;
       }

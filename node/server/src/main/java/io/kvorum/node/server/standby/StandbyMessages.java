@@ -2,6 +2,8 @@ package io.kvorum.node.server.standby;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.backup.etcd.AccountRows;
+import io.kvorum.node.core.kv.auth.OperatorRoles;
+import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
@@ -15,6 +17,7 @@ import io.kvorum.node.proto.auth.Role;
 import io.kvorum.node.proto.auth.User;
 import io.kvorum.node.proto.standby.CopiedAccounts;
 import io.kvorum.node.proto.standby.CopiedPart;
+import io.kvorum.node.proto.standby.SourceFacts;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyState;
@@ -25,11 +28,51 @@ import java.util.ArrayList;
 import java.util.Optional;
 
 /// Translates between the Standby service and the state machine.
-final class StandbyMessages {
+public final class StandbyMessages {
   /// An entry repeats a name for each of its grants, and must still fit in a message to a peer.
   private static final long MAX_NAME_BYTES = 8 << 20;
 
+  /// As many as a StoreCluster may list.
+  private static final int MAX_TENANTS = 1_000;
+
   private StandbyMessages() {}
+
+  /// A new standby of the cluster with this ID; 0 accepts any.
+  public static Standby following(long sourceId) {
+    return following(sourceId, 0);
+  }
+
+  private static Standby following(long sourceId, long sourceRevision) {
+    var record = StandbyRecord.newBuilder();
+    record.getSourceBuilder().setClusterId(sourceId).setRevision(sourceRevision);
+    return new Standby(0, Standby.Mode.CLOSED, Bytes.wrap(record.build().toByteArray()));
+  }
+
+  /// What a store that is recovered from this one begins with. A standby keeps only its source.
+  public static Standby recovered(ReadView view) {
+    SourceFacts source = record(view.standby()).getSource();
+    return view.standby().closed()
+        ? following(source.getClusterId(), source.getRevision())
+        : view.standby();
+  }
+
+  /// The record as it is stored.
+  public static StandbyRecord record(Standby standby) {
+    try {
+      return StandbyRecord.parseFrom(standby.note().array());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the member has written this record itself", e);
+    }
+  }
+
+  /// Whether this store must not become a fenced source, because its own source still takes writes
+  /// or renews leases. `migrate fence` is the way back to that source, so DRAINING takes it.
+  public static boolean rejectsFence(Standby standby, Command.AlarmRequest request) {
+    return request.action() == Alarm.Action.ACTIVATE
+        && Phases.isFence(request.memberId())
+        && standby.mode() != Standby.Mode.OPEN
+        && (standby.closed() || request.memberId() != Phases.fence(0));
+  }
 
   static StandbyState state(long clusterId, ReadView view, boolean withLeases) {
     Standby standby = view.standby();
@@ -41,18 +84,21 @@ final class StandbyMessages {
             .setCompactRevision(view.compactRevision())
             .setHasAlarm(!view.alarms().isEmpty())
             .setAuthEnabled(view.accounts().enabled())
-            .setAuthRevision(view.accounts().revision());
-    try {
-      state.getRecordBuilder().mergeFrom(standby.note().array());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the member has written this record itself", e);
-    }
+            .setAuthRevision(view.accounts().revision())
+            .setRecord(record(standby));
     if (standby.mode() == Standby.Mode.OPEN) {
       state.getRecordBuilder().setPhase(Phase.OPEN);
     }
+    view.accounts().roles().stream()
+        .filter(role -> role.name().startsWith(OperatorRoles.TENANT))
+        .limit(MAX_TENANTS)
+        .forEach(role -> state.addTenants(role.name().substring(OperatorRoles.TENANT.length())));
     if (withLeases) {
       (standby.closed() ? view.leases() : view.pinnedLeases())
           .forEach(lease -> state.putLeases(lease.id(), lease.ttlSeconds()));
+      state.getLeasesMap().keySet().stream()
+          .filter(id -> !view.allAttached(id, _ -> false))
+          .forEach(state::addLeasesWithKeys);
     }
     return state.build();
   }
@@ -78,15 +124,17 @@ final class StandbyMessages {
     return Optional.of(
         request.hasCompactRevision()
             ? new Command.Compact(request.getCompactRevision())
-            : new StandbyCommand(request.getVersion(), update(request)));
+            : new StandbyCommand(request.getVersion(), update(state, request)));
   }
 
-  private static StandbyCommand.Update update(UpdateStandbyRequest request) {
+  private static StandbyCommand.Update update(StandbyState state, UpdateStandbyRequest request) {
     CopiedAccounts accounts = request.getAccounts();
     return switch (request.getUpdateCase()) {
       case RECORD ->
           new StandbyCommand.Replace(
-              mode(request.getRecord()), Bytes.wrap(request.getRecord().toByteArray()));
+              mode(request.getRecord()),
+              Bytes.wrap(request.getRecord().toByteArray()),
+              Phases.bumpTo(state, request.getRecord()));
       case STAGE -> new StandbyCommand.Stage(part(request.getStage()));
       case APPEND -> new StandbyCommand.Append(part(request.getAppend()));
       case ACCOUNTS ->
@@ -114,7 +162,7 @@ final class StandbyMessages {
     requireValid(part);
     var accounts = new ArrayList<AuthCommand>();
     for (User user : part.getUsersList()) {
-      String name = user.getName().toStringUtf8();
+      String name = AccountRows.name(user.getName());
       accounts.add(
           new AuthCommand.UserAdd(
               name, user.getPassword().toStringUtf8(), user.getOptions().getNoPassword()));
@@ -123,7 +171,7 @@ final class StandbyMessages {
           .forEach(role -> accounts.add(new AuthCommand.GrantRole(name, role)));
     }
     for (Role role : part.getRolesList()) {
-      String name = role.getName().toStringUtf8();
+      String name = AccountRows.name(role.getName());
       accounts.add(new AuthCommand.RoleAdd(name));
       role.getKeyPermissionList()
           .forEach(granted ->

@@ -10,12 +10,14 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.standby.GetStandbyRequest;
 import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import io.kvorum.node.proto.standby.UpdateStandbyResponse;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.standby.Phases;
 import java.util.Optional;
 
 /// The Standby service. Its callers have the role root, or have come through the admin port.
@@ -70,6 +72,14 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
                     .build());
           }
         });
+  }
+
+  /// Whether the source is fenced or about to be, and the standby has not opened.
+  public static boolean holdsFence(Backend backend) {
+    try (ReadView view = backend.retainView()) {
+      StandbyRecord record = StandbyMessages.state(backend.clusterId(), view, false).getRecord();
+      return record.getPhase() == StandbyRecord.Phase.PREPARED || Phases.mayBeFenced(record);
+    }
   }
 
   private StandbyState state(boolean withLeases) {

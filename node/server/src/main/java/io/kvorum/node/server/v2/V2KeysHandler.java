@@ -129,6 +129,10 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   private void change(KeysRequest.Change change) {
+    if (parts.backend().isStandby()) {
+      internal(ApiError.STANDBY);
+      return;
+    }
     if (!hasSpaceFor(change.command())) {
       internal(ApiError.NO_SPACE);
       return;

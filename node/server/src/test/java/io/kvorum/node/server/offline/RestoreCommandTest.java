@@ -8,16 +8,26 @@ import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.store.StandbyRows;
+import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.offline.CrashedMember.Moment;
 import io.kvorum.node.server.snapshot.StateFolder;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.storage.rocksdb.StoreSettings;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +53,9 @@ final class RestoreCommandTest {
           "RESTORING",
           "FORMAT",
           ".");
+
+  private static final AuthCommand.SetTenant TENANT =
+      new AuthCommand.SetTenant("kvorum:tenant:a:a/", new Tenant(Bytes.utf8("a/"), 0));
 
   @TempDir Path folder;
   private final MemberHistory history = new MemberHistory();
@@ -73,6 +87,56 @@ final class RestoreCommandTest {
           }
           assertThat(changes(again)).isEqualTo(changes(source.save(backup)));
         });
+  }
+
+  /// The member may have missed the opening, so clients may have seen later revisions.
+  @Test
+  void copyOfAStandby_isBumped_butAnImportIsNot() {
+    history.add(MemberHistory.put("k", "v"));
+    Path old = folder.resolve("old");
+    String bump = "--bump-revision=1000";
+    assertThat(restore(old, "--standby-of=0", bump, "--mark-compacted").number("revision"))
+        .isEqualTo(2);
+    OfflineRun copy = restore(folder.resolve("new"), "--copy-of=" + old, bump, "--mark-compacted");
+    assertThat(copy.number("revision")).isEqualTo(1002);
+  }
+
+  /// The source has bumped its own revision. A promotion that the member has missed counts from it.
+  @Test
+  void copyOfAStandby_isBumpedFromItsSourcesRevision() {
+    Path old = folder.resolve("old");
+    restore(old, "--standby-of=7").success();
+    var record = StandbyRecord.newBuilder();
+    record.getSourceBuilder().setClusterId(7).setRevision(5_000);
+    var home =
+        new StateHolder(old.resolve("member/state"), StoreSettings.forHeap(1L << 28), _ -> {});
+    try {
+      KvStore store = home.current().store();
+      KvStore.Batch batch = store.newBatch();
+      StandbyRows.write(
+          batch, new Standby(1, Standby.Mode.CLOSED, Bytes.wrap(record.build().toByteArray())));
+      store.write(batch);
+      store.flush();
+    } finally {
+      home.close();
+    }
+    Path plain = folder.resolve("plain");
+    assertThat(restore(plain, "--copy-of=" + old).number("revision")).isEqualTo(1);
+
+    OfflineRun bumped =
+        restore(
+            folder.resolve("new"),
+            "--copy-of=" + plain,
+            "--bump-revision=1000",
+            "--mark-compacted");
+
+    assertThat(bumped.number("revision")).isEqualTo(6_000);
+  }
+
+  @Test
+  void missingFile_hasItsOwnReason() {
+    OfflineRun.of("restore-snapshot", "gone.db", "--data-dir", folder)
+        .assertFailed("NoBackup", "gone.db");
   }
 
   @Test
@@ -140,7 +204,7 @@ final class RestoreCommandTest {
   }
 
   @Test
-  void leaseThatOnlyKeysName_getsTheGrace() throws IOException {
+  void leaseThatOnlyKeysName_getsADefaultTtl() throws IOException {
     for (long id : List.of(-7L, 1L, 2L)) {
       history.add(new Command.LeaseGrant(id, 10));
       history.add(new Command.Put(Bytes.utf8("k" + id), Bytes.EMPTY, id, false, false, false));
@@ -150,16 +214,184 @@ final class RestoreCommandTest {
     List.of(-7L, 2L).forEach(id -> batch.delete(KvStore.Space.LEASE, Rows.leaseKey(id)));
     history.store.write(batch);
 
-    assertThat(leasesAfterRestore(0)).containsOnly(new Lease(-7, 60, 0), new Lease(1, 10, 0));
-    assertThat(leasesAfterRestore(90)).containsOnly(new Lease(-7, 90, 0), new Lease(1, 10, 90));
-  }
-
-  private List<Lease> leasesAfterRestore(int grace) throws IOException {
-    Path data = folder.resolve("data" + grace);
-    assertThat(restore(data, "--lease-grace=" + grace).number("leases")).isEqualTo(2);
+    Path data = folder.resolve("data");
+    assertThat(restore(data).number("leases")).isEqualTo(2);
     Path saved = folder.resolve("saved.db");
     OfflineRun.of("save-snapshot", saved, "--data-dir", data).success();
-    return read(saved, BackupContents::leases);
+    List<Lease> leases = read(saved, BackupContents::leases);
+    assertThat(leases).containsOnly(new Lease(-7, 60, 0), new Lease(1, 10, 0));
+  }
+
+  private void addTenant() {
+    List.of(
+            new AuthCommand.UserAdd("root", "old", false),
+            new AuthCommand.GrantRole("root", "root"),
+            new AuthCommand.UserAdd("by-hand", "old", false),
+            new AuthCommand.UserAdd("a/app~1", "old", false),
+            new AuthCommand.RoleAdd("kvorum:user:a/app"),
+            new AuthCommand.RoleAdd(TENANT.role()),
+            new AuthCommand.GrantRole("a/app~1", TENANT.role()),
+            TENANT,
+            new AuthCommand.Enable())
+        .forEach(history::add);
+  }
+
+  private void withRestored(Consumer<KvStateMachine> check, String... flags) {
+    Path data = folder.resolve("data" + List.of(flags).hashCode());
+    restore(data, flags).success();
+    var state =
+        new StateHolder(data.resolve("member/state"), StoreSettings.forHeap(1L << 28), _ -> {});
+    try {
+      check.accept(KvStateMachine.open(state.current().store()));
+    } finally {
+      state.close();
+    }
+  }
+
+  private static Accounts accounts(KvStateMachine kv) {
+    try (ReadView view = kv.view()) {
+      return view.accounts();
+    }
+  }
+
+  private static void apply(KvStateMachine kv, Identity caller, Command command) {
+    MemberHistory.apply(
+        kv,
+        List.of(MemberHistory.entry(kv.appliedIndex() + 1, new Command.OnBehalf(caller, command))));
+  }
+
+  @Test
+  void accounts_awaitADecision_unlessTheyAreAStandbys() {
+    addTenant();
+
+    withRestored(kv -> assertThat(accounts(kv).isDecided()).isTrue(), "--standby-of=0");
+    withRestored(kv -> {
+      assertThat(accounts(kv).enabled()).isTrue();
+      assertThat(accounts(kv).isDecided()).isFalse();
+      apply(kv, Identity.CLUSTER, new AuthCommand.Enable());
+      assertThat(accounts(kv).isDecided()).isTrue();
+    });
+  }
+
+  @Test
+  void accounts_ofATenant_keepItsLeasesWithoutKeys() {
+    addTenant();
+    var tenant = new Identity("a/app~1", 100, true);
+    List.of(1L, 2L, 3L)
+        .forEach(id -> history.add(new Command.OnBehalf(tenant, new Command.LeaseGrant(id, 10))));
+
+    withRestored(kv -> {
+      // A backup has no limits, so nobody is a tenant yet.
+      apply(kv, tenant, new Command.LeaseRevoke(1));
+      apply(kv, Identity.CLUSTER, TENANT);
+      apply(kv, tenant, new Command.LeaseRevoke(2));
+      apply(kv, new Identity("by-hand", 100, true), new Command.LeaseRevoke(3));
+      try (ReadView view = kv.view()) {
+        assertThat(view.leases()).map(Lease::id).containsExactly(3L);
+      }
+    });
+  }
+
+  @Test
+  void accounts_thatWereAdoptedLater_orAreManaged_areDropped_butNotRootOrTheOperator() {
+    for (String name : List.of("kvorum-operator", "other")) {
+      history.add(new AuthCommand.UserAdd(name, "old", false));
+    }
+    List.of("user:root", "user:kvorum-operator")
+        .forEach(role -> history.add(new AuthCommand.RoleAdd("kvorum:" + role)));
+    addTenant();
+
+    withRestored(
+        kv -> {
+          assertThat(accounts(kv).users())
+              .map(each -> each.name())
+              .containsExactly("kvorum-operator", "other", "root");
+        },
+        "--drop-managed-users=true",
+        "--declared-users=by-hand");
+  }
+
+  @Test
+  void accounts_ofAnImport_leaveRootToTheOperator_ifItWasAdoptedLater() throws IOException {
+    String mark = "kvorum:imported:kvorum:user:root";
+    history.add(new AuthCommand.RoleAdd(mark));
+    addTenant();
+
+    withRestored(
+        kv -> {
+          assertThat(accounts(kv).user("root")).as("enabling needs root").isPresent();
+        },
+        "--declared-users=root");
+    withRestored(
+        kv -> assertThat(accounts(kv).user("root").orElseThrow().passwordHash()).startsWith("$2"),
+        "--declared-users=root",
+        "--operator-password-file=" + Files.writeString(folder.resolve("password"), "new"));
+  }
+
+  /// The StoreUser may have a certificate by now, and nothing else would end the old password.
+  @Test
+  void accounts_thatAreDeclared_areDropped_alsoWhileAuthenticationIsDisabled() {
+    addTenant();
+    history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
+
+    withRestored(
+        kv -> {
+          assertThat(accounts(kv).enabled()).isFalse();
+          assertThat(accounts(kv).user("a/app~1")).isEmpty();
+        },
+        "--declared-users=a/app");
+  }
+
+  /// A rotation would give the restored password an overlap.
+  @Test
+  void accounts_thatAreManaged_areDropped_alsoWhileAuthenticationIsDisabled() {
+    addTenant();
+    history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
+
+    withRestored(kv -> assertThat(accounts(kv).user("a/app~1")).isEmpty(), "--drop-managed-users");
+  }
+
+  @Test
+  void accounts_thatLookLikeARotationOfRoot_stay() throws IOException {
+    history.add(new AuthCommand.UserAdd("root~1", "old", false));
+    addTenant();
+
+    withRestored(
+        kv -> assertThat(accounts(kv).user("root~1")).isPresent(),
+        "--operator-password-file=" + Files.writeString(folder.resolve("password"), "new"));
+  }
+
+  @Test
+  void accounts_ofAReimport_areThoseOfTheSource() {
+    addTenant();
+
+    withRestored(
+        kv -> {
+          assertThat(accounts(kv).user("by-hand")).isPresent();
+          assertThat(accounts(kv).user("a/app~1")).isPresent();
+        },
+        "--standby-of=1",
+        "--drop-managed-users",
+        "--declared-users=by-hand");
+  }
+
+  @Test
+  void accounts_ofAnOperator_areDropped_ifItGivesItsPassword() throws IOException {
+    addTenant();
+    history.add(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.Disable()));
+
+    withRestored(
+        kv -> {
+          assertThat(accounts(kv).enabled()).isTrue();
+          assertThat(accounts(kv).users())
+              .map(each -> each.name())
+              .as("etcd's health check needs root")
+              .containsExactly("by-hand", "kvorum-operator", "root");
+          assertThat(accounts(kv).user("root").orElseThrow().passwordHash()).startsWith("$2");
+          assertThat(accounts(kv).roles()).isEmpty();
+        },
+        "--drop-managed-users",
+        "--operator-password-file=" + Files.writeString(folder.resolve("password"), "new"));
   }
 
   private OfflineRun restore(Path data, String... flags) {

@@ -14,8 +14,11 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.etcd.AlarmRequest;
+import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthUserAddRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
@@ -35,21 +38,27 @@ import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
+import io.kvorum.node.standby.Phases;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
 import java.io.File;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Who may do what at the ports of a real standby.
+/// Who may do what at the ports of a real standby, and what outlasts its stop or recovery.
 @Tag("store")
 final class RestoredStandbyIT {
   private static final Duration BOUND = Duration.ofMinutes(3);
@@ -65,6 +74,7 @@ final class RestoredStandbyIT {
       revoke: FAILED_PRECONDITION PERMISSION_DENIED PERMISSION_DENIED
       add a user: FAILED_PRECONDITION PERMISSION_DENIED PERMISSION_DENIED
       status: OK OK PERMISSION_DENIED
+      put with API v2: 500
       skip to FENCED: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
       skip to COPIED: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
       skip to SOURCE_LOST: UNIMPLEMENTED PERMISSION_DENIED INVALID_ARGUMENT
@@ -80,6 +90,7 @@ final class RestoredStandbyIT {
       revoke: OK PERMISSION_DENIED PERMISSION_DENIED
       add a user: OK PERMISSION_DENIED PERMISSION_DENIED
       status: OK OK PERMISSION_DENIED
+      put with API v2: 201
       """;
 
   @TempDir Path directory;
@@ -89,7 +100,94 @@ final class RestoredStandbyIT {
 
   @Test
   void eachCaller_hasOnlyItsOwnRights() throws Exception {
-    var certificates = new Certificates(directory);
+    withStandby(_ -> {
+      ordinaryCalls();
+      illegalUpdates();
+      assertThat(state().getTenantsList()).containsExactly("red:/red/");
+      StandbyRecord.Builder record =
+          StandbyRecord.newBuilder().setRequest(CutOverRequest.newBuilder().setWithoutProbe(true));
+      update("promote", request().setRecord(record.setPhase(Phase.SOURCE_LOST)));
+      update("open", request().setRecord(record.setPhase(Phase.OPEN)));
+      assertThat(state().getCompactRevision()).isGreaterThan(1_000_000_000);
+      ordinaryCalls();
+    });
+    assertThat(answers.toString()).isEqualTo(EXPECTED);
+  }
+
+  @Test
+  void restoredPasswords_awaitTheAdminPort_withoutAFlag() throws Exception {
+    var history = new MemberHistory();
+    history.add(new AuthCommand.UserAdd("root", "old", false));
+    history.add(new AuthCommand.GrantRole("root", "root"));
+    history.add(new AuthCommand.Enable());
+    Path file = history.save(directory.resolve("old.db"));
+    OfflineRun.of("restore-snapshot", file, "--data-dir", directory.resolve("data")).success();
+
+    withStandby(
+        _ -> call("range", KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(KEY).build()));
+
+    assertThat(answers.toString()).startsWith("range: UNAVAILABLE OK");
+  }
+
+  @Test
+  void stoppedMember_letsTheAgentsRollBack() throws Exception {
+    withStandby(member -> {
+      enter(Phase.PREPARING, Phase.PREPARED, Phase.FENCED, Phase.COPIED);
+      member.signal("TERM");
+      member.awaitLine("waiting for the cut-over", BOUND);
+      enter(Phase.UNFENCING);
+    });
+  }
+
+  @Test
+  void copyOfAMember_keepsItsFenceAndItsPinnedLeases() throws Exception {
+    withStandby(member -> {
+      fence("closed", 0);
+      enter(Phase.PREPARING, Phase.PREPARED, Phase.FENCED, Phase.COPIED, Phase.DRAINING);
+      fence("draining", -1);
+      fence("going back", 0);
+      member.kill();
+      var _ = member.awaitExit(BOUND);
+    });
+    Path data = directory.resolve("data");
+    Path old = Files.move(data, directory.resolve("old"));
+    Path file = directory.resolve("old.db");
+    OfflineRun.of("save-snapshot", file, "--data-dir", old).success();
+    OfflineRun.of("restore-snapshot", file, "--data-dir", data, "--copy-of", old).success();
+
+    withStandby(_ -> {
+      assertThat(state().getRecord().getPhase()).isEqualTo(Phase.DRAINING);
+      assertThat(state().getLeasesMap()).containsOnlyKeys(LEASE);
+      ordinaryCalls();
+    });
+    assertThat(answers.toString())
+        .contains(
+            "closed: FAILED_PRECONDITION",
+            "draining: FAILED_PRECONDITION",
+            "going back: OK",
+            "put: DATA_LOSS");
+  }
+
+  private void fence(String name, long random) {
+    call(
+        name,
+        MaintenanceGrpc.getAlarmMethod(),
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setAlarm(AlarmType.CORRUPT)
+            .setMemberID(Phases.fence(random))
+            .build());
+  }
+
+  private void enter(Phase... phases) {
+    for (Phase phase : phases) {
+      update("enter", request().setRecord(StandbyRecord.newBuilder().setPhase(phase)));
+      assertThat(state().getRecord().getPhase()).isEqualTo(phase);
+    }
+  }
+
+  private void withStandby(ThrowingConsumer<Program> test) throws Exception {
+    var certificates = new Certificates(Files.createTempDirectory(directory, "tls"));
     certificates.issue("peer", "IP:" + address);
     ManagedChannel client = NettyChannelBuilder.forAddress(address, 2379).usePlaintext().build();
     ManagedChannel admin =
@@ -102,33 +200,29 @@ final class RestoredStandbyIT {
     callers = List.of(client, withPassword(admin, "backup"), withPassword(admin, "import"));
     try (Program member = startStandby(certificates)) {
       member.awaitWhileAlive(
-          "health", BOUND, () -> Http.get("http://" + address + ":2379/health").status() == 200);
-      ordinaryCalls();
-      illegalUpdates();
-      StandbyRecord.Builder record =
-          StandbyRecord.newBuilder().setRequest(CutOverRequest.newBuilder().setWithoutProbe(true));
-      update("promote", request().setRecord(record.setPhase(Phase.SOURCE_LOST)));
-      update("open", request().setRecord(record.setPhase(Phase.OPEN)));
-      ordinaryCalls();
+          "health", BOUND, () -> Http.get("http://" + address + ":2379/readyz").status() == 200);
+      test.accept(member);
     } finally {
       client.shutdownNow();
       admin.shutdownNow();
     }
-    assertThat(answers.toString()).isEqualTo(EXPECTED);
   }
 
   private Program startStandby(Certificates certificates) throws Exception {
     var history = new MemberHistory();
     history.add(new Command.LeaseGrant(LEASE, 600));
+    history.add(new AuthCommand.RoleAdd("kvorum:tenant:red:/red/"));
     String data = "--data-dir=" + directory.resolve("data");
     OfflineRun.of(
             "restore-snapshot",
             history.save(directory.resolve("source.db")),
             data,
-            "--standby=true")
+            "--standby-of=0",
+            "--if-missing")
         .success();
     return OfflineProcessesIT.node(
             data,
+            "--enable-v2",
             "--listen-client-urls=http://" + address + ":2379",
             "--advertise-client-urls=http://" + address + ":2379",
             "--listen-peer-urls=https://" + address + ":2380",
@@ -147,7 +241,7 @@ final class RestoredStandbyIT {
     return ClientInterceptors.intercept(admin, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  private void ordinaryCalls() {
+  private void ordinaryCalls() throws Exception {
     call("range", KVGrpc.getRangeMethod(), RangeRequest.newBuilder().setKey(KEY).build());
     call("put", KVGrpc.getPutMethod(), PutRequest.newBuilder().setKey(KEY).build());
     call(
@@ -163,6 +257,15 @@ final class RestoredStandbyIT {
         AuthGrpc.getUserAddMethod(),
         AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build());
     call("status", MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      HttpRequest put =
+          HttpRequest.newBuilder(URI.create("http://" + address + ":2379/v2/keys/k"))
+              .PUT(HttpRequest.BodyPublishers.noBody())
+              .timeout(BOUND)
+              .build();
+      int status = http.send(put, HttpResponse.BodyHandlers.discarding()).statusCode();
+      answers.append("put with API v2: ").append(status).append('\n');
+    }
   }
 
   private void illegalUpdates() {
@@ -182,11 +285,14 @@ final class RestoredStandbyIT {
     update("an empty key", request().setAppend(CopiedPart.newBuilder().addChanges(nameless)));
   }
 
+  private StandbyState state() {
+    return StandbyGrpc.newBlockingStub(callers.getLast())
+        .withDeadlineAfter(BOUND)
+        .get(GetStandbyRequest.newBuilder().setWithLeases(true).build());
+  }
+
   private UpdateStandbyRequest.Builder request() {
-    StandbyState state =
-        StandbyGrpc.newBlockingStub(callers.getLast())
-            .withDeadlineAfter(BOUND)
-            .get(GetStandbyRequest.getDefaultInstance());
+    StandbyState state = state();
     return UpdateStandbyRequest.newBuilder()
         .setClusterId(state.getClusterId())
         .setVersion(state.getVersion());

@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.proto.standby.CutOverRequest;
@@ -38,7 +39,9 @@ final class MigrationWorld {
   private static final long LOCK = -1;
   private static final long LOCK_SECONDS = 4;
   private static final long MAX_PAUSE = 5_000;
+  private static final long FREEZE = 25_000;
   private static final long TIME_LIMIT = 200_000;
+  private static final Standby NEW = StandbyMessages.following(1);
 
   /// What goes wrong.
   enum Scenario {
@@ -52,10 +55,59 @@ final class MigrationWorld {
     DISASTER,
     /// For a while no agent has room for a snapshot, so the users cannot be copied.
     FULL_WORK_DIRECTORY,
+    /// After the cut-over a deletion passes the fence, as in etcd 3.4 once it raises NOSPACE.
+    LEAKING_FENCE,
+    /// A new follower freezes until the source has compacted the revision that it knows.
+    FROZEN_FOLLOWER,
+    /// The standby was restored with the source's peer URLs and token.
+    SAME_CLUSTER_ID,
+    /// Two keys of the source do not fit in one request.
+    LARGE_KEYS,
     /// The standby has an alarm, and the source is idle.
     FULL_STANDBY,
     /// After the cut-over the source looks stopped, but only from the follower's node.
-    FIREWALL
+    FIREWALL,
+    /// After the cut-over somebody changes the source's users, which the fence does not stop.
+    LATE_USER,
+    /// A user makes itself root behind the fence of an old etcd.
+    HOSTILE_TENANT,
+    /// The same, after a restore has lowered the source's auth revision.
+    RESTORED_HOSTILE_TENANT,
+    /// A restored source reaches the same auth revision with other users.
+    RESTORED_USERS,
+    /// One call of each agent times out, while only their watches have the compacted changes.
+    SLOW_SOURCE,
+    /// A lease without keys is granted again, with another TTL.
+    REUSED_LEASE,
+    /// The source bumps its revision, and is lost later.
+    BUMPED_SOURCE,
+    /// The source is itself a standby, and then drains.
+    STANDBY_SOURCE,
+    /// The source is shut down after the cut-over, and only the agents notice.
+    STOPPED_SOURCE,
+    /// For a moment the source tells endless TTLs, as an old etcd does while its leader changes.
+    ENDLESS_TTL,
+    /// After the cut-over the agents miss the source and die. It comes back.
+    STALE_VERDICT,
+    /// The same, and the coordinator has last read the record before their report.
+    UNREAD_VERDICT,
+    /// A split brain ends with a new import, which the agents outlive.
+    REIMPORT_AFTER_LEAK,
+    REIMPORT_AFTER_LATE_USER,
+    /// The source stops before the follower can report a split brain.
+    BRIEF_SPLIT_BRAIN,
+    /// A write passes the fence just before the opening. There is no lease to wait for.
+    LEAK_AT_OPENING,
+    /// The same with a new role, and each agent misses an answer.
+    ROLE_AT_OPENING,
+    /// The agents see such a write, and the source stops before they learn of the opening.
+    UNREAD_OPENING,
+    /// The follower is lost before the opening, and the witness finds a restored source.
+    RESTORED_BEFORE_OPENING,
+    /// The source is restored after the opening, and forgets a lease that it has just renewed.
+    RESTORED_AFTER_OPENING,
+    /// The source's snapshot never arrives.
+    STALLED_DOWNLOAD
   }
 
   /// Each undoes one mechanism.
@@ -70,12 +122,19 @@ final class MigrationWorld {
 
   final RandomGenerator random;
   final Bug bug;
+
+  /// etcd 3.4 does not tell that a password has changed.
+  final boolean isOldEtcd;
+
   private final List<String> timeline = new ArrayList<>();
   long now = 1;
+  long sourceClusterId;
   SimulatedStore source;
   SimulatedStore target;
   boolean isSourceStopped;
   boolean failsDownloads;
+  boolean stallsDownloads;
+  boolean tellsEndlessTtls;
   @Nullable String firewalledNode;
 
   private final Scenario scenario;
@@ -88,7 +147,10 @@ final class MigrationWorld {
       new EnumMap<>(Map.of(Side.SOURCE, 0L, Side.TARGET, Long.MAX_VALUE));
   private StandbyRecord record = StandbyRecord.getDefaultInstance();
   private double faults;
+  private boolean freezesNextFollower;
   private boolean isIdle;
+  private boolean regrantsWhenPrepared;
+  private @Nullable AuthCommand behindFence;
   private int callsUntilLoss = -1;
   private long replaceAgentsAt;
   private long writableAt;
@@ -105,12 +167,17 @@ final class MigrationWorld {
 
   MigrationWorld(RandomGenerator random, Scenario scenario, Bug bug) {
     this.random = random;
+    sourceClusterId = scenario == Scenario.SAME_CLUSTER_ID ? 2 : 1;
     this.scenario = scenario;
     this.bug = bug;
-    compacts = random.nextInt(3) == 0;
+    isOldEtcd =
+        random.nextInt(3) == 0
+            || scenario == Scenario.HOSTILE_TENANT
+            || scenario == Scenario.RESTORED_HOSTILE_TENANT;
+    compacts = random.nextInt(3) == 0 && scenario != Scenario.SLOW_SOURCE;
     clients = new SourceClients(random, compacts);
     source = new SimulatedStore(new MemoryStore(), () -> now, 1 << 20);
-    target = source.copy(Standby.NEW, 1);
+    target = source.copy(NEW, 1);
   }
 
   void run() {
@@ -119,7 +186,10 @@ final class MigrationWorld {
     var _ = source.apply(Command.Put.of(Bytes.utf8("first"), Bytes.EMPTY));
     replaceAgentsAt = random.nextInt(4_000);
     runFor(2_000);
-    target = source.copy(Standby.NEW, 1 << random.nextInt(14));
+    target =
+        source.copy(
+            scenario == Scenario.SAME_CLUSTER_ID ? StandbyMessages.following(0) : NEW,
+            1 << random.nextInt(14));
     downUntil.put(Side.TARGET, now + random.nextInt(2_000));
     backup = random.nextBoolean() ? backup : source.copy(Standby.NONE, 1 << 20);
     takeLock();
@@ -135,9 +205,65 @@ final class MigrationWorld {
         replaceSource(backup);
         storm(true);
       }
+      case LARGE_KEYS -> largeKeys();
+      case SAME_CLUSTER_ID -> sameClusterId();
+      case FROZEN_FOLLOWER -> frozenFollower();
+      case LEAKING_FENCE -> leakingFence();
       case DISASTER -> disaster();
       case FULL_WORK_DIRECTORY -> fullWorkDirectory();
       case FULL_STANDBY -> fullStandby();
+      case HOSTILE_TENANT -> hostileTenant();
+      case RESTORED_HOSTILE_TENANT -> {
+        loseUsers(10);
+        hostileTenant();
+      }
+      case RESTORED_USERS -> {
+        loseUsers(1);
+        long tokenRevision = target.view.accounts().revision();
+        var _ = source.apply(new AuthCommand.UserAdd("lost0", "other", false));
+        cutOver(false);
+        require(
+            !target.takesWrites()
+                || target.view.accounts().user("lost0").orElseThrow().changedAt() > tokenRevision,
+            "a token ends with its password");
+      }
+      case SLOW_SOURCE -> slowSource();
+      case REUSED_LEASE -> reusedLease();
+      case BUMPED_SOURCE -> bumpedSource();
+      case STANDBY_SOURCE -> standbySource();
+      case LATE_USER -> lateUser();
+      case STALLED_DOWNLOAD -> stalledDownload();
+      case STOPPED_SOURCE -> {
+        cutOver(false);
+        if (target.takesWrites()) {
+          stopSource();
+          require(record.getPhase() == Phase.OPEN, "the agents end DRAINING");
+        }
+      }
+      case ENDLESS_TTL -> {
+        tellsEndlessTtls = true;
+        cutOver(false);
+        runFor(3_000);
+        tellsEndlessTtls = false;
+      }
+      case STALE_VERDICT, UNREAD_VERDICT -> staleVerdict();
+      case REIMPORT_AFTER_LEAK -> {
+        isIdle = true;
+        source.lessor.ids().stream()
+            .filter(id -> id != LOCK)
+            .map(Command.LeaseRevoke::new)
+            .forEach(source::apply);
+        leakingFence();
+        reimport();
+      }
+      case REIMPORT_AFTER_LATE_USER -> {
+        lateUser();
+        reimport();
+      }
+      case BRIEF_SPLIT_BRAIN -> briefSplitBrain();
+      case LEAK_AT_OPENING, ROLE_AT_OPENING, UNREAD_OPENING -> changeAtOpening();
+      case RESTORED_BEFORE_OPENING -> restoredBeforeOpening(backup);
+      case RESTORED_AFTER_OPENING -> restoredAfterOpening(backup);
       case FIREWALL -> {
         cutOver(false);
         firewalledNode = record.getFollowerNode();
@@ -146,6 +272,146 @@ final class MigrationWorld {
       }
     }
     finish();
+  }
+
+  private void stopSource() {
+    isSourceStopped = true;
+    downUntil.put(Side.SOURCE, Long.MAX_VALUE);
+    holderAt = null;
+    runFor(60_000);
+  }
+
+  private void staleVerdict() {
+    cutOver(false);
+    downUntil.put(Side.SOURCE, now + 30_000);
+    runFor(29_000);
+    if (record.getPhase() == Phase.DRAINING) {
+      agents.forEach(agent -> agent.isDead = true);
+      replaceAgentsAt = now + 140_000;
+      coordinatorBackAt = now + 65_000;
+      seen = scenario == Scenario.UNREAD_VERDICT ? seen : null;
+      cutOver(true);
+      require(record.getPhase() == Phase.DRAINING, "an old report releases no lease");
+    }
+  }
+
+  private void leak() {
+    long fence = record.getFence();
+    List.<Command>of(
+            new Command.AlarmRequest(Alarm.Action.DEACTIVATE, fence, Alarm.Type.CORRUPT),
+            new Command.DeleteRange(Bytes.utf8("first"), Bytes.EMPTY, false),
+            new Command.AlarmRequest(Alarm.Action.ACTIVATE, fence, Alarm.Type.CORRUPT))
+        .forEach(source::apply);
+  }
+
+  private void reimport() {
+    if (record.getProblem() != Problem.SOURCE_UNFENCED) {
+      return;
+    }
+    holderAt = null;
+    runFor(60_000);
+    List.of(
+            new Command.AlarmRequest(
+                Alarm.Action.DEACTIVATE, record.getFence(), Alarm.Type.CORRUPT),
+            new Command.LeaseRevoke(LOCK))
+        .forEach(source::apply);
+    target = source.copy(NEW, 1 << 20);
+    record = state(false).getRecord();
+    checkedRevision = target.view.revision();
+    takeLock();
+    runFor(5_000);
+    require(record.getProblem() != Problem.SOURCE_UNFENCED, "a new import has no split brain");
+    cutOver(false);
+    runFor(20_000);
+  }
+
+  private void briefSplitBrain() {
+    cutOver(false);
+    runFor(3_000);
+    if (record.getPhase() == Phase.DRAINING) {
+      if (random.nextBoolean()) {
+        downUntil.put(Side.TARGET, now + 50_000);
+        leak();
+        runFor(25_000);
+      } else {
+        agents.forEach(agent -> agent.isDead |= agent.id == record.getFollower());
+        if (random.nextBoolean()) {
+          leak();
+        } else {
+          var _ = source.apply(new AuthCommand.RoleAdd("late"));
+        }
+        runFor(7_000);
+      }
+      stopSource();
+      endSplitBrain();
+    }
+  }
+
+  private void copyWithoutOpening() {
+    ask(false, MAX_PAUSE);
+    runUntil("the cut-over begins", () -> request == null || record.getPhase() != Phase.FOLLOWING);
+    coordinatorBackAt = Long.MAX_VALUE;
+    runUntil(
+        "the copy ends",
+        () -> record.getPhase() == Phase.COPIED || record.getPhase() == Phase.FOLLOWING);
+  }
+
+  private void restoredBeforeOpening(SimulatedStore backup) {
+    copyWithoutOpening();
+    agents.forEach(agent -> agent.isDead |= agent.id == record.getFollower());
+    replaceSource(backup);
+    coordinatorBackAt = now + 2_000;
+  }
+
+  private void restoredAfterOpening(SimulatedStore backup) {
+    var _ = source.apply(new Command.LeaseGrant(1, 30));
+    cutOver(false);
+    if (record.getPhase() == Phase.DRAINING) {
+      runFor(15_000);
+      boolean isHeld =
+          source.lessor.renewConfirmed(1, source.nanos()) instanceof Lessor.Renewed.Running;
+      replaceSource(backup);
+      runFor(28_000);
+      require(!isHeld || target.view.lease(1).isPresent(), "a lease lasts as long as was promised");
+      endSplitBrain();
+    }
+  }
+
+  private void changeAtOpening() {
+    isIdle = true;
+    holderAt = null;
+    source.lessor.ids().stream().map(Command.LeaseRevoke::new).forEach(source::apply);
+    copyWithoutOpening();
+    coordinatorBackAt = 0;
+    coordinate();
+    if (record.getPhase() != Phase.DRAINING) {
+      return;
+    }
+    // No agent has run since the opening, so none can tell which came first.
+    if (scenario == Scenario.ROLE_AT_OPENING) {
+      var _ = source.apply(new AuthCommand.RoleAdd("late"));
+      agents.forEach(agent -> agent.missesNextAnswer = true);
+    } else {
+      leak();
+    }
+    if (scenario == Scenario.UNREAD_OPENING) {
+      downUntil.put(Side.TARGET, now + 60_000);
+    }
+    runFor(25_000);
+    endSplitBrain();
+  }
+
+  private void endSplitBrain() {
+    runFor(random.nextInt(30_000));
+    stopSource();
+    require(record.getProblem() == Problem.SOURCE_UNFENCED, "only a person ends a split brain");
+    request =
+        CutOverRequest.newBuilder()
+            .setId("end")
+            .setWithoutFence(true)
+            .setWithoutProbe(true)
+            .build();
+    runUntil("the request ends", () -> request == null);
   }
 
   private void takeLock() {
@@ -177,6 +443,42 @@ final class MigrationWorld {
     }
   }
 
+  private void largeKeys() {
+    for (String letter : List.of("a", "b")) {
+      var _ = source.apply(Command.Put.of(Bytes.utf8(letter.repeat(1 << 20)), Bytes.EMPTY));
+    }
+    runFor(3_000);
+  }
+
+  private void sameClusterId() {
+    cutOver(true);
+    sourceClusterId = 1;
+  }
+
+  private void frozenFollower() {
+    if (compacts) {
+      return;
+    }
+    agents.forEach(agent -> agent.isDead = true);
+    replaceAgentsAt = now + 5_000;
+    freezesNextFollower = true;
+    runUntil("an agent takes over", () -> !freezesNextFollower);
+    runFor(FREEZE - 2_000);
+    var _ = source.apply(new Command.Compact(target.view.revision()));
+    runFor(5_000);
+  }
+
+  private void leakingFence() {
+    cutOver(false);
+    if (record.getPhase() == Phase.DRAINING) {
+      leak();
+      runFor(5_000);
+      require(
+          record.getProblem() == Problem.SOURCE_UNFENCED || record.getPhase() == Phase.OPEN,
+          "it reports a write behind the fence");
+    }
+  }
+
   private void disaster() {
     if (random.nextInt(4) == 0) {
       agents.forEach(agent -> agent.isDead = true);
@@ -199,6 +501,36 @@ final class MigrationWorld {
         });
   }
 
+  private void bumpedSource() {
+    replaceSource(source.copy(NEW, 1 << 20));
+    var _ =
+        source.apply(
+            new StandbyCommand(
+                0, new StandbyCommand.Replace(Standby.Mode.OPEN, Bytes.EMPTY, 5_000_000_000L)));
+    runUntil("the standby gives up", () -> Phases.isFinal(record.getProblem()));
+    disaster();
+  }
+
+  private void standbySource() {
+    holderAt = null;
+    source = source.copy(NEW, 1 << 20);
+    sources.add(source);
+    for (Standby.Mode next : List.of(Standby.Mode.DRAINING, Standby.Mode.OPEN)) {
+      cutOver(false);
+      require(
+          !target.takesWrites() && source.view.alarms().isEmpty(),
+          "it does not open while the source has a source");
+      require(
+          record.getResult().contains("no fence") || Phases.isFinal(record.getProblem()),
+          "it says why");
+      var _ =
+          source.apply(
+              new StandbyCommand(
+                  source.view.standby().version(),
+                  new StandbyCommand.Replace(next, Bytes.EMPTY, 0)));
+    }
+  }
+
   private void fullWorkDirectory() {
     failsDownloads = true;
     var _ = source.apply(new AuthCommand.RoleAdd("new"));
@@ -209,6 +541,93 @@ final class MigrationWorld {
                 || Phases.isFinal(record.getProblem()));
     runFor(random.nextInt(40_000));
     failsDownloads = false;
+  }
+
+  private void lateUser() {
+    cutOver(false);
+    runFor(3_000);
+    if (record.getPhase() == Phase.DRAINING) {
+      require(record.getProblem() == Problem.NONE, "it reports no split brain without one");
+      var _ = source.apply(new AuthCommand.RoleAdd("late"));
+      runUntil(
+          "it reports the change",
+          () -> record.getProblem() == Problem.SOURCE_UNFENCED || record.getPhase() == Phase.OPEN);
+    }
+  }
+
+  /// The source is restored from a backup that lacks only these users.
+  private void loseUsers(int count) {
+    isIdle = true;
+    holderAt = null;
+    runFor(20_000);
+    SimulatedStore backup = source.copy(Standby.NONE, 1 << 20);
+    for (int user = 0; user < count; user++) {
+      var _ = source.apply(new AuthCommand.UserAdd("lost" + user, "hash", false));
+    }
+    runFor(40_000);
+    source = backup;
+    sources.add(backup);
+  }
+
+  private void hostileTenant() {
+    isIdle = true;
+    List.of(
+            new AuthCommand.UserAdd("root", "hash", false),
+            new AuthCommand.UserAdd("tenant", "hash", false),
+            new AuthCommand.RoleAdd("root"),
+            new AuthCommand.GrantRole("root", "root"),
+            new AuthCommand.Enable())
+        .forEach(source::apply);
+    behindFence =
+        switch (random.nextInt(3)) {
+          case 0 -> new AuthCommand.GrantRole("tenant", "root");
+          case 1 -> new AuthCommand.ChangePassword("root", "stolen");
+          default -> new AuthCommand.Disable();
+        };
+    cutOver(false);
+    require(source.takesWrites(), "it does not open with users from behind the fence");
+    runFor(5_000);
+    var _ = source.apply(new AuthCommand.ChangePassword("root", "new"));
+    cutOver(false);
+    require(
+        target.takesWrites() || Phases.isFinal(record.getProblem()),
+        "a change before the request is no obstacle");
+  }
+
+  private void slowSource() {
+    runFor(10_000);
+    downUntil.put(Side.TARGET, now + 40_000);
+    runFor(10_000);
+    var _ = source.apply(new Command.Compact(source.view.revision()));
+    agents.forEach(agent -> agent.missesNextAnswer = true);
+    runFor(50_000);
+  }
+
+  private void reusedLease() {
+    var _ = source.apply(new Command.LeaseGrant(1, 30));
+    runFor(10_000);
+    if (random.nextBoolean()) {
+      ask(false, MAX_PAUSE);
+      regrantsWhenPrepared = true;
+    } else {
+      grantAgain();
+    }
+  }
+
+  private void grantAgain() {
+    List.of(new Command.LeaseRevoke(1), new Command.LeaseGrant(1, 40)).forEach(source::apply);
+  }
+
+  private void stalledDownload() {
+    isIdle = true;
+    stallsDownloads = true;
+    var _ = source.apply(new AuthCommand.RoleAdd("new"));
+    ask(false, MAX_PAUSE);
+    for (int minute = 0; minute < 11; minute++) {
+      runFor(60_000);
+    }
+    require(request == null, "a cut-over does not wait for ever");
+    stallsDownloads = false;
   }
 
   private void fullStandby() {
@@ -238,6 +657,12 @@ final class MigrationWorld {
           "a sound standby is not given up");
       return;
     }
+    if (record.getProblem() == Problem.SOURCE_UNFENCED) {
+      require(
+          scenario == Scenario.LATE_USER || scenario == Scenario.LEAKING_FENCE,
+          "it reports no split brain without one");
+      endSplitBrain();
+    }
     if (holderAt != null && random.nextInt(3) == 0) {
       agents.forEach(agent -> agent.isDead |= random.nextBoolean());
       replaceAgentsAt = now + 8_000;
@@ -249,6 +674,7 @@ final class MigrationWorld {
       var _ = update(CoordinatorRules.update(state(false), CoordinatorRules.sourceStopped(record)));
     }
     runUntil("all leases are released", () -> record.getPhase() == Phase.OPEN);
+    require(record.getProblem() == Problem.NONE, "no problem stays that nobody can end");
     holderAt = null;
     runUntil("a lock without a holder ends", () -> !target.has("lock"));
   }
@@ -355,6 +781,18 @@ final class MigrationWorld {
   }
 
   void beforeCall(SimulatedAgent caller) {
+    if (regrantsWhenPrepared && record.getPhase() == Phase.PREPARED) {
+      regrantsWhenPrepared = false;
+      grantAgain();
+    }
+    if (behindFence != null && !source.takesWrites()) {
+      var _ = source.apply(behindFence);
+      behindFence = null;
+    }
+    if (freezesNextFollower && record.getFollower() == caller.id) {
+      freezesNextFollower = false;
+      caller.blockedUntil = now + FREEZE;
+    }
     if (random.nextInt(24) == 0) {
       act(random.nextInt(6));
     }
@@ -450,6 +888,11 @@ final class MigrationWorld {
       checkCopy();
       if (record.getPhase() == Phase.DRAINING) {
         checkEqual();
+      } else if (record.getPhase() == Phase.OPEN) {
+        target.crash(random);
+        require(
+            target.view.compactRevision() > source.view.revision() + 1,
+            "no revision of a lost write is used again");
       }
     }
     check();
@@ -484,15 +927,18 @@ final class MigrationWorld {
               || target
                   .view
                   .lease(lease.id())
-                  .equals(Optional.of(new Lease(lease.id(), lease.ttlSeconds(), 0))),
+                  .filter(copy -> copy.isCopied() && copy.remainingSeconds() == 0)
+                  .map(Lease::ttlSeconds)
+                  .equals(Optional.of(lease.ttlSeconds())),
           "it opens with all living leases");
     }
   }
 
   private void check() {
     boolean isSourceLost = downUntil.getOrDefault(Side.SOURCE, 0L) == Long.MAX_VALUE;
+    boolean hasLostFence = scenario == Scenario.RESTORED_AFTER_OPENING && sources.size() > 1;
     require(
-        isSourceLost || !source.takesWrites() || !target.takesWrites(),
+        isSourceLost || hasLostFence || !source.takesWrites() || !target.takesWrites(),
         "at most one side takes writes");
     require(
         holderAt == null || now >= holdsUntil || !target.takesWrites() || target.has("lock"),

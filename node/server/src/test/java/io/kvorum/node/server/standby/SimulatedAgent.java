@@ -20,6 +20,7 @@ import io.kvorum.node.standby.StoreFailure.Kind;
 import io.kvorum.node.standby.StoreFailure.Side;
 import io.kvorum.node.standby.Stores;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -38,8 +39,10 @@ final class SimulatedAgent implements Stores, Stores.Target {
   }
 
   final Agent agent;
+  final long id;
   final String node;
   boolean isDead;
+  boolean missesNextAnswer;
 
   /// It waits for a timeout, or is frozen, until this time.
   long blockedUntil;
@@ -56,7 +59,8 @@ final class SimulatedAgent implements Stores, Stores.Target {
     this.node = node;
     random = world.random;
     clockOffset = random.nextLong(-1L << 40, 1L << 40);
-    agent = new Agent(this, random.nextLong() | 1, node, 100 << random.nextInt(6));
+    id = random.nextLong() | 1;
+    agent = new Agent(this, id, node, 100 << random.nextInt(6));
   }
 
   void run(int steps) {
@@ -80,6 +84,10 @@ final class SimulatedAgent implements Stores, Stores.Target {
     world.beforeCall(this);
     boolean isFirewalled = side == Side.SOURCE && node.equals(world.firewalledNode);
     boolean isUp = world.isUp(side) && !isFirewalled;
+    if (side == Side.SOURCE && missesNextAnswer) {
+      missesNextAnswer = false;
+      isUp = false;
+    }
     if (isUp && !isDead && !world.losesMessage()) {
       return call.run();
     }
@@ -176,7 +184,8 @@ final class SimulatedAgent implements Stores, Stores.Target {
     public SourceFacts facts() throws StoreFailure {
       List<Long> alarms = ask(() -> store.view.alarms().stream().map(Alarm::memberId).toList());
       return SourceFacts.newBuilder()
-          .setClusterId(1)
+          .setClusterId(world.sourceClusterId)
+          .setVersion(world.isOldEtcd ? "3.4.0" : "3.6.0")
           .addAllAlarms(alarms)
           .setRevision(ask(() -> store.view.revision()))
           .build();
@@ -184,13 +193,16 @@ final class SimulatedAgent implements Stores, Stores.Target {
 
     @Override
     public void setFence(long id, boolean raised) throws StoreFailure {
+      var request =
+          new Command.AlarmRequest(
+              raised ? Alarm.Action.ACTIVATE : Alarm.Action.DEACTIVATE, id, Alarm.Type.CORRUPT);
       var _ =
-          ask(() ->
-              store.apply(
-                  new Command.AlarmRequest(
-                      raised ? Alarm.Action.ACTIVATE : Alarm.Action.DEACTIVATE,
-                      id,
-                      Alarm.Type.CORRUPT)));
+          ask(() -> {
+            if (StandbyMessages.rejectsFence(store.view.standby(), request)) {
+              throw new StoreFailure(Side.SOURCE, Kind.REJECTED, "it takes no fence");
+            }
+            return store.apply(request);
+          });
     }
 
     @Override
@@ -225,11 +237,14 @@ final class SimulatedAgent implements Stores, Stores.Target {
     }
 
     @Override
-    public LeaseTimeToLiveResponse lease(long id) throws StoreFailure {
-      Lessor.Left left =
-          ask(() -> store.lessor.left(id, store.nanos()).orElse(new Lessor.Left(-1, 0)));
+    public List<LeaseTimeToLiveResponse> timesToLive(List<Long> ids) throws StoreFailure {
+      return ask(() -> ids.stream().map(this::timeToLive).toList());
+    }
+
+    private LeaseTimeToLiveResponse timeToLive(long id) {
+      Lessor.Left left = store.lessor.left(id, store.nanos()).orElse(new Lessor.Left(-1, 0));
       return LeaseTimeToLiveResponse.newBuilder()
-          .setTTL(left.leftSeconds())
+          .setTTL(world.tellsEndlessTtls ? Long.MAX_VALUE / 1_000_000_000 : left.leftSeconds())
           .setGrantedTTL(left.grantedSeconds())
           .build();
     }
@@ -237,7 +252,19 @@ final class SimulatedAgent implements Stores, Stores.Target {
     @Override
     public AuthVersion authVersion() throws StoreFailure {
       return ask(() ->
-          new AuthVersion(store.view.accounts().enabled(), store.view.accounts().revision(), true));
+          world.isOldEtcd
+              ? listedVersion()
+              : new AuthVersion(
+                  store.view.accounts().enabled(), store.view.accounts().revision(), true));
+    }
+
+    private AuthVersion listedVersion() {
+      var listed = store.accounts().getLast().toBuilder();
+      listed.getUsersBuilderList().forEach(user -> user.clearPassword());
+      return new AuthVersion(
+          store.view.accounts().enabled(),
+          Arrays.hashCode(listed.build().toByteArray()) - (1L << 32),
+          listed.getUsersCount() == 0);
     }
 
     @Override
@@ -248,7 +275,9 @@ final class SimulatedAgent implements Stores, Stores.Target {
             if (world.failsDownloads) {
               throw new StoreFailure(Side.SOURCE, Kind.UNAVAILABLE, "no room for its snapshot");
             }
-            return random.nextBoolean() ? Optional.of(accounts) : Optional.empty();
+            return !world.stallsDownloads && random.nextBoolean()
+                ? Optional.of(accounts)
+                : Optional.empty();
           });
     }
 

@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
+import io.kvorum.node.core.kv.auth.OperatorRoles;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -92,12 +93,16 @@ final class SimulatedStore {
   }
 
   Outcome apply(Command command) {
+    return apply(Identity.CLUSTER, command);
+  }
+
+  Outcome apply(Identity caller, Command command) {
     long before = view.revision();
     log.add(
         new Committed.CommandEntry(
             kv.appliedIndex() + 1,
             1,
-            CommandCodec.encode(1, new Command.OnBehalf(Identity.CLUSTER, command))));
+            CommandCodec.encode(1, new Command.OnBehalf(caller, command))));
     Applied applied = kv.apply(List.of(log.getLast()));
     view = applied.view();
     lessor.applied(applied, nanos());
@@ -137,7 +142,13 @@ final class SimulatedStore {
 
   private List<Object> contents() {
     return List.of(
-        view.hash(0), view.keys(), view.leases(), view.pinnedLeases(), view.standby(), accounts());
+        view.hash(0),
+        view.retained(),
+        view.keys(),
+        view.leases(),
+        view.pinnedLeases(),
+        view.standby(),
+        accounts());
   }
 
   void expireLeases() {
@@ -160,6 +171,9 @@ final class SimulatedStore {
   }
 
   RangeResponse range(RangeRequest request, StoreFailure.Side side) throws StoreFailure {
+    if (request.getSerializedSize() > 2 << 20) {
+      throw new StoreFailure(side, StoreFailure.Kind.TOO_LARGE, "the request exceeds gRPC's limit");
+    }
     RangeQuery query =
         RangeQuery.of(
             Bytes.wrap(request.getKey().toByteArray()),
@@ -189,7 +203,7 @@ final class SimulatedStore {
       for (User user : accounts.users()) {
         all.addUsersBuilder().mergeFrom(AccountRows.value(user));
       }
-      for (AuthRole role : accounts.roles()) {
+      for (AuthRole role : accounts.roles().stream().filter(OperatorRoles::isListed).toList()) {
         all.addRolesBuilder().mergeFrom(AccountRows.value(role));
       }
     } catch (InvalidProtocolBufferException e) {

@@ -38,11 +38,19 @@ final class SourceClients {
                       List.of());
               case 4 -> new Command.LeaseGrant(++lease, random.nextInt(2, 12));
               case 5 -> new Command.LeaseRevoke(lease - random.nextInt(4));
+              case 9 -> grantAgain(store);
               case 6, 7 -> account();
               case 8 ->
                   new Command.Compact(compacts ? store.view.revision() - random.nextInt(40) : -1);
               default -> put(store);
             });
+  }
+
+  /// A client that chooses the ID of its lease restarts with another TTL.
+  private Command grantAgain(SimulatedStore store) {
+    var _ = store.apply(new Command.LeaseRevoke(lease));
+    var _ = store.apply(new Command.LeaseGrant(lease, random.nextInt(2, 12)));
+    return new Command.Put(key(), Bytes.EMPTY, lease, false, false, false);
   }
 
   private Bytes key() {

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.model.StandbyCommand;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
@@ -48,6 +52,29 @@ final class WatchBugsTest {
     hub.settle();
     assertThat(hub.hub.pendingProgressRequests()).isZero();
     assertThat(idle.responses).isEmpty();
+  }
+
+  /// A client of the lost source may wait at the standby for a revision that never comes.
+  @Test
+  void promotion_cancelsOpenWatches() {
+    MemoryStore store = hub.checkpoint();
+    KvStore.Batch batch = store.newBatch();
+    StandbyRows.write(batch, new Standby(0, Standby.Mode.CLOSED, Bytes.EMPTY));
+    store.write(batch);
+    hub.restore(store);
+    HandDrivenHub.Client client = hub.new Client();
+    client.watch("k", "l", 0);
+    client.watch("k", "l", 50);
+    hub.settle();
+
+    hub.apply(
+        new StandbyCommand(0, new StandbyCommand.Replace(Standby.Mode.OPEN, Bytes.EMPTY, 100)));
+    hub.put("k");
+    client.watch("k", "l", 60);
+    hub.settle();
+
+    assertThat(client.revisions()).isEmpty();
+    assertThat(client.responses).filteredOn(each -> each.getCompactRevision() == 100).hasSize(3);
   }
 
   private static void progressIsTrue(HandDrivenHub hub, RandomGenerator random) {

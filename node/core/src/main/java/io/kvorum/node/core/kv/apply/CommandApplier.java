@@ -168,7 +168,8 @@ final class CommandApplier implements Access.Leases {
       case Command.DeleteRange delete -> delete(delete, entry);
       case Command.Txn txn -> txn(txn, entry);
       case Command.Compact(long revision) -> compact(revision);
-      case Command.LeaseGrant(long id, long ttlSeconds) -> grant(id, ttlSeconds, access.tenant());
+      case Command.LeaseGrant(long id, long ttlSeconds) ->
+          grant(id, ttlSeconds, accounts.leaseOwner(identity.user(), access.tenant()));
       case Command.LeaseRevoke(long id) -> revoke(id, entry);
       case Command.LeaseCheckpoint checkpoint -> checkpoint(checkpoint);
       case Command.AlarmRequest(Alarm.Action action, long memberId, Alarm.Type type) ->
@@ -340,11 +341,11 @@ final class CommandApplier implements Access.Leases {
     return new Outcome.Compacted(state.revision(), revision);
   }
 
-  private Outcome grant(long id, long ttlSeconds, @Nullable Tenant tenant) {
+  private Outcome grant(long id, long ttlSeconds, Bytes owner) {
     if (workspace.lease(id) != null) {
       return new Outcome.LeaseExists(id);
     }
-    var lease = new Lease(id, ttlSeconds, 0, tenant == null ? Bytes.EMPTY : tenant.prefix());
+    var lease = new Lease(id, ttlSeconds, 0, owner);
     workspace.charge(lease, 1);
     workspace.putLease(lease);
     return new Outcome.LeaseGranted(state.revision(), lease);

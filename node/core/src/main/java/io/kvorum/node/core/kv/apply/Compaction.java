@@ -71,7 +71,7 @@ public final class Compaction {
     }
   }
 
-  /// Chooses the next target, unless a pass is running: the compact revision, or the one before the
+  /// Chooses the next target, unless a pass is running: the compact revision, or the start of the
   /// oldest hold that keeps no more than it may.
   private CompactionProgress plan(
       KvStore.Reader reader, CompactionProgress last, List<Hold> broken) {
@@ -90,7 +90,7 @@ public final class Compaction {
                 Comparator.comparingLong(Hold::firstRevision)
                     .thenComparingLong(each -> -each.maxBytes()))
             .toList()) {
-      long stop = Math.max(last.removed(), hold.firstRevision() - 1);
+      long stop = Math.max(last.removed(), hold.firstRevision());
       long bytes =
           state
               .sizes()

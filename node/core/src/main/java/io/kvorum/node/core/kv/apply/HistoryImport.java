@@ -2,8 +2,6 @@ package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.auth.AuthRole;
-import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
@@ -121,11 +119,10 @@ public final class HistoryImport {
 
   /// Adds users and roles, and whether auth is enabled.
   ///
-  /// @param authRevision older tokens are invalid
-  public void addAccounts(
-      boolean enabled, long authRevision, List<User> users, List<AuthRole> roles) {
+  /// @param isCurrent true for a standby
+  public void addAccounts(Accounts.Copy accounts, boolean isCurrent) {
     KvStore.Batch batch = store.newBatch();
-    Accounts.copy(batch, enabled, authRevision, users, roles);
+    Accounts.copy(batch, accounts, isCurrent);
     store.write(batch);
   }
 }

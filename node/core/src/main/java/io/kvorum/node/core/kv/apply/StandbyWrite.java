@@ -9,6 +9,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.StandbyCommand.Part;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
@@ -64,8 +65,12 @@ final class StandbyWrite {
     var after = new Standby(before.version() + 1, before.mode(), before.note());
     boolean fits = true;
     switch (command.update()) {
-      case StandbyCommand.Replace(Standby.Mode mode, Bytes note) -> {
+      case StandbyCommand.Replace(Standby.Mode mode, Bytes note, long bumpTo) -> {
         enter(mode);
+        if (bumpTo > state.revision()) {
+          workspace.bumpTo(bumpTo);
+          state = state.atRevision(bumpTo).compacted(bumpTo);
+        }
         after = new Standby(after.version(), mode, note);
       }
       case StandbyCommand.Stage(Part part) -> StandbyRows.stage(workspace.batch(), part);
@@ -98,7 +103,8 @@ final class StandbyWrite {
   private boolean isPossible(StandbyCommand.Update update) {
     return before.mode() != Standby.Mode.OPEN
         && switch (update) {
-          case StandbyCommand.Replace(Standby.Mode mode, _) -> mode.compareTo(before.mode()) >= 0;
+          case StandbyCommand.Replace(Standby.Mode mode, _, _) ->
+              mode.compareTo(before.mode()) >= 0;
           case StandbyCommand.Stage(Part part) -> isNext(part);
           case StandbyCommand.Append(Part last) -> isNext(last);
           case StandbyCommand.SetAccounts(_, _, Part last) -> isNext(last);
@@ -131,19 +137,37 @@ final class StandbyWrite {
         StandbyRows.release(workspace.batch(), lease.id());
       }
       // The checkpoint is that of the first snapshot. The lease may have been renewed since.
-      if (lease.remainingSeconds() > 0) {
-        workspace.putLease(new Lease(lease.id(), lease.ttlSeconds(), 0));
+      if (before.closed()) {
+        putCopy(lease);
       }
       maybeCommitPart();
     }
     StandbyRows.deleteStaged(workspace.stored(), workspace.batch());
   }
 
+  /// Only a snapshot of Kvorum tells a lease's tenant.
+  private void putCopy(Lease lease) {
+    Lease known = workspace.lease(lease.id());
+    Bytes tenant = known == null || known.tenant().isEmpty() ? Lease.COPIED : known.tenant();
+    if (known != null && !tenant.equals(Lease.COPIED) && hasOnlyForeignKeys(known)) {
+      workspace.charge(known, -1);
+      tenant = Lease.COPIED;
+    }
+    workspace.putLease(new Lease(lease.id(), lease.ttlSeconds(), 0, tenant));
+  }
+
+  /// Another tenant may have been granted the same ID since.
+  private boolean hasOnlyForeignKeys(Lease lease) {
+    var owner = new Tenant(lease.tenant(), 0);
+    return workspace.allAttached(lease.id(), key -> !owner.contains(key))
+        && !workspace.allAttached(lease.id(), _ -> false);
+  }
+
   private void setLease(Lease lease) {
     if (!before.closed()) {
       StandbyRows.release(workspace.batch(), lease.id());
     } else if (lease.ttlSeconds() > 0) {
-      workspace.putLease(lease);
+      putCopy(lease);
     } else if (workspace.leaseKeys(lease.id(), Bytes.EMPTY, 1).isEmpty()) {
       workspace.removeLease(lease.id());
     } else {

@@ -167,6 +167,12 @@ final class Workspace implements Keyspace {
     compacted = HistoryWalk.compactedAt(stored(), revision, obsolete);
   }
 
+  /// Compacts all history. Without the batch's events, open watches read it and are canceled.
+  void bumpTo(long revision) {
+    compactTo(revision);
+    events = null;
+  }
+
   /// Whether it is time to commit.
   boolean isFull() {
     return batch.sizeBytes() + v2.sizeBytes() + readBytes + heldBytes > bounds.writeBytes();
@@ -475,6 +481,13 @@ final class Workspace implements Keyspace {
     attachmentsChanged = true;
     if (from != 0) {
       batch.delete(Space.LEASE_KEYS, Rows.attachment(from, key));
+      Lease left = lease(from);
+      // A tenant may use a lease without an owner because of this key, and must keep it.
+      boolean isOfTenant = accounts != null && accounts.tenantOf(key) != null;
+      if (left != null
+          && (left.tenant().isEmpty() ? isOfTenant : left.tenant().equals(Lease.COPIED))) {
+        putLease(left.withFormerKey(key));
+      }
     }
     if (to != 0) {
       batch.put(Space.LEASE_KEYS, Rows.attachment(to, key), Rows.NOTHING);

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// root can make several changes with one token.
 public final class Access {
 
-  private final boolean unlimited;
+  private final Accounts accounts;
   private final boolean isRoot;
   private final Grants grants;
   private final @Nullable Tenant tenant;
@@ -40,13 +40,13 @@ public final class Access {
   private final @Nullable AuthRefusal administrative;
 
   private Access(
-      boolean unlimited,
+      Accounts accounts,
       boolean isRoot,
       Grants grants,
       @Nullable Tenant tenant,
       @Nullable AuthRefusal general,
       @Nullable AuthRefusal administrative) {
-    this.unlimited = unlimited;
+    this.accounts = accounts;
     this.isRoot = isRoot;
     this.grants = grants;
     this.tenant = tenant;
@@ -54,12 +54,14 @@ public final class Access {
     this.administrative = administrative;
   }
 
-  private static final Access UNLIMITED = new Access(true, true, Grants.NONE, null, null, null);
+  private static final Access UNLIMITED =
+      new Access(Accounts.NONE, true, Grants.NONE, null, null, null);
   private static final Access NOBODY =
-      new Access(false, false, Grants.NONE, null, AuthRefusal.USER_EMPTY, AuthRefusal.USER_EMPTY);
+      new Access(
+          Accounts.NONE, false, Grants.NONE, null, AuthRefusal.USER_EMPTY, AuthRefusal.USER_EMPTY);
   private static final Access STRANGER =
       new Access(
-          false,
+          Accounts.NONE,
           false,
           Grants.NONE,
           null,
@@ -81,7 +83,7 @@ public final class Access {
     if (user == null) {
       return stale
           ? new Access(
-              false,
+              Accounts.NONE,
               false,
               Grants.NONE,
               null,
@@ -90,7 +92,7 @@ public final class Access {
           : STRANGER;
     }
     return new Access(
-        false,
+        accounts,
         user.isRoot(),
         user.isRoot() ? Grants.NONE : accounts.grants(user),
         user.isRoot() ? null : accounts.tenantOf(user),
@@ -134,20 +136,22 @@ public final class Access {
     boolean allAttached(long lease, Predicate<Bytes> predicate);
   }
 
-  /// Keeps tenants apart. A backup does not say whose a lease is, so a restored one belongs to the
-  /// tenant that may write its keys.
+  /// Keeps tenants apart. A lease without an owner belongs to the tenant that has its keys.
   public @Nullable AuthRefusal use(long id, Leases leases) {
     if (general != null || isRoot) {
       return general;
     }
-    Bytes owner = leases.lease(id).map(Lease::tenant).orElse(null);
-    if (owner == null || tenant == null) {
-      return keys(owner == null || owner.isEmpty());
+    Lease lease = leases.lease(id).orElse(null);
+    if (lease == null || tenant == null) {
+      return keys(lease == null || accounts.tenantOf(lease.tenant()) == null);
+    }
+    if (!lease.tenant().isEmpty() && !lease.isCopied()) {
+      return keys(tenant.contains(lease.tenant()));
     }
     return keys(
-        owner.isEmpty()
-            ? !leases.allAttached(id, _ -> false) && leases.allAttached(id, tenant::contains)
-            : tenant.contains(owner));
+        leases.allAttached(id, _ -> false)
+            ? lease.mayBeOf(tenant)
+            : leases.allAttached(id, tenant::contains));
   }
 
   /// Requires read permission on every key of a lease.
@@ -168,7 +172,7 @@ public final class Access {
   }
 
   public @Nullable AuthRefusal command(Command command, Leases leases) {
-    if (unlimited) {
+    if (isRoot && !accounts.enabled()) {
       return null;
     }
     return switch (command) {

@@ -63,7 +63,7 @@ public final class AccountChanges {
   }
 
   private Result enable() {
-    if (accounts.enabled()) {
+    if (accounts.enabled() && accounts.isDecided()) {
       return UNCHANGED;
     }
     User root = accounts.maybeUser(Accounts.ROOT);

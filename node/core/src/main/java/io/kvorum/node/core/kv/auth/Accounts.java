@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.KvStore;
@@ -35,6 +36,9 @@ public final class Accounts {
   /// The auth revision of a new store.
   private static final long FIRST_REVISION = 1;
 
+  /// Auth is enabled only because it was in a backup, whose passwords may have been revoked since.
+  private static final long RESTORED = -1;
+
   static final Accounts NONE =
       new Accounts(new Policy(false, FIRST_REVISION, 0), new TreeMap<>(), new TreeMap<>());
 
@@ -60,7 +64,8 @@ public final class Accounts {
 
   /// Whether auth is enabled, and the auth revision.
   ///
-  /// @param disabledAt the auth revision at which auth was last disabled
+  /// @param disabledAt the auth revision at which auth was last disabled; 0 if never, or
+  ///   [#RESTORED]
   private record Policy(boolean enabled, long revision, long disabledAt) {}
 
   private Accounts(
@@ -81,7 +86,7 @@ public final class Accounts {
 
   /// Whether auth was ever enabled or disabled, since the store was made or restored.
   public boolean isDecided() {
-    return policy.enabled() || policy.disabledAt() > 0;
+    return policy.enabled() ? policy.disabledAt() != RESTORED : policy.disabledAt() > 0;
   }
 
   public Collection<Tenant> tenants() {
@@ -103,6 +108,20 @@ public final class Accounts {
       }
     }
     return null;
+  }
+
+  /// The [Lease#tenant] of a new lease. A copied role gets its tenant only after the opening, and
+  /// its users must keep the leases that they were granted meanwhile.
+  public Bytes leaseOwner(String name, @Nullable Tenant tenant) {
+    if (tenant != null) {
+      return tenant.prefix();
+    }
+    User user = maybeUser(name);
+    return user != null
+            && !user.isRoot()
+            && user.roles().stream().anyMatch(role -> role.startsWith(OperatorRoles.TENANT))
+        ? Lease.COPIED
+        : Bytes.EMPTY;
   }
 
   /// The auth revision.
@@ -223,7 +242,7 @@ public final class Accounts {
 
     /// Enabling auth does not change the auth revision.
     Accounts enabled() {
-      return with(new Policy(true, before.revision(), before.disabledAt()));
+      return with(new Policy(true, before.revision(), Math.max(0, before.disabledAt())));
     }
 
     Accounts disabled() {
@@ -241,7 +260,14 @@ public final class Accounts {
   /// keeps its tokens. The commands are not checked: they describe what another store holds.
   public Accounts replace(
       KvStore.Batch batch, boolean enabled, long revision, List<AuthCommand> commands) {
-    var next = new Policy(enabled, Math.max(revision, revision()), policy.disabledAt());
+    // A restored source repeats revisions, and a new password must still end the old tokens.
+    boolean hasNewPassword =
+        commands.stream()
+            .anyMatch(command ->
+                command instanceof AuthCommand.UserAdd(String name, String hash, _)
+                    && user(name).filter(old -> old.passwordHash().equals(hash)).isEmpty());
+    long lowest = revision() + (hasNewPassword ? 1 : 0);
+    var next = new Policy(enabled, Math.max(revision, lowest), policy.disabledAt());
     var rolesOf = new HashMap<String, List<String>>();
     var permissionsOf = new HashMap<String, List<Permission>>();
     for (AuthCommand command : commands) {
@@ -267,22 +293,37 @@ public final class Accounts {
         edit.put(new AuthRole(name, permissionsOf.getOrDefault(name, List.of())));
       }
     }
+    OperatorRoles.marks(edit.roles.values(), enabled).forEach(edit::put);
     return edit.with(next);
   }
 
-  /// Writes another store's accounts and auth revision into a store that has none.
-  public static void copy(
-      KvStore.Batch batch, boolean enabled, long revision, List<User> users, List<AuthRole> roles) {
-    for (User user : users) {
+  /// The accounts of another store.
+  ///
+  /// @param revision older tokens are invalid
+  public record Copy(boolean enabled, long revision, List<User> users, List<AuthRole> roles) {}
+
+  /// Writes them into a store that has none.
+  ///
+  /// @param isCurrent true for a standby, whose source keeps them up to date
+  public static void copy(KvStore.Batch batch, Copy from, boolean isCurrent) {
+    long revision = from.revision();
+    for (User user : from.users()) {
       batch.put(
           Space.META,
           Rows.meta('u', Bytes.utf8(user.name()).array()),
           encode(user.changedAt(revision)));
     }
+    var roles = new ArrayList<>(from.roles());
+    if (isCurrent) {
+      roles.addAll(OperatorRoles.marks(from.roles(), from.enabled()));
+    }
     for (AuthRole role : roles) {
       batch.put(Space.META, Rows.meta('o', Bytes.utf8(role.name()).array()), encode(role));
     }
-    batch.put(Space.META, POLICY_ROW, encode(new Policy(enabled, revision, 0)));
+    batch.put(
+        Space.META,
+        POLICY_ROW,
+        encode(new Policy(from.enabled(), revision, from.enabled() && !isCurrent ? RESTORED : 0)));
   }
 
   // ---- Rows

@@ -29,8 +29,8 @@ public final class StandbyCodec {
   static void write(ByteWriter writer, StandbyCommand command) {
     writer.i64(command.version());
     switch (command.update()) {
-      case StandbyCommand.Replace(Standby.Mode mode, Bytes note) ->
-          writer.constant(UpdateKind.REPLACE).constant(mode).bytes(note);
+      case StandbyCommand.Replace(Standby.Mode mode, Bytes note, long bumpTo) ->
+          writer.constant(UpdateKind.REPLACE).constant(mode).bytes(note).i64(bumpTo);
       case StandbyCommand.Stage(Part part) -> writePart(writer.constant(UpdateKind.STAGE), part);
       case StandbyCommand.Append(Part last) -> writePart(writer.constant(UpdateKind.APPEND), last);
       case StandbyCommand.SetAccounts(boolean enabled, long revision, Part last) ->
@@ -63,7 +63,8 @@ public final class StandbyCodec {
         reader.i64(),
         switch (reader.constant(UpdateKind.values())) {
           case REPLACE ->
-              new StandbyCommand.Replace(reader.constant(Standby.Mode.values()), reader.bytes());
+              new StandbyCommand.Replace(
+                  reader.constant(Standby.Mode.values()), reader.bytes(), reader.i64());
           case STAGE -> new StandbyCommand.Stage(readPart(reader));
           case APPEND -> new StandbyCommand.Append(readPart(reader));
           case SET_ACCOUNTS ->

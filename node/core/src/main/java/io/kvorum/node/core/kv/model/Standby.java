@@ -6,7 +6,6 @@ package io.kvorum.node.core.kv.model;
 /// @param note what the store keeps for those who run the import
 public record Standby(long version, Mode mode, Bytes note) {
   public static final Standby NONE = new Standby(0, Mode.OPEN, Bytes.EMPTY);
-  public static final Standby NEW = new Standby(0, Mode.CLOSED, Bytes.EMPTY);
 
   /// What clients may do.
   public enum Mode {

@@ -11,7 +11,9 @@ public record StandbyCommand(long version, Update update) implements Command {
   public sealed interface Update {}
 
   /// Replaces the record.
-  public record Replace(Standby.Mode mode, Bytes note) implements Update {}
+  ///
+  /// @param bumpTo a lower revision is raised to this one, and all history is compacted
+  public record Replace(Standby.Mode mode, Bytes note, long bumpTo) implements Update {}
 
   /// Keeps a part of what is too large for one entry.
   public record Stage(Part part) implements Update {}

@@ -55,10 +55,10 @@ public final class ArchiveView {
     return CompactionProgress.read(reader).heldBytes();
   }
 
-  /// How many revisions the oldest hold waits for; 0 without a hold.
+  /// How many revisions the oldest hold waits for; 0 without a hold. Its first one is archived.
   public long unarchivedRevisions() {
-    long next = state.revision() + 1;
-    return next - holds().stream().mapToLong(Hold::firstRevision).reduce(next, Math::min);
+    long last = state.revision();
+    return last - holds().stream().mapToLong(Hold::firstRevision).reduce(last, Math::min);
   }
 
   /// The newest note of the revision clock, even if its revision is compacted.

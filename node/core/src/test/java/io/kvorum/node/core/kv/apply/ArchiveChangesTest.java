@@ -86,8 +86,19 @@ final class ArchiveChangesTest {
     assertThat(broken).map(Hold::archive).containsExactly("old");
     assertThat(archive().refusal(18)).isEqualTo(new Outcome.RevisionCompacted(21));
     assertThat(archive().refusal(19)).isNull();
-    // What revisions 19 to 21 have replaced.
-    assertThat(archive().heldBytes()).isEqualTo(3 * Rows.cost(Bytes.utf8("k"), 100));
+    // What revisions 20 and 21 have replaced.
+    assertThat(archive().heldBytes()).isEqualTo(2 * Rows.cost(Bytes.utf8("k"), 100));
+  }
+
+  /// The last saved change may have deleted most of the store.
+  @Test
+  void hold_keepsNothingThatItsFirstRevisionReplaced() {
+    apply(hold("a", 21, 1), Command.Put.of(Bytes.utf8("new"), Bytes.utf8("v")));
+    apply(new Command.Compact(22));
+    finish(new Compaction(store));
+
+    assertThat(archive().refusal(21)).isNull();
+    assertThat(archive().heldBytes()).isZero();
   }
 
   @Test

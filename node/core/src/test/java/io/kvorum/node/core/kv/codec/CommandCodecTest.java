@@ -97,7 +97,8 @@ final class CommandCodecTest {
           new ArchiveCommand.NoteTime(new TimeNote(300, 1_000)),
           new ArchiveCommand.PlaceHold(new Hold("a", 300, 4_096)),
           new ArchiveCommand.ReleaseHold("a", 300),
-          new StandbyCommand(3, new StandbyCommand.Replace(Standby.Mode.DRAINING, Bytes.utf8("n"))),
+          new StandbyCommand(
+              3, new StandbyCommand.Replace(Standby.Mode.DRAINING, Bytes.utf8("n"), 5)),
           new StandbyCommand(3, new StandbyCommand.Stage(PART)),
           new StandbyCommand(3, new StandbyCommand.Append(PART)),
           new StandbyCommand(3, new StandbyCommand.SetAccounts(true, 4, PART)),

@@ -1,8 +1,6 @@
-package io.kvorum.node.ctl.v3;
+package io.kvorum.node.ctl.client;
 
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.ctl.client.CtlChannels;
-import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.net.dns.Hosts;
 import java.io.IOException;
@@ -11,19 +9,11 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 
-/// Reads a member's resident memory from its `/metrics` page.
-final class MemoryProbe {
-
-  private static final String METRIC = "process_resident_memory_bytes ";
-
-  private final CtlConfig settings;
-
-  MemoryProbe(CtlConfig settings) {
-    this.settings = settings;
-  }
+/// Reads one value from a member's `/metrics` page.
+public record MetricProbe(CtlConfig settings, String metric) {
 
   /// Returns 0 if the metric is unavailable.
-  double residentBytes(ClientEndpoint endpoint) throws CtlFailure {
+  public double read(ClientEndpoint endpoint) throws CtlFailure {
     boolean secure = endpoint.secure() || settings.tls().wanted();
     HttpClient.Builder builder =
         HttpClient.newBuilder()
@@ -42,8 +32,8 @@ final class MemoryProbe {
           .send(request, HttpResponse.BodyHandlers.ofString())
           .body()
           .lines()
-          .filter(line -> line.startsWith(METRIC))
-          .mapToDouble(line -> Double.parseDouble(line.substring(METRIC.length())))
+          .filter(line -> line.startsWith(metric + " "))
+          .mapToDouble(line -> Double.parseDouble(line.substring(metric.length())))
           .findFirst()
           .orElse(0);
     } catch (IOException | NumberFormatException unreadable) {

@@ -1,0 +1,118 @@
+package io.kvorum.suite.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.suite.members.StoreContents;
+import io.kvorum.testkit.ProjectRoot;
+import io.kvorum.testkit.s3.S3Server;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Follows docs/run/drills.md, with the page's own manifest and commands.
+@ExtendWith(SharedKubernetes.class)
+@Tag("kubernetes")
+@Tag("nightly")
+final class RestoreDrillIT {
+  private final LocalKubernetes kubernetes;
+  private final BackupTrial trial;
+  private final List<String> blocks;
+
+  RestoreDrillIT(LocalKubernetes kubernetes) throws IOException {
+    this.kubernetes = kubernetes;
+    this.trial = new BackupTrial(kubernetes);
+    this.blocks =
+        Pattern.compile("(?s)```\\w+\n(.*?)```")
+            .matcher(Files.readString(ProjectRoot.find().resolve("docs/run/drills.md")))
+            .results()
+            .map(block -> block.group(1))
+            .toList();
+  }
+
+  @AfterEach
+  void deleteEverything() {
+    trial.deleteEverything();
+  }
+
+  @Test
+  void drills_leaveProductionsBackups_andAPersonResolvesTheFork(@TempDir Path folder)
+      throws IOException {
+    assertThat(blocks).hasSize(4);
+    try (S3Server s3 = new S3Server(folder)) {
+      Path bucket = s3.createBucket("backups");
+      String destination = BackupTrial.bucket(s3, "backups");
+      String production = applyAndWrite(kubernetes, destination);
+      List<Path> saved = BackupTrial.files(bucket, ".db");
+
+      String drill;
+      try (LocalKubernetes elsewhere = kubernetes.withNamespace("drill")) {
+        drill = applyAndWrite(elsewhere, destination);
+        elsewhere.kubectl("delete", "kvc,kvbs", "--all");
+      }
+      assertThat(BackupTrial.files(bucket, ".db")).containsAll(saved);
+      String manifest = blocks.get(0).replaceFirst("destination: .*", destination);
+      kubernetes.apply(manifest.replace("name: drill", "name: early"));
+      assertThat(trial.awaitReason("storeclusters/early", "RestoreFailed"))
+          .contains("AmbiguousCluster", production, drill);
+      kubernetes.kubectl("delete", "kvc/early");
+
+      assertThat(run(blocks.get(2))).isNotEmpty();
+      write(trial);
+      String advice = trial.awaitReason("storebackupschedules/demo", "Forked");
+      assertThat(advice).contains("{timelines: [" + drill + "/", "], by: " + production + "}");
+      String end = advice.replaceFirst("(?s).*timelines: \\[(.*?)].*", "$1");
+
+      assertThat(
+              run(blocks.get(3).replace("d41d8c-1/7/48190", end).replace("3f9c2a-1", production)))
+          .contains("condition met");
+      kubernetes.apply(manifest);
+      var _ = trial.awaitEndpoint("drill");
+      assertThat(run(blocks.get(1))).contains(production).doesNotContain(drill);
+    }
+  }
+
+  /// Applies production's manifests, and returns the timeline in which a write was saved.
+  private static String applyAndWrite(Kubernetes in, String destination) {
+    var site = new BackupTrial(in);
+    site.applyCredentials(S3Server.SECRET_KEY);
+    site.applyCluster(
+        "demo", "bootstrap: {restore: {ifEmpty: StartEmpty, %s}}".formatted(destination));
+    write(site);
+    in.apply(
+        "StoreBackupSchedule",
+        "demo",
+        "clusterRef: {name: demo}, schedule: '0 0 29 2 *', deltas: {interval: 10s}, retention: {keepLast: 1}, verification: {mode: Disabled}, "
+            + destination);
+    return site.await(
+            "storebackupschedules/demo",
+            "it has a backup",
+            schedule -> schedule.path("status").has("lastBackup"))
+        .at("/status/lastBackup/timeline")
+        .asText();
+  }
+
+  private static void write(BackupTrial site) {
+    try (var store = new StoreContents(site.awaitEndpoint("demo"))) {
+      var _ = store.put("key", "value", 0);
+    }
+  }
+
+  private String run(String block) {
+    var output = new StringBuilder();
+    for (String line : block.replace("'", "").lines().toList()) {
+      String[] words = line.replaceFirst("^kubectl (kvorum )?", "").split(" ", -1);
+      output.append(
+          line.startsWith("kubectl kvorum")
+              ? Kubernetes.mustSucceed(kubernetes.plugin(words))
+              : kubernetes.kubectl(words));
+    }
+    return output.toString();
+  }
+}

@@ -1,0 +1,24 @@
+package io.kvorum.plugin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.Health;
+import io.kvorum.crds.StoreCluster;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class StatusViewTest {
+  @Test
+  void healthy_outlastsARestartOfTheOperator_butNotItsDeath() {
+    var view = new StatusView("default", "demo", Health.HEALTHY, "", "", List.of(), List.of());
+    StoreCluster renewed =
+        Serialization.unmarshal(
+            "status: {observedTime: '1970-01-01T00:00:00Z'}", StoreCluster.class);
+
+    assertThat(view.asOf(renewed, Instant.ofEpochSecond(105))).isEqualTo(view);
+    assertThat(view.asOf(renewed, Instant.ofEpochSecond(121)).health()).isEqualTo(Health.UNKNOWN);
+    assertThat(view.asOf(new StoreCluster(), Instant.MAX)).isEqualTo(view);
+  }
+}

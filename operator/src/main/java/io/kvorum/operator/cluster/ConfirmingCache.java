@@ -1,0 +1,82 @@
+package io.kvorum.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.operator.kubernetes.Stubs;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.ObjectCache;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/// The informers' caches as one cluster reads them. While they are bypassed, the API server
+/// answers.
+final class ConfirmingCache implements ObjectCache {
+  private final KubernetesClient client;
+  private final ObjectCache informers;
+  private final Naming naming;
+  private boolean bypassed;
+
+  ConfirmingCache(KubernetesClient client, ObjectCache informers, Naming naming) {
+    this.client = client;
+    this.informers = informers;
+    this.naming = naming;
+  }
+
+  <T> T bypassed(Supplier<T> reads) {
+    bypassed = true;
+    try {
+      return reads.get();
+    } finally {
+      bypassed = false;
+    }
+  }
+
+  @Override
+  public <T extends HasMetadata> List<T> list(Class<T> type, Naming cluster) {
+    if (!bypassed) {
+      return informers.list(type, cluster);
+    }
+    return Stubs.paged(
+            client
+                .resources(type)
+                .inNamespace(cluster.namespace())
+                .withLabels(
+                    CustomResource.class.isAssignableFrom(type)
+                        ? Map.of()
+                        : Map.of(Labels.CLUSTER, cluster.cluster())))
+        .filter(object -> Informers.isOf(cluster, object))
+        .toList();
+  }
+
+  @Override
+  public <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name) {
+    return bypassed
+        ? Optional.ofNullable(client.resources(type).inNamespace(namespace).withName(name).get())
+        : informers.get(type, namespace, name);
+  }
+
+  /// There may be thousands, so only the missing nodes of the cluster's Pods are read.
+  @Override
+  public List<Node> nodes() {
+    List<Node> cached = informers.nodes();
+    if (!bypassed || cached.isEmpty()) {
+      return cached;
+    }
+    Stream<Node> missing =
+        list(Pod.class, naming).stream()
+            .flatMap(pod -> Stream.ofNullable(pod.getSpec().getNodeName()))
+            .distinct()
+            .filter(name ->
+                cached.stream().noneMatch(node -> name.equals(node.getMetadata().getName())))
+            .flatMap(
+                name -> client.nodes().withField("metadata.name", name).list().getItems().stream());
+    return Stream.concat(cached.stream(), missing).toList();
+  }
+}

@@ -1,0 +1,412 @@
+package io.kvorum.operator.users;
+
+import com.google.common.base.Suppliers;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.AuthSpec;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.crds.StoreUser;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.operator.certificates.CertificateObserver;
+import io.kvorum.operator.kubernetes.ApiRejection;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.BuiltInUser;
+import io.kvorum.operator.model.Naming;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.MemberEndpoint;
+import io.kvorum.operator.store.StoreException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The accounts of one cluster. The cluster's thread performs the steps of [AuthRules] here, and
+/// publishes what the users' loops need to know.
+///
+/// Those loops observe and change the store under a shared lock, and the cluster's under an
+/// exclusive one. Otherwise a user could be added just after the role that marks it was deleted,
+/// and would never be revoked. The cluster's thread never waits long for that lock.
+public final class ClusterAccounts {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterAccounts.class);
+
+  /// No step or confirmation begins after this time, so that accounts hold up no repair.
+  private static final Duration TIME_SLICE = Duration.ofSeconds(1);
+
+  /// Longer than a step of a user takes.
+  private static final long LOCK_TIMEOUT_MILLIS = 2_000;
+
+  /// The store is read this often, unless something has changed.
+  private static final Duration INTERVAL = Duration.ofSeconds(4);
+
+  /// Shorter failures are not reported, so that users stay Ready through an election.
+  private static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
+
+  private final KubernetesClient client;
+  private final AdminClient stores;
+  private final CertificateObserver certificates;
+  private final InstantSource clock;
+  private final Runnable wakeUsers;
+  private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock(true);
+  private volatile @Nullable Session session;
+  private volatile Instant lastReached;
+
+  // Only the cluster's thread uses these.
+  private Set<String> declared = Set.of();
+  private Instant lastFinished = Instant.EPOCH;
+  private @Nullable Instant closedSince;
+  private boolean mayBeClosed;
+  private @Nullable String clusterId;
+  private @Nullable AuthSpec applied;
+  private @Nullable Finding finding;
+  private @Nullable Finding undeclared;
+
+  /// What the cluster's loop has observed.
+  ///
+  /// @param leader null if there is none
+  /// @param authorities changes when the CAs do
+  public record Cluster(
+      ClusterSettings settings,
+      @Nullable String id,
+      @Nullable MemberEndpoint leader,
+      boolean isStandby,
+      boolean awaitsAuth,
+      String authorities) {
+    /// Why no account may be changed now.
+    Optional<Finding> obstacle() {
+      String name = "StoreCluster " + settings.naming().cluster();
+      if (settings.spec().paused()) {
+        return Optional.of(new Finding(Reason.PAUSED, name + " is paused"));
+      }
+      if (isStandby) {
+        return Optional.of(
+            new Finding(
+                Reason.PROGRESSING, name + " has the users of its source until its cut-over"));
+      }
+      return leader == null || id == null
+          ? Optional.of(
+              new Finding(Reason.NO_QUORUM, name + " has no leader that the operator can reach"))
+          : Optional.empty();
+    }
+  }
+
+  /// A cluster, and what is remembered of its store. A restore changes the ID, and ends that
+  /// memory.
+  ///
+  /// @param verified the users that were compared with the store while it was closed
+  /// @param last is reused, because comparing all tenants with each other is slow
+  record Session(
+      Cluster cluster,
+      AccountCalls calls,
+      Set<String> verified,
+      AtomicReference<ObservedAccounts> last) {
+    MemberEndpoint leader() {
+      return Objects.requireNonNull(cluster.leader());
+    }
+
+    ObservedAccounts observe(Predicate<String> own, Instant now) {
+      StoredAccounts store =
+          cluster.settings().runsEtcd()
+              ? calls.readEtcd(leader(), own, now)
+              : calls.read(leader(), now);
+      ObservedAccounts seen = last.get();
+      if (seen == null || !seen.store().equals(store)) {
+        seen = ObservedAccounts.of(cluster.settings(), store, cluster.awaitsAuth());
+        last.set(seen);
+      }
+      return seen;
+    }
+  }
+
+  ClusterAccounts(
+      KubernetesClient client,
+      AdminClient stores,
+      CertificateObserver certificates,
+      InstantSource clock,
+      Runnable wakeUsers) {
+    this.client = client;
+    this.stores = stores;
+    this.certificates = certificates;
+    this.clock = clock;
+    this.wakeUsers = wakeUsers;
+    lastReached = clock.instant();
+    stores.logInWith(
+        () -> session().map(each -> logins(each.cluster().settings())).orElse(List.of()));
+  }
+
+  /// The passwords with which the operator can log in on a client port.
+  public List<AuthenticateRequest> logins(ClusterSettings settings) {
+    return Stream.of(BuiltInUser.OPERATOR, BuiltInUser.ROOT)
+        .flatMap(user ->
+            UserSecret.of(settings, user, true).currentPassword(client).stream()
+                .map(password ->
+                    AuthenticateRequest.newBuilder()
+                        .setName(user.username())
+                        .setPassword(password)
+                        .build()))
+        .toList();
+  }
+
+  /// Takes over from an earlier operator, so that a cluster that was Ready stays so.
+  void resume(StoreCluster cluster) {
+    StoreClusterStatus status =
+        Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
+    undeclared =
+        Optional.ofNullable(status.warnings()).stream()
+            .flatMap(List::stream)
+            .filter(warning -> warning.reason() == Reason.UNDECLARED_USERS)
+            .findFirst()
+            .orElse(null);
+    if (ConditionList.holds(status.conditions(), ConditionType.READY)
+        && Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration())) {
+      applied = cluster.getSpec().auth();
+      clusterId = status.clusterID();
+    }
+  }
+
+  /// Why the store is not as `spec.auth` says; null if it is.
+  public @Nullable Finding finding(ClusterSettings settings) {
+    AuthSpec auth = settings.spec().auth();
+    // The accounts of a paused cluster are not read.
+    boolean isClosed = closedSince != null || (mayBeClosed && !settings.spec().paused());
+    if ((auth == null && !isClosed) || settings.replicas() == 0) {
+      return null;
+    }
+    return Objects.equals(auth, applied) && (auth != null || finding != null)
+        ? finding
+        : AuthRules.CONFIGURING;
+  }
+
+  /// The last result of [AuthRules#undeclared] for this store.
+  public @Nullable Finding undeclared() {
+    return undeclared;
+  }
+
+  /// Passes an observation on to the users' loops. It makes no call.
+  public void publish(Cluster cluster) {
+    Session before = session;
+    if (before != null && before.cluster().equals(cluster)) {
+      return;
+    }
+    boolean isOtherStore = cluster.id() != null && !cluster.id().equals(clusterId);
+    if (isOtherStore) {
+      stores.logOut();
+      undeclared = clusterId == null ? undeclared : null;
+      clusterId = cluster.id();
+      applied = null;
+      finding = null;
+      closedSince = null;
+      mayBeClosed = cluster.settings().hasAdminPort() && !cluster.isStandby();
+    }
+    session =
+        before == null || isOtherStore
+            ? new Session(
+                cluster,
+                new AccountCalls(stores),
+                ConcurrentHashMap.newKeySet(),
+                new AtomicReference<>())
+            : new Session(cluster, before.calls(), before.verified(), new AtomicReference<>());
+    stores.keepOnly(cluster.leader() == null ? List.of() : List.of(cluster.leader()));
+    lastFinished = Instant.EPOCH;
+    wakeUsers.run();
+  }
+
+  /// Takes the steps that are due, for one time slice. Returns whether to call it again soon.
+  public boolean sync(List<StoreUser> cached) {
+    Session current = session().orElseThrow();
+    ClusterSettings settings = current.cluster().settings();
+    Set<String> names = UserRules.declared(cached.stream());
+    if (names.equals(declared) && isWithin(INTERVAL, lastFinished)) {
+      return false;
+    }
+    declared = names;
+    lastFinished = clock.instant();
+    if (current.cluster().obstacle().isPresent()) {
+      maybeCreateOwnSecret(settings);
+      return false;
+    }
+    try {
+      boolean hasWork =
+          takeSteps(current, UserRules.declared(cached.stream().filter(UserRules::hadUser)));
+      lastReached = clock.instant();
+      lastFinished = hasWork ? Instant.EPOCH : lastFinished;
+      return hasWork;
+    } catch (StoreException e) {
+      LOG.warn("{}: cannot update the accounts: {}", name(settings), e.getMessage());
+      if (isStalled()) {
+        applied = settings.spec().auth();
+        finding =
+            new Finding(Reason.CONFIGURING_AUTH, "cannot update the accounts: " + e.getMessage());
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    } finally {
+      if (lock.isWriteLockedByCurrentThread()) {
+        lock.writeLock().unlock();
+        wakeUsers.run();
+      }
+    }
+    return false;
+  }
+
+  /// Without an admin port, a restore's Job needs this password before any member runs.
+  private void maybeCreateOwnSecret(ClusterSettings settings) {
+    if (settings.wantsAuth() && !settings.hasAdminPort() && !settings.spec().paused()) {
+      UserCredentials own = read(settings, UserSecret.of(settings, BuiltInUser.OPERATOR, true));
+      if (own.isMissing()) {
+        own.write().ifPresent(why -> LOG.warn("{}: {}", name(settings), why.message()));
+      }
+    }
+  }
+
+  /// The first change of the store takes the lock, and is then decided again.
+  private boolean takeSteps(Session current, Set<String> provided) throws InterruptedException {
+    ClusterSettings settings = current.cluster().settings();
+    var secrets = new HashMap<String, UserCredentials>();
+    Instant began = clock.instant();
+    while (true) {
+      boolean hasTime = isWithin(TIME_SLICE, began);
+      switch (decide(current, provided, secrets)) {
+        case AccountStep.Report report -> {
+          applied = settings.spec().auth();
+          finding = report.finding();
+          return AuthRules.CONFIGURING.equals(finding);
+        }
+        case AccountStep.WriteSecret(String username) -> {
+          // The next observation has the fault.
+          var _ = Objects.requireNonNull(secrets.get(username)).write();
+        }
+        case AccountStep.Update update -> {
+          if (hasTime && lock.isWriteLockedByCurrentThread()) {
+            LOG.info("{} UpdateAccounts: {}", name(settings), update.reason());
+            current.calls().perform(current.leader(), update);
+          } else if (hasTime
+              && lock.writeLock().tryLock(LOCK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+            began = clock.instant();
+          } else {
+            return true;
+          }
+        }
+      }
+    }
+  }
+
+  private AccountStep decide(
+      Session current, Set<String> provided, Map<String, UserCredentials> secrets) {
+    ClusterSettings settings = current.cluster().settings();
+    ObservedAccounts seen = current.observe(UserRules::isReserved, clock.instant());
+    var builtIn = new EnumMap<BuiltInUser, ObservedCredentials>(BuiltInUser.class);
+    for (BuiltInUser user :
+        AuthRules.builtIn(
+            seen, settings.hasAdminPort() && current.leader().port() == Naming.ADMIN_PORT)) {
+      UserSecret secret =
+          UserSecret.of(settings, user, settings.wantsAuth() || seen.store().enabled());
+      builtIn.put(
+          user,
+          secrets
+              .computeIfAbsent(user.username(), _ -> read(settings, secret))
+              .observe(current.calls(), current.leader(), seen.store()));
+    }
+    Instant since = Objects.requireNonNullElse(closedSince, clock.instant());
+    closedSince = seen.closed() ? since : null;
+    mayBeClosed = false;
+    undeclared =
+        seen.closed() ? null : AuthRules.undeclared(seen.store(), builtIn.keySet()).orElse(null);
+    return AuthRules.next(
+        seen,
+        builtIn,
+        new AuthRules.Users(
+            declared,
+            provided,
+            confirmAbsent(
+                settings.naming(), AuthRules.orphans(seen.store(), builtIn.keySet(), declared)),
+            current.verified(),
+            Duration.between(since, clock.instant()).abs()));
+  }
+
+  /// Asks the API server. The order is random, so that names without an answer starve no others.
+  private Set<String> confirmAbsent(Naming cluster, List<String> orphans) {
+    var id = new ResourceID(cluster.cluster(), cluster.namespace());
+    var users = client.resources(StoreUser.class);
+    var own = Suppliers.memoize(() -> users.inNamespace(cluster.namespace()).list().getItems());
+    var waiting = new ArrayList<>(orphans);
+    Collections.shuffle(waiting);
+    var absent = new HashSet<String>();
+    Instant began = clock.instant();
+    while (!waiting.isEmpty() && isWithin(TIME_SLICE.dividedBy(4), began)) {
+      String name = waiting.removeLast();
+      String[] parts = name.split("/", 2);
+      try {
+        Stream<StoreUser> found =
+            parts.length == 1 || parts[0].isEmpty() || parts[1].isEmpty()
+                ? own.get().stream()
+                : Stream.ofNullable(users.inNamespace(parts[0]).withName(parts[1]).get());
+        if (!UserRules.declared(found.filter(user -> UserReconciler.clusterOf(user).equals(id)))
+            .contains(name)) {
+          absent.add(name);
+        }
+      } catch (KubernetesClientException e) {
+        LOG.warn(
+            "cannot tell whether the StoreUser of {} exists: {}", name, ApiRejection.message(e));
+      }
+    }
+    return absent;
+  }
+
+  UserCredentials read(ClusterSettings settings, UserSecret secret) {
+    var credentials = new UserCredentials(client, secret);
+    credentials.read(settings, certificates, clock.instant());
+    return credentials;
+  }
+
+  /// Empty before the first observation, and after the cluster's deletion.
+  Optional<Session> session() {
+    return Optional.ofNullable(session);
+  }
+
+  Lock sharedLock() {
+    return lock.readLock();
+  }
+
+  boolean isStalled() {
+    return !isWithin(STALL_TIMEOUT, lastReached);
+  }
+
+  private boolean isWithin(Duration time, Instant since) {
+    return Duration.between(since, clock.instant()).abs().compareTo(time) < 0;
+  }
+
+  private static String name(ClusterSettings settings) {
+    return settings.naming().namespace() + "/" + settings.naming().cluster();
+  }
+
+  void close() {
+    session = null;
+    stores.close();
+    wakeUsers.run();
+  }
+}

@@ -1,0 +1,196 @@
+package io.kvorum.operator.users;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.crds.AuthSpec;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.node.proto.tenancy.ListedRole;
+import io.kvorum.node.proto.tenancy.TenantLimits;
+import io.kvorum.operator.objects.ClusterSettings;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Decides which tenants are in force. An invalid entry changes nothing: its tenant keeps the
+/// prefix that the store has for it.
+public final class TenantRules {
+  private TenantRules() {}
+
+  /// The tenants in force. Invariant: no two prefixes overlap.
+  ///
+  /// @param fault what is wrong with `spec.auth.tenants`
+  public record Tenants(SortedMap<String, TenantLimits> byNamespace, @Nullable Finding fault) {}
+
+  /// @param isRestored whether the store may have prefixes that were revoked after its backup
+  static Tenants inForce(ClusterSettings settings, StoredAccounts store, boolean isRestored) {
+    // An imported tenant gives up its prefix only for an entry that comes into force.
+    var adopted = new HashSet<>(listed(settings).stream().map(AuthSpec.Tenant::namespace).toList());
+    Tenants tenants;
+    do {
+      tenants = inForce(settings, store, isRestored, foreignRoles(store, adopted));
+    } while (adopted.retainAll(tenants.byNamespace().keySet()));
+    return tenants;
+  }
+
+  private static Tenants inForce(
+      ClusterSettings settings,
+      StoredAccounts store,
+      boolean isRestored,
+      List<ListedRole> foreign) {
+    List<AuthSpec.Tenant> listed = listed(settings);
+    var valid = new ArrayList<AuthSpec.Tenant>();
+    Finding fault = null;
+    for (AuthSpec.Tenant entry : listed) {
+      Optional<String> why = wrongEntry(settings, listed, entry).or(() -> overlap(foreign, entry));
+      if (why.isEmpty()) {
+        valid.add(entry);
+      } else if (fault == null) {
+        fault =
+            new Finding(
+                Reason.INVALID_TENANT,
+                "spec.auth.tenants: %s %s; its last valid entry stays in force"
+                    .formatted(entry.namespace(), why.get()));
+      }
+    }
+    SortedMap<String, TenantLimits> tenants =
+        fault == null ? new TreeMap<>() : stored(settings, listed, store, isRestored);
+    valid.forEach(entry -> maybeAdd(tenants, entry.namespace(), entry.prefix(), quota(entry)));
+    return new Tenants(tenants, fault);
+  }
+
+  /// The roles that keep their prefixes: those made by hand, and the imported ones of namespaces
+  /// that are not adopted.
+  private static List<ListedRole> foreignRoles(StoredAccounts store, Set<String> adopted) {
+    return store.roles().values().stream()
+        .filter(role -> !prefix(role).isEmpty())
+        .filter(role ->
+            !role.getName().startsWith(Grant.TENANT_ROLE)
+                || (store.isImported(role.getName()) && !adopted.contains(namespace(role))))
+        .toList();
+  }
+
+  private static String namespace(ListedRole role) {
+    return role.getName().split(":", 4)[2];
+  }
+
+  /// Empty unless the role is a tenant's. An import or a backup has it only in the role's name.
+  private static ByteString prefix(ListedRole role) {
+    String[] parts = role.getName().split(":", 4);
+    return !role.hasTenant() && role.getName().startsWith(Grant.TENANT_ROLE) && parts.length == 4
+        ? ByteString.copyFromUtf8(parts[3])
+        : role.getTenant().getPrefix();
+  }
+
+  /// Names the role of another tenant that has keys of this entry, and the remedy.
+  private static Optional<String> overlap(List<ListedRole> roles, AuthSpec.Tenant entry) {
+    return roles.stream()
+        .filter(role -> overlaps(prefix(role), ByteString.copyFromUtf8(entry.prefix())))
+        .map(ListedRole::getName)
+        .filter(role -> !role.startsWith(Grant.TENANT_ROLE + entry.namespace() + ":"))
+        .findFirst()
+        .map(role ->
+            "has a prefix that overlaps that of the role %s (%sdelete its users and that role)"
+                .formatted(
+                    role,
+                    role.startsWith(Grant.TENANT_ROLE)
+                        ? "list that imported tenant with a free prefix, or "
+                        : ""));
+  }
+
+  private static boolean overlaps(ByteString one, ByteString other) {
+    return one.startsWith(other) || other.startsWith(one);
+  }
+
+  private static Optional<String> wrongEntry(
+      ClusterSettings settings, List<AuthSpec.Tenant> listed, AuthSpec.Tenant entry) {
+    return wrongNamespace(settings, listed, entry).or(() -> wrongLimits(settings, listed, entry));
+  }
+
+  private static List<AuthSpec.Tenant> listed(ClusterSettings settings) {
+    return Optional.ofNullable(settings.spec().auth()).map(AuthSpec::tenants).orElse(List.of());
+  }
+
+  /// Whether a namespace has an entry, or one with a wrong namespace could have been its own.
+  static boolean mayList(ClusterSettings settings, String namespace) {
+    List<AuthSpec.Tenant> listed = listed(settings);
+    return entriesOf(listed, namespace).findAny().isPresent()
+        || listed.stream().anyMatch(entry -> wrongNamespace(settings, listed, entry).isPresent());
+  }
+
+  private static Optional<String> wrongNamespace(
+      ClusterSettings settings, List<AuthSpec.Tenant> listed, AuthSpec.Tenant entry) {
+    if (entry.namespace().equals(settings.naming().namespace())) {
+      return Optional.of("is the cluster's own namespace");
+    }
+    return entriesOf(listed, entry.namespace()).skip(1).findFirst().map(_ -> "is listed twice");
+  }
+
+  private static Optional<String> wrongLimits(
+      ClusterSettings settings, List<AuthSpec.Tenant> listed, AuthSpec.Tenant entry) {
+    if (entry.quotaBytes() != null && quota(entry) <= 0) {
+      return Optional.of("has a quota of less than one byte");
+    }
+    if (entry.quotaBytes() != null && settings.runsEtcd()) {
+      return Optional.of("has a quota, which upstream etcd cannot enforce");
+    }
+    return listed.stream()
+        .filter(other -> !other.namespace().equals(entry.namespace()))
+        .filter(other ->
+            other.prefix().startsWith(entry.prefix()) || entry.prefix().startsWith(other.prefix()))
+        .findFirst()
+        .map(other -> "has a prefix that overlaps that of " + other.namespace());
+  }
+
+  private static SortedMap<String, TenantLimits> stored(
+      ClusterSettings settings,
+      List<AuthSpec.Tenant> listed,
+      StoredAccounts store,
+      boolean isRestored) {
+    var tenants = new TreeMap<String, TenantLimits>();
+    for (String name : store.marked(Grant.TENANT_ROLE)) {
+      String[] parts = name.split(":", 2);
+      if (parts.length < 2 || store.isImported(Grant.TENANT_ROLE + name)) {
+        continue;
+      }
+      Optional<AuthSpec.Tenant> same =
+          entriesOf(listed, parts[0]).filter(entry -> entry.prefix().equals(parts[1])).findFirst();
+      if (isRestored) {
+        same.ifPresent(entry -> maybeAdd(tenants, parts[0], parts[1], Math.max(0, quota(entry))));
+      } else if (mayList(settings, parts[0])) {
+        maybeAdd(
+            tenants,
+            parts[0],
+            parts[1],
+            store.role(Grant.TENANT_ROLE + name).getTenant().getQuotaBytes());
+      }
+    }
+    return tenants;
+  }
+
+  private static Stream<AuthSpec.Tenant> entriesOf(List<AuthSpec.Tenant> listed, String namespace) {
+    return listed.stream().filter(entry -> entry.namespace().equals(namespace));
+  }
+
+  private static long quota(AuthSpec.Tenant entry) {
+    return entry.quotaBytes() == null ? 0 : ClusterSettings.bytes(entry.quotaBytes());
+  }
+
+  private static void maybeAdd(
+      Map<String, TenantLimits> tenants, String namespace, String text, long quota) {
+    ByteString prefix = ByteString.copyFromUtf8(text);
+    if (tenants.entrySet().stream()
+        .filter(other -> !other.getKey().equals(namespace))
+        .map(other -> other.getValue().getPrefix())
+        .noneMatch(other -> overlaps(other, prefix))) {
+      tenants.put(
+          namespace, TenantLimits.newBuilder().setPrefix(prefix).setQuotaBytes(quota).build());
+    }
+  }
+}

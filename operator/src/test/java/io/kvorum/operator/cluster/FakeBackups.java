@@ -1,0 +1,212 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupType;
+import io.kvorum.crds.RunPhase;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.backup.BackupSource;
+import io.kvorum.operator.backup.ObservedSchedule;
+import io.kvorum.operator.backup.ScheduleDecision;
+import io.kvorum.operator.backup.ScheduleMemory;
+import io.kvorum.operator.backup.SchedulePlanner;
+import io.kvorum.operator.backup.ScheduleSettings;
+import io.kvorum.operator.model.RecoveryRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.random.RandomGenerator;
+
+/// The schedule and the backup Jobs of one [ClusterSimulation], with the real [SchedulePlanner].
+///
+/// Invariant: a cluster that serves and has no backup gets one at once, unless a run has failed or
+/// the schedule says otherwise.
+final class FakeBackups {
+  private static final ScheduleSettings USUAL =
+      new ScheduleSettings(
+          Serialization.unmarshal(
+              """
+              metadata: {name: nightly, namespace: default, generation: 1}
+              spec: {clusterRef: {name: demo}, destination: {s3: {bucket: safe}}, schedule: '*/20 * * * *', verification: {mode: Disabled}}
+              """,
+              StoreBackupSchedule.class));
+
+  private final FakeBucket bucket;
+  private final ClusterSimulation world;
+
+  /// The drills and clones that run elsewhere, of which only the backups are simulated.
+  private final List<FakeBucket.Cluster> copies = new ArrayList<>();
+
+  private ScheduleSettings settings = USUAL;
+  private Optional<ScheduleMemory> memory = Optional.empty();
+  private FakeBucket.Cluster cluster;
+  private FakeBucket.Data oldVolumes = FakeBucket.Data.EMPTY;
+  private Instant wakeAt = Instant.MIN;
+  private int callsOfNextJob = FakeBucket.NO_CRASH;
+
+  /// The simulation's cluster ID at the last step; empty until it has served.
+  private String seenId = "";
+
+  /// Whether the Jobs cannot reach the bucket.
+  boolean jobsFail;
+
+  FakeBackups(FakeBucket bucket, ClusterSimulation world) {
+    this.bucket = bucket;
+    this.world = world;
+    cluster = bucket.new Cluster();
+    bucket.sites.add(this);
+  }
+
+  FakeBucket.Cluster cluster() {
+    return cluster;
+  }
+
+  void apply(StoreBackupSchedule schedule) {
+    settings = new ScheduleSettings(schedule);
+    wakeAt = Instant.MIN;
+  }
+
+  void write() {
+    cluster.write();
+    wakeAt = Collections.min(List.of(wakeAt, world.now.plus(settings.deltaInterval())));
+  }
+
+  /// Follows the simulation, and runs the Job that is due.
+  void step() {
+    if ((world.now.isBefore(wakeAt) && seenId.equals(world.clusterId())) || !world.hasQuorum()) {
+      return;
+    }
+    follow();
+    ScheduleDecision decision = plan(List.of());
+    if (decision.create().isPresent()) {
+      decision = plan(List.of(run(decision.create().orElseThrow())));
+    }
+    wakeAt = decision.wakeAt().orElse(world.now);
+    assertThat(
+            decision.memory().savedAt().isPresent()
+                || decision.memory().fullOwedSince() != null
+                || !settings.equals(USUAL))
+        .as("a first backup is made or owed")
+        .isTrue();
+  }
+
+  void disturb(RandomGenerator random) {
+    if (!seenId.equals(world.clusterId())) {
+      return;
+    }
+    switch (random.nextInt(16)) {
+      case 0 -> callsOfNextJob = random.nextInt(5);
+      case 1 -> cluster.skew = Duration.ofDays(random.nextInt(-400, 400));
+      case 2 -> oldVolumes = cluster.data;
+      case 3 -> putBackVolumes(random.nextBoolean());
+      case 4 -> memory = Optional.empty();
+      case 5 -> cluster.supersedeForks();
+      case 6 -> copies.add(cluster.adopt(cluster.data));
+      case 7 -> {
+        FakeBucket.Cluster drill = bucket.restore();
+        drill.owner = random.nextInt(4) == 0 ? "drill/nightly" : FakeBucket.OWNER;
+        copies.add(drill);
+        disturb(drill, random);
+      }
+      case 8, 9, 10 -> List.copyOf(copies).forEach(copy -> disturb(copy, random));
+      default -> write();
+    }
+  }
+
+  private void disturb(FakeBucket.Cluster copy, RandomGenerator random) {
+    switch (random.nextInt(8)) {
+      case 0, 1 -> copy.write();
+      case 2 -> copy.replace(bucket.oldest(copy));
+      case 3, 4 -> copies.remove(copy);
+      default -> {}
+    }
+    var _ = bucket.save(copy, random.nextBoolean(), world.now, random.nextInt(12));
+    if (!copies.contains(copy) && random.nextBoolean()) {
+      bucket.deleteAll(copy);
+    }
+  }
+
+  /// Puts an old copy of the volumes back, under new objects or under the same.
+  void putBackVolumes(boolean appliedAgain) {
+    if (appliedAgain) {
+      String site = cluster.site;
+      cluster = cluster.adopt(oldVolumes);
+      cluster.site = site;
+      memory = Optional.empty();
+    }
+    cluster.data = oldVolumes;
+    wakeAt = Instant.MIN;
+  }
+
+  private void follow() {
+    if (seenId.equals(world.clusterId())) {
+      return;
+    }
+    if (!seenId.isEmpty()) {
+      RecoveryRecord recovery = world.kubernetes.clusterRecord.origin().committedRecovery();
+      cluster.replace(
+          recovery != null && recovery.inPlace() ? bucket.oldest(cluster) : cluster.data);
+    } else if (!world.recoveries.restoredFrom.isEmpty()) {
+      cluster = bucket.restore();
+    }
+    oldVolumes = cluster.data;
+    seenId = world.clusterId();
+  }
+
+  private ScheduleDecision plan(List<ObservedSchedule.Run> runs) {
+    var source =
+        new BackupSource(
+            cluster.id,
+            world.members(),
+            !world.desired.runsEtcd(),
+            null,
+            world.kubernetes.clusterRecord.origin().latestData().orElse(null));
+    ScheduleDecision decision =
+        SchedulePlanner.next(
+            settings,
+            memory,
+            new ObservedSchedule(
+                world.now, source, OptionalLong.of(cluster.data.revision()), runs, null));
+    memory = Optional.of(decision.memory());
+    return decision;
+  }
+
+  private ObservedSchedule.Run run(ScheduleMemory.Current run) {
+    boolean saved =
+        bucket.save(
+            cluster, run.type() != BackupType.DELTA, world.now, jobsFail ? 0 : callsOfNextJob);
+    callsOfNextJob = FakeBucket.NO_CRASH;
+    long revision = cluster.data.revision();
+    return new ObservedSchedule.Run(
+        run.name(),
+        settings.run(run.type()),
+        new StoreBackupStatus(
+            null,
+            saved ? RunPhase.SUCCEEDED : RunPhase.FAILED,
+            null,
+            null,
+            null,
+            null,
+            cluster.id,
+            null,
+            null,
+            null,
+            null,
+            revision,
+            world.now.plus(cluster.skew),
+            null,
+            null,
+            null,
+            new BackupProof(revision, world.now, "1s"),
+            null,
+            cluster.timeline,
+            cluster.forks.isEmpty() ? null : cluster.forks.toString()));
+  }
+}

@@ -1,0 +1,825 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.AuthSpec;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.SecretKeyRef;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreUser;
+import io.kvorum.crds.StoreUserSpec;
+import io.kvorum.crds.StoreUserStatus;
+import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.etcd.AuthDisableRequest;
+import io.kvorum.node.proto.etcd.AuthEnableRequest;
+import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
+import io.kvorum.node.proto.etcd.AuthUserAddRequest;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
+import io.kvorum.node.proto.etcd.DeleteRangeRequest;
+import io.kvorum.node.proto.tenancy.ListedRole;
+import io.kvorum.node.proto.tenancy.ListedUser;
+import io.kvorum.node.proto.tenancy.SetTenantRequest;
+import io.kvorum.operator.model.BuiltInUser;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.operator.objects.PodPolicy;
+import io.kvorum.operator.users.AccountStep;
+import io.kvorum.operator.users.AuthRules;
+import io.kvorum.operator.users.ObservedAccounts;
+import io.kvorum.operator.users.ObservedCredentials;
+import io.kvorum.operator.users.StoredAccounts;
+import io.kvorum.operator.users.UserRules;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A cluster's `spec.auth`, StoreUsers, Secrets and accounts, under the real [AuthRules] and
+/// [UserRules]. The cache may be stale or empty, and the operator may crash after any call.
+///
+/// Invariants: a declared user is not revoked; an invalid edit takes no permission; two tenants
+/// never share a key; no key is deleted; imported users stay; and access that the operator has
+/// revoked comes back with a restore only for an undeclared user that the status names.
+public final class FakeUsers {
+  /// Earlier behaviour, which the invariants must find.
+  public enum Bug {
+    INVALID_TENANT_IS_DROPPED,
+    KEYS_GO_WITH_USER,
+    FINALIZER_NEEDS_CLUSTER,
+    RESTORED_STORE_IS_OPEN,
+    UNDECLARED_USERS_ARE_NOT_NAMED,
+    CACHE_IS_TRUSTED
+  }
+
+  /// The accounts in a backup, with the password of each user.
+  public record Backup(
+      boolean enabled,
+      Map<String, ListedUser> users,
+      Map<String, ListedRole> roles,
+      Map<String, String> passwords) {}
+
+  private record Saved(
+      String username, @Nullable String password, Instant rotatedAt, List<Saved> previous) {}
+
+  private static final KubernetesSerialization YAML = new KubernetesSerialization();
+  private static final String IMPORTED = "imported";
+  private static final String OF_TENANT = "a/imported";
+  private static final List<String> OBJECTS = List.of("default/app", "a/one", "a/two", "b/one");
+  private static final List<ClusterSettings> VALID =
+      tenants("a /a/, b /b/", "a /a/x/, b /b/", "b /b/", "a /b/, b /a/");
+  private static final List<ClusterSettings> INVALID =
+      tenants("a /b/a/, b /b/", "a /a/, a /b/", "a /a/, default /b/", "a /, b /b/");
+  private static final String OF_UNLISTED = "old/imported";
+  private static final String UNLISTED_ROLE = "kvorum:tenant:old:/o/x/";
+  private static final List<ClusterSettings> OVERLAPPING =
+      tenants("a /o/, b /b/", "a /o/x/, b /b/", "a /a/, b /o/x/y/");
+  private static final ClusterSettings ADOPTING = tenants("a /o/, b /b/, old /p/").getFirst();
+  private static final List<StoreUserSpec.KeyPermission> REVERSED =
+      List.of(new StoreUserSpec.KeyPermission(null, "z", "a", null));
+
+  private final ClusterSimulation sim;
+  private final Set<Bug> bugs = EnumSet.noneOf(Bug.class);
+
+  // Kubernetes. The maps are by namespace and name.
+  private ClusterSettings settings = VALID.getFirst();
+  private final Map<String, StoreUser> objects = new TreeMap<>();
+  private final Map<String, String> given = new TreeMap<>(Map.of("default/root/password", "first"));
+  private final Map<String, Saved> secrets = new TreeMap<>();
+  private boolean clusterExists = true;
+
+  // The store.
+  private final NavigableMap<String, ListedUser> users = new TreeMap<>();
+  private final NavigableMap<String, ListedRole> roles = new TreeMap<>();
+  private final Map<String, String> passwords = new TreeMap<>();
+  private boolean enabled;
+  private boolean decided;
+
+  // The operator.
+  private Map<String, StoreUser> cache = Map.of();
+  private int staleSteps;
+  private int callsUntilCrash = -1;
+  private final Set<String> verified = new HashSet<>();
+  private final Map<String, String> generated = new HashMap<>();
+  private @Nullable Instant closedSince;
+
+  /// The users with passwords that the operator has revoked.
+  private final Set<String> revoked = new HashSet<>();
+
+  /// Whether the store has had all of the last valid list of tenants.
+  private boolean tenantsWereApplied;
+
+  private boolean settled;
+  private int serial;
+
+  /// Whether a status has named a problem since this was last cleared.
+  boolean complained;
+
+  /// The user whose Secret Kubernetes rejects.
+  String rejectedSecret = "";
+
+  /// Runs after each call to the store.
+  Runnable afterCall = () -> {};
+
+  private Set<String> providedAtOpening = Set.of();
+  private boolean hasForeignUsers;
+
+  public FakeUsers(ClusterSimulation sim) {
+    this.sim = sim;
+  }
+
+  private static List<ClusterSettings> tenants(String... lists) {
+    return Stream.of(lists)
+        .map(list ->
+            "---\n{metadata: {name: demo, namespace: default}, spec: {auth: {rootPasswordSecretRef: {name: root}, tenants: [%s]}}}"
+                .formatted(list.replaceAll("(\\w+) (/[\\w/]*)", "{namespace: $1, prefix: $2}")))
+        .map(
+            text -> ClusterSettings.of(YAML.unmarshal(text, StoreCluster.class), PodPolicy.DEFAULT))
+        .toList();
+  }
+
+  public void plant(Bug bug) {
+    bugs.add(bug);
+  }
+
+  // ---- what people do
+
+  public void apply(ClusterSettings edited) {
+    tenantsWereApplied &= isInvalid(edited);
+    settings = edited;
+    settled = false;
+  }
+
+  private boolean isInvalid(ClusterSettings spec) {
+    return INVALID.contains(spec) || (OVERLAPPING.contains(spec) && hasUnlistedTenant());
+  }
+
+  private boolean hasUnlistedTenant() {
+    return roles.containsKey(UNLISTED_ROLE)
+        && roles.containsKey("kvorum:imported:" + UNLISTED_ROLE);
+  }
+
+  /// An edit that overlaps the unlisted tenant, or a remedy. A person may forget the user.
+  void disturbUnlistedTenant(RandomGenerator random) {
+    switch (random.nextInt(8)) {
+      case 0 -> apply(ADOPTING);
+      case 1 -> deleteUnlistedTenant(random.nextBoolean());
+      default -> apply(OVERLAPPING.get(random.nextInt(OVERLAPPING.size())));
+    }
+  }
+
+  private void deleteUnlistedTenant(boolean withUser) {
+    if (decided && hasUnlistedTenant()) {
+      call(AuthRoleDeleteRequest.newBuilder().setRole(UNLISTED_ROLE).build());
+      if (withUser) {
+        deleteUser(OF_UNLISTED);
+      }
+      apply(settings);
+    }
+  }
+
+  /// The spec must have its defaults.
+  public void apply(StoreUser user) {
+    StoreUser before = objects.put(key(user), user);
+    user.setStatus(before == null ? null : before.getStatus());
+    user.getMetadata().setResourceVersion(Integer.toString(++serial));
+    settled = false;
+  }
+
+  public void putSecret(String namespace, String name, String key, String value) {
+    given.put(namespace + "/" + name + "/" + key, value);
+    settled = false;
+  }
+
+  public void deleteCluster() {
+    clusterExists = false;
+  }
+
+  void delete(String key) {
+    settled = false;
+    if (clusterExists || !bugs.contains(Bug.FINALIZER_NEEDS_CLUSTER)) {
+      objects.remove(key);
+      secrets.remove(key);
+      generated.remove(key);
+    }
+  }
+
+  /// One edit or fault.
+  public void disturb(RandomGenerator random) {
+    String key = OBJECTS.get(random.nextInt(OBJECTS.size()));
+    settled = false;
+    switch (random.nextInt(14)) {
+      case 0 -> apply(VALID.get(random.nextInt(VALID.size())));
+      case 1 -> apply(INVALID.get(random.nextInt(INVALID.size())));
+      case 2, 3 -> delete(key);
+      case 4 -> given.put("default/root/password", "p" + ++serial);
+      case 5 -> given.put(key + "/password", "p" + ++serial);
+      case 6 -> given.remove(key + "/password");
+      case 7 -> {
+        staleSteps = 1 + random.nextInt(5);
+        cache = random.nextBoolean() ? cache : Map.of();
+      }
+      case 8 -> callsUntilCrash = random.nextInt(6);
+      default -> edit(key, random);
+    }
+  }
+
+  private void edit(String key, RandomGenerator random) {
+    String[] parts = key.split("/", 2);
+    StoreUser before = objects.get(key);
+    var user = new StoreUser();
+    user.getMetadata().setNamespace(parts[0]);
+    user.getMetadata().setName(parts[1]);
+    List<StoreUserSpec.KeyPermission> permissions =
+        switch (random.nextInt(4)) {
+          case 0 -> REVERSED;
+          case 1 ->
+              List.of(
+                  new StoreUserSpec.KeyPermission(
+                      "/" + parts[0] + "/" + random.nextInt(2), null, null, null));
+          default -> null;
+        };
+    user.setSpec(
+        new StoreUserSpec(
+            new StoreUserSpec.ClusterRef("demo", "default"),
+            null,
+            false,
+            permissions,
+            new StoreUserSpec.Credentials(
+                StoreUserSpec.CredentialType.PASSWORD,
+                random.nextInt(3) == 0 ? new SecretKeyRef(parts[1], "password") : null,
+                before == null ? 0 : before.getSpec().credentials().rotation() + random.nextInt(2),
+                random.nextBoolean() ? "0s" : "24h"),
+            null,
+            null,
+            hasForeignUsers && parts[0].equals("default")
+                ? StoreUserSpec.ExistingUser.ADOPT
+                : StoreUserSpec.ExistingUser.REFUSE));
+    apply(user);
+  }
+
+  private static String key(StoreUser user) {
+    return user.getMetadata().getNamespace() + "/" + user.getMetadata().getName();
+  }
+
+  // ---- backups and imports
+
+  public Backup save() {
+    return new Backup(enabled, Map.copyOf(users), Map.copyOf(roles), Map.copyOf(passwords));
+  }
+
+  /// Restored members take over. A backup has no limits of tenants.
+  public void restore(Backup backup) {
+    users.clear();
+    users.putAll(backup.users());
+    roles.clear();
+    backup.roles().forEach((name, role) -> roles.put(name, role.toBuilder().clearTenant().build()));
+    passwords.clear();
+    passwords.putAll(backup.passwords());
+    enabled = backup.enabled();
+    decided = enabled && bugs.contains(Bug.RESTORED_STORE_IS_OPEN);
+    tenantsWereApplied = false;
+    crash();
+    checkRevoked();
+  }
+
+  /// The store gets the accounts of a source that another operator manages.
+  public void importFromSource() {
+    String role = "kvorum:user:" + IMPORTED;
+    restore(
+        new Backup(
+            true,
+            Map.of(
+                IMPORTED,
+                ListedUser.newBuilder().setName(IMPORTED).addRoles(role).build(),
+                "root",
+                ListedUser.newBuilder().setName("root").addRoles("root").build()),
+            Map.of(role, ListedRole.newBuilder().setName(role).build()),
+            Map.of(IMPORTED, "source" + ++serial, "root", "source" + serial)));
+    decided = true;
+    for (String name : List.of(IMPORTED, "root")) {
+      String mark = "kvorum:imported:kvorum:user:" + name;
+      roles.put(mark, ListedRole.newBuilder().setName(mark).build());
+    }
+  }
+
+  /// Adds an imported tenant with a user, and a user that a StoreUser will adopt.
+  void addForeignUsers() {
+    hasForeignUsers = true;
+    call(AuthUserAddRequest.newBuilder().setName("app").setPassword("foreign").build());
+    addImportedTenant("kvorum:tenant:a:/a/", OF_TENANT, "/a/key");
+  }
+
+  void addUnlistedTenant() {
+    addImportedTenant(UNLISTED_ROLE, OF_UNLISTED, "/o/x/y/key");
+  }
+
+  private void addImportedTenant(String tenantRole, String user, String key) {
+    call(AuthUserAddRequest.newBuilder().setName(user).setPassword("foreign").build());
+    for (String role : List.of(tenantRole, "kvorum:user:" + user)) {
+      addRole(role);
+      addRole("kvorum:imported:" + role);
+      call(AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
+    }
+    var grant = AuthRoleGrantPermissionRequest.newBuilder().setName("kvorum:user:" + user);
+    grant.getPermBuilder().setKey(ByteString.copyFromUtf8(key));
+    call(grant.build());
+  }
+
+  private void addRole(String name) {
+    call(AuthRoleAddRequest.newBuilder().setName(name).build());
+  }
+
+  private boolean isForeign(String name) {
+    String role = "kvorum:user:" + name;
+    return users.containsKey(name)
+        && (!roles.containsKey(role) || roles.containsKey("kvorum:imported:" + role));
+  }
+
+  public boolean servesClients() {
+    return decided;
+  }
+
+  /// Whether the last step found nothing to do, and nothing has happened since.
+  public boolean settled() {
+    return settled;
+  }
+
+  /// Who can log in with what, and reach which keys. Generated passwords all look the same.
+  public Map<String, String> view() {
+    var view = new TreeMap<String, String>();
+    users.forEach((name, user) ->
+        view.put(
+            name,
+            "%s %s %s"
+                .formatted(
+                    passwords.getOrDefault(name, "").replaceFirst("^generated\\d+", "generated"),
+                    new TreeSet<>(user.getRolesList()),
+                    user.getRolesList().stream()
+                        .flatMap(role -> role(role).getPermissionsList().stream())
+                        .map(each ->
+                            each.getPermType()
+                                + " "
+                                + each.getKey().toStringUtf8()
+                                + ".."
+                                + each.getRangeEnd().toStringUtf8())
+                        .sorted()
+                        .toList())));
+    return view;
+  }
+
+  // ---- the operator
+
+  /// One step of each loop, if the simulation's cluster allows it.
+  public void step() {
+    step(
+        sim.now,
+        sim.store.leader() != null
+            && !sim.desired.paused()
+            && sim.kubernetes.clusterRecord.origin().importStage()
+                != DataOrigin.ImportStage.STANDBY);
+  }
+
+  public void step(Instant now, boolean storeIsReachable) {
+    if (settled || !storeIsReachable || !clusterExists) {
+      return;
+    }
+    settled = staleSteps == 0;
+    if (staleSteps == 0) {
+      cache = new TreeMap<>(objects);
+    } else {
+      staleSteps--;
+    }
+    // Either loop may be the first to see an edit.
+    boolean usersFirst = serial % 2 == 0;
+    if (!usersFirst) {
+      stepCluster(now);
+    }
+    cache.values().forEach(user -> stepUser(user, now));
+    if (usersFirst) {
+      stepCluster(now);
+    }
+    tenantsWereApplied |= settled && VALID.contains(settings);
+  }
+
+  private ObservedAccounts observe() {
+    var seen =
+        ObservedAccounts.of(settings, new StoredAccounts(enabled, decided, users, roles), true);
+    if (bugs.contains(Bug.INVALID_TENANT_IS_DROPPED) && seen.tenants().fault() != null) {
+      seen.tenants().byNamespace().remove("a");
+    }
+    return seen;
+  }
+
+  private void stepCluster(Instant now) {
+    ObservedAccounts seen = observe();
+    AuthSpec auth = settings.spec().auth();
+    String key = settings.naming().namespace() + "/root";
+    ObservedCredentials root =
+        credentials(key, "root", auth == null ? null : auth.rootPasswordSecretRef(), now);
+    Map<BuiltInUser, ObservedCredentials> builtIn =
+        AuthRules.builtIn(seen, true).isEmpty() ? Map.of() : Map.of(BuiltInUser.ROOT, root);
+    Set<String> declared = UserRules.declared(cache.values().stream());
+    var absent = new HashSet<>(AuthRules.orphans(seen.store(), builtIn.keySet(), declared));
+    if (!bugs.contains(Bug.CACHE_IS_TRUSTED)) {
+      absent.removeAll(UserRules.declared(objects.values().stream()));
+    }
+    Instant since = Objects.requireNonNullElse(closedSince, now);
+    closedSince = since;
+    Duration waited = Duration.between(since, now).abs();
+    settled &= decided || waited.compareTo(AuthRules.MAX_WAIT_FOR_USERS) >= 0;
+    perform(
+        AuthRules.next(
+            seen,
+            builtIn,
+            new AuthRules.Users(
+                declared,
+                UserRules.declared(cache.values().stream().filter(UserRules::hadUser)),
+                absent,
+                verified,
+                waited)),
+        key,
+        root);
+  }
+
+  private void stepUser(StoreUser user, Instant now) {
+    StoreUser there = objects.get(key(user));
+    if (there == null
+        || !there
+            .getMetadata()
+            .getResourceVersion()
+            .equals(user.getMetadata().getResourceVersion())) {
+      return;
+    }
+    String username = UserRules.username(user);
+    ObservedCredentials credentials =
+        credentials(key(user), username, user.getSpec().credentials().passwordSecretRef(), now);
+    // An overlap declares earlier credentials, as long as the Secret has them.
+    if (!user.getSpec().credentials().overlap().equals("0s")) {
+      credentials
+          .previous()
+          .forEach(each -> revoked.remove(each.username() + ":" + each.password()));
+    } else {
+      secrets.computeIfPresent(
+          key(user),
+          (_, last) -> new Saved(last.username(), last.password(), last.rotatedAt(), List.of()));
+    }
+    AccountStep step =
+        new UserRules(observe(), user).next(List.copyOf(cache.values()), credentials, now);
+    perform(step, key(user), credentials);
+    if (step instanceof AccountStep.Report report && report.verified()) {
+      verified.add(UserRules.name(user));
+      List<String> previous =
+          users.keySet().stream()
+              .filter(name ->
+                  name.split("~", 2)[0].equals(UserRules.name(user)) && !name.equals(username))
+              .toList();
+      Instant until =
+          Objects.requireNonNull(credentials.usable()).rotatedAt().plus(Duration.ofDays(1));
+      user.setStatus(
+          new StoreUserStatus(null, null, username, null, previous, until, null, null, null));
+    }
+  }
+
+  private ObservedCredentials credentials(
+      String key, String username, @Nullable SecretKeyRef from, Instant now) {
+    Saved kept =
+        Optional.ofNullable(secrets.get(key))
+            .filter(each -> each.username().equals(username))
+            .orElse(null);
+    String password =
+        from == null
+            ? null
+            : given.get(key.substring(0, key.indexOf('/') + 1) + from.name() + "/" + from.key());
+    Finding fault =
+        from != null && password == null
+            ? new Finding(Reason.INVALID_SECRET, "it does not exist")
+            : null;
+    if (password == null && kept != null) {
+      password = kept.password();
+    } else if (from == null) {
+      password = generated.computeIfAbsent(key, _ -> "generated" + ++serial);
+    }
+    if (password == null) {
+      return new ObservedCredentials(null, fault, List.of());
+    }
+    // Whoever declares a password again wants it to work.
+    revoked.remove(username + ":" + password);
+    Instant rotatedAt = secrets.containsKey(key) ? now : now.minus(Duration.ofDays(999));
+    return new ObservedCredentials(
+        new ObservedCredentials.Usable(
+            username,
+            password,
+            password.equals(passwords.get(username)),
+            kept != null && password.equals(kept.password()) && !key.equals(rejectedSecret),
+            kept == null ? rotatedAt : kept.rotatedAt()),
+        fault,
+        (kept == null ? List.<Saved>of() : kept.previous())
+            .stream()
+                .map(each ->
+                    new ObservedCredentials.Usable(
+                        each.username(),
+                        each.password(),
+                        Objects.equals(each.password(), passwords.get(each.username())),
+                        true,
+                        now))
+                .toList());
+  }
+
+  private void perform(AccountStep step, String key, ObservedCredentials credentials) {
+    settled &= step instanceof AccountStep.Report;
+    complained |=
+        step instanceof AccountStep.Report report
+            && report.finding() != null
+            && report.finding().reason() != Reason.PROGRESSING
+            && report.finding().reason() != Reason.CONFIGURING_AUTH;
+    if (step instanceof AccountStep.WriteSecret && key.equals(rejectedSecret)) {
+      complained = true;
+    } else if (step instanceof AccountStep.WriteSecret && survives()) {
+      ObservedCredentials.Usable usable = Objects.requireNonNull(credentials.usable());
+      assertThat(passwords)
+          .as("the store when a Secret is written")
+          .containsEntry(usable.username(), usable.password());
+      List<Saved> previous =
+          Optional.ofNullable(secrets.get(key)).stream()
+              .flatMap(last -> Stream.concat(Stream.of(last), last.previous().stream()))
+              .filter(each -> !each.username().equals(usable.username()))
+              .filter(each ->
+                  decided && Objects.equals(each.password(), passwords.get(each.username())))
+              .limit(3)
+              .toList();
+      secrets.put(
+          key, new Saved(usable.username(), usable.password(), usable.rotatedAt(), previous));
+      generated.remove(key);
+    } else if (step instanceof AccountStep.Update update) {
+      for (int i = 0; i < update.changes().size() && survives(); i++) {
+        call(update.changes().get(i).request());
+        afterCall.run();
+        checkRevoked();
+      }
+    }
+  }
+
+  private boolean survives() {
+    if (callsUntilCrash-- == 0) {
+      crash();
+      return false;
+    }
+    return true;
+  }
+
+  private void crash() {
+    verified.clear();
+    generated.clear();
+    closedSince = null;
+    settled = false;
+  }
+
+  // ---- the store
+
+  private void call(Message request) {
+    switch (request) {
+      case AuthUserAddRequest add -> {
+        assertThat(users.put(add.getName(), ListedUser.newBuilder().setName(add.getName()).build()))
+            .isNull();
+        passwords.put(add.getName(), add.getPassword());
+      }
+      case AuthUserChangePasswordRequest set ->
+          revoked.add(set.getName() + ":" + passwords.put(set.getName(), set.getPassword()));
+      case AuthUserDeleteRequest delete -> deleteUser(delete.getName());
+      case AuthUserGrantRoleRequest grant -> {
+        assertThat(grant.getRole().equals("root") || roles.containsKey(grant.getRole()))
+            .as("the role exists")
+            .isTrue();
+        users.compute(
+            grant.getUser(),
+            (_, user) ->
+                Objects.requireNonNull(user).toBuilder().addRoles(grant.getRole()).build());
+      }
+      case AuthUserRevokeRoleRequest revoke ->
+          users.computeIfPresent(revoke.getName(), (_, user) -> without(user, revoke.getRole()));
+      case AuthRoleAddRequest add ->
+          assertThat(
+                  roles.put(add.getName(), ListedRole.newBuilder().setName(add.getName()).build()))
+              .isNull();
+      case AuthRoleDeleteRequest delete -> {
+        assertThat(roles.remove(delete.getRole())).isNotNull();
+        users.replaceAll((_, user) -> without(user, delete.getRole()));
+      }
+      case AuthRoleGrantPermissionRequest grant -> {
+        Permission granted = grant.getPerm();
+        checkIsolation(grant.getName(), granted);
+        roles.put(
+            grant.getName(),
+            withoutRange(grant.getName(), granted.getKey(), granted.getRangeEnd())
+                .addPermissions(granted)
+                .build());
+      }
+      case AuthRoleRevokePermissionRequest revoke -> {
+        checkMayLoseAccess(revoke.getRole());
+        StoreUser owner =
+            objects.get("default/" + revoke.getRole().substring("kvorum:user:".length()));
+        assertThat(
+                decided
+                    && owner != null
+                    && UserRules.hadUser(owner)
+                    && REVERSED.equals(owner.getSpec().permissions()))
+            .as("an invalid edit takes a permission")
+            .isFalse();
+        roles.put(
+            revoke.getRole(),
+            withoutRange(revoke.getRole(), revoke.getKey(), revoke.getRangeEnd()).build());
+      }
+      case SetTenantRequest set -> setTenant(set);
+      case AuthEnableRequest _, AuthDisableRequest _ -> {
+        enabled = request instanceof AuthEnableRequest;
+        providedAtOpening = UserRules.declared(cache.values().stream().filter(UserRules::hadUser));
+        decided = true;
+      }
+      default ->
+          throw new AssertionError(
+              "the operator touches keys: " + request.getClass().getSimpleName());
+    }
+  }
+
+  /// The store rejects the same calls, and the operator would repeat them forever.
+  private void setTenant(SetTenantRequest set) {
+    ListedRole role = Objects.requireNonNull(roles.remove(set.getRole()));
+    ByteString prefix = set.getTenant().getPrefix();
+    assertThat(prefix.isEmpty() || set.getTenant().getQuotaBytes() < 0).isFalse();
+    assertThat(roles.values())
+        .filteredOn(ListedRole::hasTenant)
+        .map(other -> other.getTenant().getPrefix())
+        .as("the prefixes that %s must not overlap", set.getRole())
+        .noneMatch(other -> other.startsWith(prefix) || prefix.startsWith(other));
+    roles.put(set.getRole(), role.toBuilder().setTenant(set.getTenant()).build());
+  }
+
+  private void deleteUser(String name) {
+    checkMayLoseAccess("kvorum:user:" + name);
+    assertThat(name).as("a deleted user").isNotEqualTo(IMPORTED);
+    assertThat(name.equals(OF_TENANT) && !settings.equals(VALID.get(2)))
+        .as("the imported user of a listed tenant is deleted")
+        .isFalse();
+    for (StoreUser user : objects.values()) {
+      if (decided && UserRules.hadUser(user) && UserRules.username(user).equals(name)) {
+        assertThat(isInvalid(settings) ? tenantsWereApplied : isAllowed(user))
+            .as("the declared user %s is deleted", name)
+            .isFalse();
+      }
+    }
+    assertThat(users.remove(name)).isNotNull();
+    String password = passwords.remove(name);
+    revoked.add(name + ":" + password);
+    if (bugs.contains(Bug.KEYS_GO_WITH_USER)) {
+      call(DeleteRangeRequest.getDefaultInstance());
+    }
+  }
+
+  private boolean isAllowed(StoreUser user) {
+    return user.getMetadata().getNamespace().equals(settings.naming().namespace())
+        || prefix(user).isPresent();
+  }
+
+  private Optional<String> prefix(StoreUser user) {
+    return Optional.ofNullable(settings.spec().auth()).map(AuthSpec::tenants).stream()
+        .flatMap(List::stream)
+        .filter(each -> each.namespace().equals(user.getMetadata().getNamespace()))
+        .map(AuthSpec.Tenant::prefix)
+        .findFirst();
+  }
+
+  private ListedRole role(String name) {
+    return roles.getOrDefault(name, ListedRole.getDefaultInstance());
+  }
+
+  private static ListedUser without(ListedUser user, String role) {
+    return user.toBuilder()
+        .clearRoles()
+        .addAllRoles(user.getRolesList().stream().filter(each -> !each.equals(role)).toList())
+        .build();
+  }
+
+  private ListedRole.Builder withoutRange(String name, ByteString key, ByteString end) {
+    return Objects.requireNonNull(roles.get(name)).toBuilder()
+        .clearPermissions()
+        .addAllPermissions(
+            role(name).getPermissionsList().stream()
+                .filter(each -> !(each.getKey().equals(key) && each.getRangeEnd().equals(end)))
+                .toList());
+  }
+
+  // ---- invariants
+
+  private void checkIsolation(String role, Permission granted) {
+    String tenant = role.substring(0, role.indexOf('/') + 1);
+    roles.forEach((name, other) -> {
+      // No user has a mark.
+      boolean isMark = role.startsWith("kvorum:imported:") || name.startsWith("kvorum:imported:");
+      if (!isMark && name.contains("/") && !name.startsWith(tenant)) {
+        assertThat(other.getPermissionsList())
+            .as("the keys of %s, when %s gets its own", name, role)
+            .noneMatch(each ->
+                each.getKey().startsWith(granted.getKey())
+                    || granted.getKey().startsWith(each.getKey()));
+      }
+    });
+  }
+
+  private void checkMayLoseAccess(String role) {
+    assertThat(role.endsWith(OF_UNLISTED) && hasUnlistedTenant() && !settings.equals(ADOPTING))
+        .as("an unlisted, imported tenant loses access")
+        .isFalse();
+  }
+
+  /// The store must open in spite of an overlap, and report it. Then the remedy is applied.
+  void resolveOverlap(RandomGenerator random) {
+    apply(OVERLAPPING.get(random.nextInt(OVERLAPPING.size())));
+    for (int steps = 0; steps < 50; steps++) {
+      step(sim.now.plusSeconds(steps), true);
+    }
+    assertThat(decided).as("clients are served").isTrue();
+    assertThat(observe().tenants().fault() != null).isEqualTo(hasUnlistedTenant());
+    if (random.nextBoolean()) {
+      apply(ADOPTING);
+    } else {
+      deleteUnlistedTenant(random.nextBoolean());
+    }
+  }
+
+  private void checkRevoked() {
+    passwords.forEach((name, password) -> {
+      if (decided && revoked.contains(name + ":" + password) && !isNamed(name)) {
+        throw new AssertionError("a revoked password of " + name + " works again");
+      }
+    });
+  }
+
+  /// A warning excuses no user whose StoreUser the operator knew when it opened the store.
+  private boolean isNamed(String name) {
+    return !bugs.contains(Bug.UNDECLARED_USERS_ARE_NOT_NAMED)
+        && !providedAtOpening.contains(name)
+        && AuthRules.undeclared(observe().store(), Set.of(BuiltInUser.ROOT))
+            .filter(warning -> (warning.message() + ",").contains(" " + name + ","))
+            .isPresent();
+  }
+
+  /// Corrects the spec and lets the operator finish: the store must be as declared. Then it deletes
+  /// the cluster before its users, which must end.
+  public void checkEnd() {
+    apply(INVALID.contains(settings) ? VALID.getFirst() : settings);
+    objects.keySet().forEach(key -> given.putIfAbsent(key + "/password", "last"));
+    for (int steps = 0; steps < 50; steps++) {
+      step(sim.now.plus(Duration.ofDays(2)).plusSeconds(steps), true);
+    }
+    settled = false;
+    for (int steps = 0; steps < 5; steps++) {
+      step(sim.now.plus(Duration.ofDays(4)), true);
+    }
+    assertThat(settled && decided).as("the accounts have settled, and clients are served").isTrue();
+    var expected = new TreeMap<String, @Nullable String>();
+    expected.put("root", given.get("default/root/password"));
+    for (StoreUser user : objects.values().stream().filter(this::isAllowed).toList()) {
+      expected.put(
+          UserRules.username(user), Objects.requireNonNull(secrets.get(key(user))).password());
+      if (user.getSpec().permissions() == null) {
+        assertThat(role("kvorum:user:" + UserRules.name(user)).getPermissionsList())
+            .map(each -> each.getKey().toStringUtf8())
+            .isEqualTo(prefix(user).stream().toList());
+      }
+    }
+    if (users.containsKey(OF_TENANT) && settings.equals(VALID.getFirst())) {
+      assertThat(role("kvorum:user:" + OF_TENANT).getPermissionsList()).hasSize(1);
+    }
+    assertThat(role("kvorum:user:" + OF_UNLISTED).getPermissionsList()).isEmpty();
+    if (settings.equals(ADOPTING)) {
+      passwords.remove(OF_UNLISTED);
+    }
+    Stream.of(IMPORTED, OF_TENANT, "app").filter(this::isForeign).forEach(passwords::remove);
+    assertThat(passwords).isEqualTo(expected);
+    deleteCluster();
+    List.copyOf(objects.keySet()).forEach(this::delete);
+    assertThat(objects.keySet()).as("the StoreUsers that stay terminating").isEmpty();
+  }
+}

@@ -1,0 +1,65 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.testkit.Seeds;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Drills, clones, old volumes and recoveries around one cluster that serves.
+final class SharedBucketTest {
+  private final ClusterSimulation world = new ClusterSimulation(1, false);
+
+  @BeforeEach
+  void formTheCluster() {
+    for (int step = 0; step < 200 && !world.converged(); step++) {
+      var _ = world.perform(Planner.next(world.desired, world.observe()).step());
+      world.tick(Duration.ofSeconds(2));
+    }
+    assertThat(world.hasQuorum()).isTrue();
+  }
+
+  @Test
+  void noForkIsTakenForTheFuture() {
+    Seeds.forEach(100, random -> live(new FakeBucket(), random));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DRILL_SUCCEEDS, deletes a backup of another",
+    "SITE_IS_IGNORED, a drill is the newest",
+    "STALE_VOLUMES_CONTINUE, is taken for the future"
+  })
+  void plantedBug_isFound(FakeBucket.Bug bug, String invariant) {
+    assertThatThrownBy(
+            () -> {
+              for (int seed = 0; seed < 100; seed++) {
+                var bucket = new FakeBucket();
+                bucket.plant(bug);
+                live(bucket, new SplittableRandom(seed));
+              }
+            })
+        .hasMessageContaining(invariant);
+  }
+
+  private void live(FakeBucket bucket, RandomGenerator random) {
+    world.now = Instant.EPOCH.plus(Duration.ofDays(1));
+    var backups = new FakeBackups(bucket, world);
+    for (int step = 0; step < 50; step++) {
+      world.now = world.now.plusSeconds(random.nextInt(400));
+      if (random.nextInt(30) == 0) {
+        world.recoveries.clusterId = "c" + random.nextLong();
+      }
+      backups.step();
+      backups.disturb(random);
+    }
+    bucket.checkEnd();
+  }
+}

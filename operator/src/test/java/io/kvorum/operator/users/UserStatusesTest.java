@@ -1,0 +1,661 @@
+package io.kvorum.operator.users;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.javaoperatorsdk.operator.Operator;
+import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Defaults;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreUser;
+import io.kvorum.crds.StoreUserSpec;
+import io.kvorum.crds.StoreUserStatus;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.node.proto.etcd.AuthRoleAddResponse;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteResponse;
+import io.kvorum.node.proto.etcd.AuthUserAddRequest;
+import io.kvorum.node.proto.etcd.AuthUserAddResponse;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordResponse;
+import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthUserDeleteResponse;
+import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.node.proto.etcd.AuthUserGrantRoleResponse;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.node.proto.etcd.AuthenticateResponse;
+import io.kvorum.node.proto.tenancy.AccountsRequest;
+import io.kvorum.node.proto.tenancy.AccountsResponse;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.certificates.CertificateObserver;
+import io.kvorum.operator.cluster.status.StatusBuilder;
+import io.kvorum.operator.cluster.status.StepResult;
+import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.model.CertificateState;
+import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.Decision;
+import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RestoreRecord;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StepOutcome;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.MemberEndpoint;
+import io.kvorum.operator.store.SeenRevisions;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What the loop of the StoreUser `app` reports, with a fake member.
+@EnableKubernetesMockClient(https = false, crud = true)
+final class UserStatusesTest {
+  private static final String ROLE = "kvorum:user:app";
+  private static final String REJECTED = "rejected";
+
+  @SuppressWarnings("NullAway.Init") // The extension fills it in.
+  private KubernetesClient client;
+
+  private final Set<String> otherRoles = ConcurrentHashMap.newKeySet();
+  private final Map<String, String> passwords = new ConcurrentHashMap<>();
+  private volatile boolean decided = true;
+  private ClusterAccounts cluster;
+  private Server member;
+  private UserReconciler reconciler;
+
+  @BeforeEach
+  void start() throws IOException {
+    member =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(new FakeTenancy())
+            .addService(new FakeAuth())
+            .build()
+            .start();
+    reconciler = new UserReconciler(client);
+    cluster =
+        reconciler.attach(
+            Demo.cluster(""),
+            new AdminClient(new SeenRevisions(), () -> {}),
+            new CertificateObserver(client));
+    publish("c1");
+    setPassword("first");
+    apply(0, "24h");
+  }
+
+  @AfterEach
+  void stop() {
+    reconciler.detach(new ResourceID("demo", "default"));
+    member.shutdownNow();
+  }
+
+  @Test
+  void changedSecret_isNoticedWithoutAnEvent() {
+    var operator =
+        new Operator(config -> config.withKubernetesClient(client).withCloseClientOnStop(false));
+    operator.register(reconciler);
+    operator.start();
+    try {
+      await(Reason.AS_EXPECTED);
+      setPassword("");
+
+      await(Reason.INVALID_SECRET);
+      assertThat(passwords).containsEntry("app", "first");
+    } finally {
+      operator.stop();
+    }
+  }
+
+  @Test
+  void rejectionByTheStore_isReported_untilItEnds() {
+    pass();
+    setPassword(REJECTED);
+
+    StoreUserStatus status = pass();
+
+    Finding why = ConditionList.ifTrue(status.conditions(), ConditionType.STALLED).orElseThrow();
+    assertThat(why.reason()).isEqualTo(Reason.REQUEST_REJECTED);
+    assertThat(why.message()).contains("the password is too weak");
+    assertThat(status.username()).isEqualTo("app");
+    setPassword("second");
+    assertThat(ConditionList.holds(pass().conditions(), ConditionType.READY)).isTrue();
+    assertThat(passwords).containsEntry("app", "second");
+  }
+
+  @Test
+  void earlierCredentials_areListedWithTheirEnd_whileTheyWork() {
+    assertThat(pass().previousUsernames()).isNull();
+    Instant earliest = Instant.now().plus(Duration.ofDays(1)).minusSeconds(1);
+    apply(1, "24h");
+
+    StoreUserStatus status = pass();
+
+    assertThat(status.previousUsernames()).containsExactly("app");
+    assertThat(status.previousExpirationTime())
+        .isBetween(earliest, Instant.now().plus(Duration.ofDays(1)));
+    apply(1, "0s");
+    assertThat(pass().previousExpirationTime()).isNull();
+    assertThat(passwords).containsOnlyKeys("app~1");
+  }
+
+  @Test
+  void deletedSecret_neitherEndsNorExtendsAnOverlap() {
+    pass();
+    apply(1, "24h");
+    client.secrets().inNamespace("default").withName("app-credentials").delete();
+    Instant until = pass().previousExpirationTime();
+    client.secrets().inNamespace("default").withName("app-credentials").delete();
+
+    assertThat(pass().previousExpirationTime()).isNotNull().isEqualTo(until);
+    assertThat(passwords).containsOnlyKeys("app", "app~1");
+  }
+
+  @Test
+  void restore_keepsAnOverlap_withItsLastPassword() {
+    pass();
+    setPassword("second");
+    pass();
+    setPassword("third");
+    apply(1, "24h");
+    Instant until = pass().previousExpirationTime();
+
+    // The first is a Job's work, for members without an admin port.
+    for (var backup : List.of(Map.<String, String>of(), Map.of("app", "first", "app~7", "other"))) {
+      restore(backup);
+
+      assertThat(pass().previousExpirationTime()).isEqualTo(until);
+      assertThat(passwords).isEqualTo(Map.of("app", "second", "app~1", "third"));
+    }
+  }
+
+  /// The Job was created before the adoption, and the members have no admin port.
+  @Test
+  void restore_fromBeforeAnAdoption_givesTheForeignPasswordNoOverlap() {
+    pass();
+    apply(1, "24h");
+    pass();
+
+    restore(Map.of("app", "foreign"));
+    otherRoles.add(Grant.IMPORTED_ROLE + ROLE);
+    decided = true;
+    pass();
+
+    assertThat(passwords).isEqualTo(Map.of("app", "first", "app~1", "first"));
+  }
+
+  /// A Job may keep a user that it does not know of.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restore_thatKeptTheUser_endsTheOldPasswordOfEachRotation(boolean isImported) {
+    rotateTwice();
+
+    restore(Map.of("app", "revoked"));
+    if (isImported) {
+      otherRoles.add(Grant.IMPORTED_ROLE + ROLE);
+    }
+    decided = true;
+    pass();
+
+    assertThat(passwords).isEqualTo(Map.of("app", "first", "app~1", "first", "app~2", "first"));
+  }
+
+  /// Upstream etcd does not tell whether the restored user has a password.
+  @Test
+  void restore_fromBeforeAnAdoption_deletesAForeignRotationBeforeTheTakeOver() {
+    rotateTwice();
+    var backup = AccountsResponse.newBuilder().setEnabled(true).setDecided(true);
+    backup.addUsersBuilder().setName("app");
+    var seen = ObservedAccounts.of(Demo.settings(""), StoredAccounts.of(backup.build()), false);
+    Instant now = Instant.now();
+    List<ObservedCredentials.Usable> all =
+        Stream.of("app~2", "app~1", "app")
+            .map(name -> new ObservedCredentials.Usable(name, null, true, true, now))
+            .toList();
+    var certificates = new ObservedCredentials(all.getFirst(), null, all.subList(1, 3));
+
+    AccountStep step = new UserRules(seen, app().get()).next(List.of(), certificates, now);
+
+    assertThat(((AccountStep.Update) step).changes()).startsWith(AccountRules.deleteUser("app"));
+  }
+
+  private void rotateTwice() {
+    for (int rotation = 0; rotation <= 2; rotation++) {
+      apply(rotation, "24h");
+      pass();
+    }
+  }
+
+  @Test
+  void restore_fromBeforeAnAdoption_revokesAUserWhoseTenantIsNotInForce() {
+    var user = new StoreUser();
+    user.getMetadata().setName("app");
+    user.getMetadata().setNamespace("a");
+    user.setSpec(
+        Defaults.apply(
+            Map.of("clusterRef", Map.of("name", "demo", "namespace", "default")),
+            StoreUserSpec.class));
+    user = client.resource(user).create();
+    user.setStatus(new StoreUserStatus(null, null, "a/app", null, null, null, null, null, null));
+    user = client.resource(user).updateStatus();
+    for (String role : List.of("kvorum:user:a/app", "kvorum:tenant:a:/a/")) {
+      otherRoles.addAll(List.of(role, Grant.IMPORTED_ROLE + role));
+    }
+    restore(Map.of("a/app", "revoked"));
+
+    assertThat(reconciler.pass(user, List.of())).isTrue();
+
+    List<StoreUser> reported = List.of(client.resource(user).get());
+    var users =
+        new AuthRules.Users(
+            Set.of("a/app"),
+            UserRules.declared(reported.stream().filter(UserRules::hadUser)),
+            Set.of(),
+            Set.of(),
+            AuthRules.MAX_WAIT_FOR_USERS);
+    ObservedAccounts seen = cluster.session().orElseThrow().observe(_ -> true, Instant.now());
+    assertThat(((AccountStep.Update) AuthRules.next(seen, Map.of(), users)).changes())
+        .contains(AccountRules.deleteUser("a/app"));
+    assertThat(AuthRules.recreatable(null, reported)).contains("a/app");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NOT_ALLOWED", "NO_SUCH_CLUSTER"})
+  void readmission_revivesOnlyTheRotationsThatStillWorked(Reason absence) {
+    pass();
+    apply(1, "24h");
+    pass();
+    apply(2, "24h");
+    pass();
+    passwords.remove("app");
+    publish("c2");
+    pass();
+
+    new UserStatuses(client, app().get(), Instant.now())
+        .report(new Finding(absence, "it was removed"));
+    restore(Map.of());
+    pass();
+
+    assertThat(passwords).containsOnlyKeys("app~1", "app~2");
+  }
+
+  @Test
+  void restore_revivesNoRotationThatWasDeletedByHand() {
+    pass();
+    apply(1, "24h");
+    pass();
+    passwords.remove("app");
+    publish("c2");
+    pass();
+
+    restore(Map.of("app", "first"));
+    pass();
+
+    assertThat(passwords).containsOnlyKeys("app~1");
+  }
+
+  @Test
+  void restore_createsNoOtherUser_thatTheSecretNames() {
+    pass();
+    apply(1, "24h");
+    pass();
+    var secret = client.secrets().inNamespace("default").withName("app-credentials").get();
+    secret
+        .getData()
+        .put(
+            "previous-2",
+            Base64.getEncoder().encodeToString("root:mine".getBytes(StandardCharsets.UTF_8)));
+    client.resource(secret).update();
+    StoreUser withoutStatus = app().get();
+    withoutStatus.setStatus(StoreUserStatus.EMPTY);
+    client.resource(withoutStatus).updateStatus();
+
+    restore(Map.of());
+    pass();
+
+    assertThat(passwords).containsOnlyKeys("app", "app~1");
+  }
+
+  @Test
+  void restoredStore_withoutSpecAuth_isNotReady_untilItWasSeenOpen() {
+    var settings = Demo.settings("");
+    assertThat(settings.hasAdminPort()).isTrue();
+    var _ = cluster.sync(List.of(app().get()));
+    assertThat(cluster.finding(settings)).isNull();
+
+    restore(Map.of("app", "first"));
+
+    assertThat(cluster.finding(settings)).isEqualTo(AuthRules.CONFIGURING);
+    assertThat(cluster.finding(Demo.settings("paused: true"))).isNull();
+    decided = true;
+    var _ = cluster.sync(List.of(app().get()));
+    assertThat(cluster.finding(settings)).isNull();
+  }
+
+  @Test
+  void failingRead_isReported_alsoWithoutSpecAuth() {
+    var now = new AtomicReference<>(Instant.now());
+    attach(now::get);
+    member.shutdownNow();
+    now.set(Instant.now().plus(Duration.ofMinutes(1)));
+
+    var _ = cluster.sync(List.of());
+    cluster.close();
+
+    assertThat(cluster.finding(Demo.settings("")))
+        .asString()
+        .contains("cannot update the accounts");
+  }
+
+  @Test
+  void job_dropsOnlyUsersThatTheOperatorCanCreateAgain() {
+    var auth = Demo.settings("auth: {rootPasswordSecretRef: {name: given}}").spec().auth();
+    assertThat(AuthRules.recreatable(null, List.of(app().get()))).isEqualTo("kvorum-backup");
+
+    pass();
+
+    assertThat(AuthRules.recreatable(auth, List.of(app().get())))
+        .isEqualTo("kvorum-backup,root,app");
+  }
+
+  @Test
+  void undeclaredUsers_ofRestoredData_areNamedInAWarningAndAnEvent() {
+    passwords.putAll(Map.of("app~1", "own", "old~2", "revoked", "root", "revoked"));
+    attach(InstantSource.fixed(Instant.EPOCH));
+    var _ = cluster.sync(List.of(app().get()));
+    cluster.close();
+    var restored =
+        new DataOrigin(new RestoreRecord("demo-1", "", null, null), null, null, null, false);
+
+    assertThat(news(DataOrigin.NONE)).noneMatch(each -> each.reason() == Reason.UNDECLARED_USERS);
+    assertThat(news(restored)).anyMatch(each -> each.message().endsWith("these 2: old~2, root"));
+  }
+
+  private List<Finding> news(DataOrigin origin) {
+    var observed =
+        Demo.observed(
+            ClusterRecord.NONE.with(origin),
+            List.of(),
+            new ReadResult.Known<>(List.of()),
+            CertificateState.NONE);
+    var result =
+        new StepResult(
+            new Decision(new Step.Done(""), List.of()),
+            new StepOutcome.Nothing(),
+            null,
+            null,
+            cluster.undeclared());
+    return StatusBuilder.news(
+        null, StatusBuilder.of(Demo.cluster(""), Demo.settings(""), observed, Map.of(), result));
+  }
+
+  @Test
+  void certificateOfAPredecessor_isReported_untilItHasExpired() {
+    Instant created = Instant.parse(app().get().getMetadata().getCreationTimestamp());
+    Instant end = created.plus(Duration.ofDays(90)).truncatedTo(ChronoUnit.SECONDS);
+
+    assertThat(reported(Demo.CLIENT_TLS, created)).contains("for app, that works too until " + end);
+    assertThat(reported(Demo.CLIENT_TLS, end.plusSeconds(1))).doesNotContain("certificate");
+    assertThat(reported("", created)).doesNotContain("certificate");
+  }
+
+  private String reported(String spec, Instant now) {
+    var store = StoredAccounts.of(AccountsResponse.getDefaultInstance());
+    var usable = new ObservedCredentials.Usable("app", null, true, true, Instant.EPOCH);
+    new UserStatuses(client, app().get(), now)
+        .report(
+            new AccountStep.Report(null, true),
+            ObservedAccounts.of(Demo.settings(spec), store, false),
+            new ObservedCredentials(usable, null, List.of()),
+            Instant.EPOCH);
+    return String.valueOf(app().get().getStatus().conditions());
+  }
+
+  private void attach(InstantSource clock) {
+    cluster =
+        new ClusterAccounts(
+            client,
+            new AdminClient(new SeenRevisions(), () -> {}),
+            new CertificateObserver(client),
+            clock,
+            () -> {});
+    publish("c1");
+  }
+
+  @Test
+  void restore_revivesNoPassword_whoseChangeTheSecretHadMissed() {
+    pass();
+    var stale = client.secrets().inNamespace("default").withName("app-credentials").get();
+    setPassword("second");
+    pass();
+    stale.getMetadata().setResourceVersion(null);
+    client.resource(stale).update();
+    apply(1, "24h");
+    pass();
+
+    restore(Map.of("app", "first"));
+    pass();
+
+    assertThat(passwords).containsOnlyKeys("app~1");
+  }
+
+  @Test
+  void recreatedObject_takesNoCredentialsFromTheSecretOfItsPredecessor() {
+    pass();
+    recreate(0);
+    assertThat(passwords).containsOnlyKeys("app").doesNotContainValue("first");
+    recreate(1);
+    assertThat(passwords).containsOnlyKeys("app~1");
+  }
+
+  /// The object was replaced before the cluster's loop saw its absence. An empty password is none.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void recreatedObject_onUpstreamEtcd_getsItsOwnKindOfCredentials(boolean hasPassword) {
+    passwords.put("app", hasPassword ? "" : "revoked");
+    if (!hasPassword) {
+      apply(Map.of("type", "Certificate"));
+    }
+    StoreUser user = app().get();
+    var settings = Demo.settings("engine: Etcd, version: v3.6.18, " + Demo.CLIENT_TLS);
+    ClusterAccounts.Session session = cluster.session().orElseThrow();
+    Instant now = Instant.now();
+    UserCredentials secret = cluster.read(Demo.settings(""), UserSecret.of(user, "", now));
+    AccountStep step;
+    int steps = 0;
+    do {
+      StoredAccounts store = session.calls().read(session.leader(), now);
+      step =
+          new UserRules(ObservedAccounts.of(settings, store, false), user)
+              .next(List.of(), secret.observe(session.calls(), session.leader(), store), now);
+      if (step instanceof AccountStep.Update update) {
+        session.calls().perform(session.leader(), update);
+      }
+    } while (++steps < 3);
+
+    assertThat(step).isInstanceOf(AccountStep.WriteSecret.class);
+    assertThat(passwords).isEqualTo(Map.of("app", hasPassword ? "first" : ""));
+  }
+
+  private void recreate(int rotation) {
+    app().delete();
+    apply(Map.of("rotation", rotation));
+    pass();
+  }
+
+  private void restore(Map<String, String> backup) {
+    passwords.clear();
+    passwords.putAll(backup);
+    decided = backup.isEmpty();
+    publish("restored" + backup.size());
+  }
+
+  private void publish(String id) {
+    var leader = new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", null);
+    cluster.publish(new ClusterAccounts.Cluster(Demo.settings(""), id, leader, false, true, ""));
+  }
+
+  private Resource<StoreUser> app() {
+    return client.resources(StoreUser.class).inNamespace("default").withName("app");
+  }
+
+  private StoreUserStatus pass() {
+    assertThat(reconciler.pass(app().get(), List.of())).isTrue();
+    return app().get().getStatus();
+  }
+
+  private void await(Reason reason) {
+    app()
+        .waitUntilCondition(
+            user ->
+                user.getStatus() != null
+                    && ConditionList.hasReason(
+                        user.getStatus().conditions(), ConditionType.READY, reason),
+            1,
+            TimeUnit.MINUTES);
+  }
+
+  private void apply(int rotation, String overlap) {
+    apply(
+        Map.of(
+            "rotation",
+            rotation,
+            "overlap",
+            overlap,
+            "passwordSecretRef",
+            Map.of("name", "given")));
+  }
+
+  private void apply(Map<String, Object> credentials) {
+    StoreUser user = Objects.requireNonNullElseGet(app().get(), StoreUser::new);
+    user.getMetadata().setName("app");
+    user.getMetadata().setNamespace("default");
+    user.getMetadata().setResourceVersion(null);
+    user.setSpec(
+        Defaults.apply(
+            Map.of("clusterRef", Map.of("name", "demo"), "credentials", credentials),
+            StoreUserSpec.class));
+    client.resource(user).createOr(NonDeletingOperation::update);
+  }
+
+  private void setPassword(String password) {
+    client
+        .resource(
+            new SecretBuilder()
+                .withNewMetadata()
+                .withName("given")
+                .withNamespace("default")
+                .endMetadata()
+                .addToData(
+                    "password",
+                    Base64.getEncoder().encodeToString(password.getBytes(StandardCharsets.UTF_8)))
+                .build())
+        .createOr(NonDeletingOperation::update);
+  }
+
+  private static <T> void reply(StreamObserver<T> answer, T response) {
+    answer.onNext(response);
+    answer.onCompleted();
+  }
+
+  private final class FakeTenancy extends TenancyGrpc.TenancyImplBase {
+    @Override
+    public void accounts(AccountsRequest request, StreamObserver<AccountsResponse> answer) {
+      var accounts = AccountsResponse.newBuilder().setEnabled(true).setDecided(decided);
+      accounts.addRolesBuilder().setName(ROLE);
+      otherRoles.forEach(role -> accounts.addRolesBuilder().setName(role));
+      for (String name : passwords.keySet()) {
+        List<String> roles =
+            UserRules.isReserved(name) ? List.of("root", Grant.USER_ROLE + name) : List.of(ROLE);
+        accounts.addUsersBuilder().setName(name).addAllRoles(roles);
+      }
+      reply(answer, accounts.build());
+    }
+  }
+
+  private final class FakeAuth extends AuthGrpc.AuthImplBase {
+    /// The operator tries only passwords that it has not set.
+    @Override
+    public void authenticate(
+        AuthenticateRequest request, StreamObserver<AuthenticateResponse> answer) {
+      answer.onError(
+          Status.INVALID_ARGUMENT.withDescription("authentication failed").asException());
+    }
+
+    @Override
+    public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> answer) {
+      otherRoles.add(request.getName());
+      reply(answer, AuthRoleAddResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void roleDelete(
+        AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> answer) {
+      otherRoles.remove(request.getRole());
+      reply(answer, AuthRoleDeleteResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> answer) {
+      passwords.put(request.getName(), request.getPassword());
+      reply(answer, AuthUserAddResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void userGrantRole(
+        AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> answer) {
+      reply(answer, AuthUserGrantRoleResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void userDelete(
+        AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> answer) {
+      passwords.remove(request.getName());
+      reply(answer, AuthUserDeleteResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void userChangePassword(
+        AuthUserChangePasswordRequest request,
+        StreamObserver<AuthUserChangePasswordResponse> answer) {
+      if (request.getPassword().equals(REJECTED)) {
+        answer.onError(
+            Status.INVALID_ARGUMENT.withDescription("the password is too weak").asException());
+        return;
+      }
+      // etcd gives no password to a user that was added without one.
+      passwords.computeIfPresent(
+          request.getName(), (_, last) -> last.isEmpty() ? last : request.getPassword());
+      reply(answer, AuthUserChangePasswordResponse.getDefaultInstance());
+    }
+  }
+}
