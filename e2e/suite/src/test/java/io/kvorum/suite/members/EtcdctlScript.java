@@ -60,7 +60,9 @@ final class EtcdctlScript implements AutoCloseable {
           new Mask("(?<=[\" ,])3\\.\\d+\\.\\d+\\b", "VERSION"),
           new Mask("\\b[\\d.]+ [kM]?B\\b|\\b\\d+%", "SIZE"),
           new Mask("\\b[\\d.]+(m|µ)?s\\b(?!\\))", "TIME"),
+          // What is left of a lease of 1,000 s depends on when each side is asked.
           new Mask("remaining\\(9\\d\\ds\\)", "remaining(SECONDS)"),
+          new Mask("(\"TTL\" : )9\\d\\d\\b", "$1SECONDS"),
           // Term and indexes of a member; the hash of a store or file with its number of keys.
           new Mask("((true|false),? +\\|? *)\\d+(,| \\|) +\\d+(,| \\|) +\\d+", "$1INDEXES"),
           new Mask("(2379(?:,| \\|) +)\\d{7,10}\\b", "$1HASH"),
