@@ -22,6 +22,9 @@ final class ConsoleApi {
   /// Calls in flight end before their old connections are closed.
   private static final long GRACE_SECONDS = 60;
 
+  /// A login may be the first call, whose TLS handshake takes seconds with little CPU.
+  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(20);
+
   private record Connected(Fleet.Address address, Client client, MemberSurvey survey, Instant at) {}
 
   private final ConsoleConfig config;
@@ -98,7 +101,10 @@ final class ConsoleApi {
   }
 
   Client logIn(ConsoleCall call) throws CtlFailure, IOException {
-    return connect(call.cluster()).client().as(call.text("user"), call.text("password"));
+    return connect(call.cluster())
+        .client()
+        .within(LOGIN_TIMEOUT)
+        .as(call.text("user"), call.text("password"));
   }
 
   /// While Kubernetes is away, the members are expected where they were.
