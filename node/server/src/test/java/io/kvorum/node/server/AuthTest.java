@@ -421,7 +421,7 @@ class AuthTest {
   private static void leases(LocalCluster.Node node, String root, String user) throws Exception {
     LeaseGrpc.LeaseBlockingStub asRoot = with(root, node.lease());
     LeaseGrpc.LeaseBlockingStub asUser = with(user, node.lease());
-    var _ = asRoot.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(2).setID(7).build());
+    var _ = asRoot.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3_600).setID(7).build());
     assertThat(errorOf(() -> node.lease().leaseGrant(LeaseGrantRequest.getDefaultInstance())))
         .isEqualTo(NOBODY);
     var _ = kv(node, root).put(putRequest("secret", "v").toBuilder().setLease(7).build());
@@ -434,6 +434,7 @@ class AuthTest {
     assertThat(errorOf(() -> asRoot.leaseLeases(LeaseLeasesRequest.getDefaultInstance())))
         .isEqualTo("OK");
     assertThat(keepAlive(node, user)).contains("permission denied");
+    var _ = Calls.putExpiring(asRoot, kv(node, root), "secret");
     Await.until(
         "the lease ends and takes its key along",
         LocalCluster.BOUND,

@@ -2,6 +2,9 @@ package io.kvorum.node.server;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
@@ -30,6 +33,20 @@ final class Calls {
         key + " is put through member " + node.id,
         LocalCluster.BOUND,
         () -> put(node, key, value).hasHeader());
+  }
+
+  /// Puts a key with the shortest lease, and returns that. A lease may end before it has the key.
+  static long putExpiring(
+      LeaseGrpc.LeaseBlockingStub leases, KVGrpc.KVBlockingStub kv, String key) {
+    PutRequest.Builder put = putRequest(key, "v").toBuilder();
+    Await.until(
+        key + " has a lease",
+        LocalCluster.BOUND,
+        () -> {
+          put.setLease(leases.leaseGrant(LeaseGrantRequest.getDefaultInstance()).getID());
+          return kv.put(put.build()).hasHeader();
+        });
+    return put.getLease();
   }
 
   static long delete(LocalCluster.Node node, String key) {

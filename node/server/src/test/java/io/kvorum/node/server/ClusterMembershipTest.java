@@ -249,7 +249,7 @@ class ClusterMembershipTest {
 
   @Test
   void leadershipIsMoved() {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.startedWithSteadyLeader(folder, 3)) {
       var leader = cluster.leader();
       var target = cluster.follower();
       assertThat(

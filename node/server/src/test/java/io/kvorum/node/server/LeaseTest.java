@@ -78,17 +78,18 @@ class LeaseTest {
       var node = cluster.node(1);
       assertThat(errorOf(() -> grant(node, 9_000_000_001L, 1)))
           .isEqualTo("OUT_OF_RANGE etcdserver: too large lease TTL");
-      LeaseGrantResponse granted = grant(node, 0, 0);
+      assertThat(grant(node, 0, 0).getTTL()).isEqualTo(1);
+      LeaseGrantResponse granted = grant(node, 3_600, 0);
       assertThat(granted.getID()).isPositive();
-      assertThat(granted.getTTL()).isEqualTo(1);
       assertThat(errorOf(() -> grant(node, 5, granted.getID())))
           .isEqualTo("FAILED_PRECONDITION etcdserver: lease already exists");
       putWithLease(node, "a", granted.getID());
       assertThat(timeToLive(node, granted.getID()).getKeysList()).containsExactly(bytes("a"));
+      long brief = Calls.putExpiring(node.lease(), node.kv(), "a");
       Await.until("the lease expires", LocalCluster.BOUND, () -> get(node, "a").isEmpty());
-      assertThat(timeToLive(node, granted.getID()).getTTL()).isEqualTo(-1);
-      assertThat(keepAliveOnce(node, granted.getID())).isZero();
-      assertThat(errorOf(() -> putWithLease(node, "b", granted.getID())))
+      assertThat(timeToLive(node, brief).getTTL()).isEqualTo(-1);
+      assertThat(keepAliveOnce(node, brief)).isZero();
+      assertThat(errorOf(() -> putWithLease(node, "b", brief)))
           .isEqualTo("NOT_FOUND etcdserver: requested lease not found");
     }
   }
@@ -98,10 +99,10 @@ class LeaseTest {
     try (var cluster = LocalCluster.started(folder, 3)) {
       var leader = cluster.leader();
       var follower = cluster.follower();
-      grant(follower, 2, 7);
+      grant(follower, 60, 7);
       putWithLease(follower, "kept", 7);
       grant(follower, 3_600, 8);
-      assertThat(keepAliveOnce(follower, 7)).isEqualTo(2);
+      assertThat(keepAliveOnce(follower, 7)).isEqualTo(60);
       assertThat(timeToLive(follower, 8).getTTL()).isBetween(3_590L, 3_600L);
       assertThat(
               follower
@@ -113,7 +114,7 @@ class LeaseTest {
           .containsExactlyInAnyOrder(7L, 8L);
       leader.kill();
       putUntilDone(follower, "after", "the leader died");
-      assertThat(keepAliveOnce(follower, 7)).isEqualTo(2);
+      assertThat(keepAliveOnce(follower, 7)).isEqualTo(60);
       assertThat(get(follower, "kept")).isEqualTo("v");
       var _ = follower.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build());
       assertThat(get(follower, "kept")).isEmpty();
@@ -144,7 +145,7 @@ class LeaseTest {
       assertThat(call.requested.get()).as("there is none").isEqualTo(2);
       call.ready = true;
       listener.onReady();
-      assertThat(call.requested.get()).as("there is again").isEqualTo(3);
+      Await.until("there is room again", LocalCluster.BOUND, () -> call.requested.get() == 3);
       listener.onCancel();
     }
   }

@@ -73,6 +73,7 @@ public final class LocalCluster implements AutoCloseable {
   private NodeConfig.Limits limits =
       new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything(), 0);
 
+  private int electionTicks = 10;
   private Duration requestTimeout = Duration.ofMillis(5_400);
   private NodeConfig.Comparisons comparisons =
       new NodeConfig.Comparisons(false, true, Duration.ZERO);
@@ -95,10 +96,20 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   public static LocalCluster started(Path folder, int size) {
+    return of(folder, size).start();
+  }
+
+  /// For a test that a change of the leader would fail. Each election takes seconds.
+  static LocalCluster startedWithSteadyLeader(Path folder, int size) {
     LocalCluster cluster = of(folder, size);
-    cluster.nodes.forEach(Node::found);
-    cluster.nodes.forEach(Node::awaitOpen);
-    return cluster;
+    cluster.electionTicks = 100;
+    return cluster.start();
+  }
+
+  private LocalCluster start() {
+    nodes.forEach(Node::found);
+    nodes.forEach(Node::awaitOpen);
+    return this;
   }
 
   LocalCluster withLimits(NodeConfig.Limits changed) {
@@ -147,12 +158,10 @@ public final class LocalCluster implements AutoCloseable {
 
   /// The running member that leads, as it sees it itself.
   public Node leader() {
-    Await.until("somebody leads", BOUND, () -> maybeLeader().isPresent());
-    return maybeLeader().orElseThrow();
-  }
-
-  private Optional<Node> maybeLeader() {
-    return nodes.stream().filter(Node::leads).findFirst();
+    var leaders = new ArrayList<Node>();
+    Await.until(
+        "somebody leads", BOUND, () -> leaders.addAll(nodes.stream().filter(Node::leads).toList()));
+    return leaders.getFirst();
   }
 
   /// A running member that does not lead.
@@ -261,7 +270,8 @@ public final class LocalCluster implements AutoCloseable {
               false,
               Optional.empty()),
           List.of("http://" + endpoint()),
-          new NodeConfig.Timing(20, 10, true, requestTimeout.toMillis(), Duration.ofMillis(500)),
+          new NodeConfig.Timing(
+              20, electionTicks, true, requestTimeout.toMillis(), Duration.ofMillis(500)),
           limits,
           0,
           comparisons,

@@ -124,7 +124,7 @@ final class MemberAnyLogTest {
   /// The API refuses such an addition, but a peer may forward one.
   @Test
   void memberThatNobodyCanDial_isRemovedAgain_alsoAfterARestart() throws Exception {
-    try (var cluster = LocalCluster.started(folder, 3)) {
+    try (var cluster = LocalCluster.startedWithSteadyLeader(folder, 3)) {
       LocalCluster.Node leader = cluster.leader();
       byte[] addition = addition("http://127.0.0.1:99999");
       long term = leader.maintenance().status(StatusRequest.getDefaultInstance()).getRaftTerm();

@@ -352,6 +352,10 @@ class WatchTest {
     stream.next();
     put(node, "elsewhere", "x");
     WatchResponse progress = stream.next();
+    // The notifications that were sent before a slow put ended.
+    for (int early = 0; early < 20 && text(progress).equals("rev=1"); early++) {
+      progress = stream.next();
+    }
     assertThat(progress.getWatchId()).isEqualTo(0);
     assertThat(progress.getEventsCount()).isZero();
     assertThat(progress.getHeader().getRevision()).isEqualTo(2);

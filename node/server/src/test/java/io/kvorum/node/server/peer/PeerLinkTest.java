@@ -108,8 +108,16 @@ final class PeerLinkTest {
     return next;
   }
 
-  private void welcome() throws InterruptedException {
-    next(streams).onNext(Welcome.getDefaultInstance());
+  /// Accepts streams until the link reports. It replaces those that are accepted too late.
+  private void welcome() {
+    Await.until(
+        "the link reports",
+        BOUND,
+        () -> {
+          Optional.ofNullable(streams.poll())
+              .ifPresent(stream -> stream.onNext(Welcome.getDefaultInstance()));
+          return !told.isEmpty();
+        });
   }
 
   @AfterEach
@@ -123,7 +131,11 @@ final class PeerLinkTest {
   @Test
   void member_isConnected_whileBothStreamsStand() throws Exception {
     listen();
-    link("http://" + address.getHostString() + ":" + PORT);
+    String url = "http://" + address.getHostString() + ":" + PORT;
+    // The first call of a JVM can take longer than a link waits.
+    var _ =
+        new GrpcClusterProbe().ask(List.of(URI.create(url)), Optional.empty(), BOUND.toMillis());
+    link(url);
     StreamObserver<Welcome> first = next(streams);
     first.onNext(Welcome.getDefaultInstance());
     StreamObserver<Welcome> second = next(streams);
@@ -143,7 +155,6 @@ final class PeerLinkTest {
       link(sidecar.url());
       Await.until("both are held", BOUND, () -> sidecar.held() >= 2);
       listen();
-      welcome();
       welcome();
       assertThat(next(told)).isEqualTo("connected");
     }
