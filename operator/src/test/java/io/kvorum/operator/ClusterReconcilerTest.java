@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.StatusBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
+import io.fabric8.kubernetes.client.http.BasicBuilder;
+import io.fabric8.kubernetes.client.http.HttpRequest;
+import io.fabric8.kubernetes.client.http.Interceptor;
 import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -73,7 +76,7 @@ final class ClusterReconcilerTest {
 
   private Duration staleAfter = ClusterReconciler.STALE_AFTER;
 
-  /// Sees each request first, and may hold it up.
+  /// Sees each request first, on the server's only thread.
   private volatile Consumer<RecordedRequest> onRequest = _ -> {};
 
   /// If not empty, the caches get this list of StoreClusters and no news.
@@ -189,23 +192,33 @@ final class ClusterReconcilerTest {
   /// The SDK empties its caches before it waits for the passes that still run.
   @Test
   void stop_letsNoRunningPassWrite() {
+    var reached = new CompletableFuture<Boolean>();
+    var released = new CompletableFuture<Boolean>();
+    // The pass is held in the client. The server has one thread, which the start still needs.
+    Interceptor hold =
+        new Interceptor() {
+          @Override
+          public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
+            if (request.uri().getPath().contains("/secrets/")) {
+              reached.complete(true);
+              released.join();
+            }
+          }
+        };
     server.init();
-    try (KubernetesClient client = server.createClient()) {
+    try (KubernetesClient client =
+        server.createClient(builder ->
+            builder.withHttpClientBuilderConsumer(
+                http -> http.addOrReplaceInterceptor("hold", hold)))) {
       client.getConfiguration().setOnlyHttpWatches(true);
       ClusterSettings settings =
           ClusterSettings.of(
               client.resource(Demo.cluster("paused: true")).create(), PodPolicy.DEFAULT);
       client.resource(Demo.member(settings)).create();
-      var reached = new CompletableFuture<Boolean>();
-      var released = new CompletableFuture<Boolean>();
       var writes = new ConcurrentLinkedQueue<String>();
       onRequest =
           request -> {
-            if (request.getPath().contains("/secrets/")) {
-              reached.complete(true);
-              released.join();
-            } else if (!request.getMethod().equals("GET")
-                && !request.getPath().contains("dryRun")) {
+            if (!request.getMethod().equals("GET") && !request.getPath().contains("dryRun")) {
               writes.add(request.getPath() + " " + request.getUtf8Body());
             }
           };

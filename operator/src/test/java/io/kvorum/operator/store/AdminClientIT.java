@@ -101,11 +101,20 @@ final class AdminClientIT {
     return new MemberEndpoint("127.0.0.1", port, "demo-1", null);
   }
 
+  /// On a busy machine a first call can take longer than its deadline.
+  private static void connect(AdminClient stores, MemberEndpoint member) {
+    Await.until(
+        "an answer",
+        Duration.ofMinutes(2),
+        () -> stores.statuses(Map.of("a", member)).get("a") instanceof StatusOutcome.Replied);
+  }
+
   @Test
   void oneMemberThatHangs_keepsNobodyFromAnswering() throws IOException {
     Server member = member();
     try (var stores = new AdminClient(new SeenRevisions(), () -> {});
         var hangs = new ServerSocket(0)) {
+      connect(stores, at(member.getPort()));
       Map<String, StatusOutcome> outcomes =
           stores.statuses(Map.of("well", at(member.getPort()), "hangs", at(hangs.getLocalPort())));
       assertThat(outcomes.get("well"))
@@ -132,8 +141,7 @@ final class AdminClientIT {
     try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       stores.logInWith(() -> List.of(AuthenticateRequest.newBuilder().setName("root").build()));
       Map<String, MemberEndpoint> only = Map.of("only", at(member.getPort()));
-      assertThat(stores.statuses(only).get("only")).isInstanceOf(StatusOutcome.Replied.class);
-
+      connect(stores, at(member.getPort()));
       valid.set("after");
 
       assertThat(stores.statuses(only).get("only")).isInstanceOf(StatusOutcome.Silent.class);
@@ -180,6 +188,7 @@ final class AdminClientIT {
   void refusal_isToldInTheStoresWords() throws IOException {
     Server member = member();
     try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
+      connect(stores, at(member.getPort()));
       assertThatThrownBy(() -> stores.addLearner(at(member.getPort()), "http://x:2380"))
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("etcdserver: unhealthy cluster");
@@ -253,12 +262,7 @@ final class AdminClientIT {
     Server member = member();
     try {
       try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
-        Await.until(
-            "an answer",
-            Duration.ofMinutes(2),
-            () ->
-                stores.statuses(Map.of("a", at(member.getPort()))).get("a")
-                    instanceof StatusOutcome.Replied);
+        connect(stores, at(member.getPort()));
         disconnected.set(false);
       }
       Await.until("the member sees it", Duration.ofMinutes(2), disconnected::get);

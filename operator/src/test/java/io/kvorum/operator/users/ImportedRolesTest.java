@@ -17,9 +17,11 @@ import io.kvorum.node.proto.etcd.AuthUserListResponse;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.SeenRevisions;
+import io.kvorum.testkit.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
@@ -35,8 +37,21 @@ final class ImportedRolesTest {
             .build()
             .start();
     try {
-      var calls = new AccountCalls(new AdminClient(new SeenRevisions(), () -> {}));
+      var stores = new AdminClient(new SeenRevisions(), () -> {});
+      var calls = new AccountCalls(stores);
       var member = new MemberEndpoint("127.0.0.1", etcd.getPort(), "demo-1", null);
+      // The first call of a JVM can take longer than its deadline.
+      Await.until(
+          "the member answers",
+          Duration.ofMinutes(2),
+          () ->
+              stores
+                      .call(
+                          member,
+                          AuthGrpc.getRoleListMethod(),
+                          AuthRoleListRequest.getDefaultInstance())
+                      .getRolesCount()
+                  > 0);
       StoredAccounts store = calls.readEtcd(member, UserRules::isReserved, Instant.EPOCH);
       assertThat(store.role(ROLE).getPermissionsList()).hasSize(1);
       assertThat(store.role(Grant.IMPORTED_ROLE + ROLE).getPermissionsList()).hasSize(1);

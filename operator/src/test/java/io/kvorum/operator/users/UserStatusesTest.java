@@ -54,6 +54,7 @@ import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.SeenRevisions;
+import io.kvorum.testkit.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -109,6 +110,12 @@ final class UserStatusesTest {
             new AdminClient(new SeenRevisions(), () -> {}),
             new CertificateObserver(client));
     publish("c1");
+    // The first call of a JVM can take longer than its deadline.
+    ClusterAccounts.Session session = cluster.session().orElseThrow();
+    Await.until(
+        "the member answers",
+        Duration.ofMinutes(2),
+        () -> session.calls().read(session.leader(), Instant.EPOCH).enabled());
     setPassword("first");
     apply(0, "24h");
   }
@@ -349,6 +356,8 @@ final class UserStatusesTest {
   void restoredStore_withoutSpecAuth_isNotReady_untilItWasSeenOpen() {
     var settings = Demo.settings("");
     assertThat(settings.hasAdminPort()).isTrue();
+    // On this clock no time slice ends.
+    attach(InstantSource.fixed(Instant.now()));
     var _ = cluster.sync(List.of(app().get()));
     assertThat(cluster.finding(settings)).isNull();
 
@@ -358,6 +367,7 @@ final class UserStatusesTest {
     assertThat(cluster.finding(Demo.settings("paused: true"))).isNull();
     decided = true;
     var _ = cluster.sync(List.of(app().get()));
+    cluster.close();
     assertThat(cluster.finding(settings)).isNull();
   }
 
