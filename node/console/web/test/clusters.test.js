@@ -1,6 +1,6 @@
 // The operator's side, on a real control plane. ClusterConsoleIT has prepared the cluster "shown".
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
@@ -12,6 +12,7 @@ const cluster = NAMESPACE + "/shown";
 const HEALTHY = "3 of 3 voters are healthy, and 1 may fail";
 const kubectl = (...words) => execFileSync(KUBECTL, ["-n", NAMESPACE, ...words], { encoding: "utf8" });
 const get = (name) => JSON.parse(kubectl("get", name, "-o", "json"));
+const pidOf = (pod) => Number(get("pod/" + pod).status.containerStatuses[0].containerID.match(/\d+$/)[0]);
 let served;
 
 before(async () => (served = await startConsole()));
@@ -33,11 +34,13 @@ test("the list leads to a cluster with its members, plots and backups", async (t
   await row.getByText(HEALTHY).waitFor();
   await page.inspect("clusters");
   await row.getByRole("link").click();
-  await card(page, get("kvc/shown").status.leader).getByText("Leader", { exact: true }).waitFor();
+  const leader = await until("the status names a leader", () => get("kvc/shown").status.leader);
+  await card(page, leader).getByText("Leader", { exact: true }).waitFor();
   await page.see("Up to date");
   await page.see(/^node-\d|\/ node-\d/, ".members");
   await page.locator(".plots canvas").first().waitFor();
   await page.see("Size, of a quota of");
+  await until("the console has reached the store", async () => !(await page.api("store", { cluster })).error);
   assert.equal((await page.api("save", { cluster, key: "/team/plan", value: "ship it" })).saved, true);
   await page.press("Back up now");
   await page.see("A StoreBackup is created");
@@ -69,10 +72,8 @@ test("a lost member is seen down, and then replaced", async (t) => {
   const page = await openCluster(t);
   kubectl("patch", "kvc/shown", "--type=merge", "-p", '{"spec":{"failurePolicy":{"replaceAfter":"1h"}}}');
   const lost = get("kvc/shown").status.members.find((each) => each.role === "Voter").name;
-  const pid = get("pod/" + lost)
-    .status.containerStatuses[0].containerID.split("/")
-    .at(-1);
-  process.kill(Number(pid), "SIGSTOP");
+  const pid = pidOf(lost);
+  process.kill(pid, "SIGSTOP");
   await page.see("2 of 3 voters are healthy, and none may fail");
   await card(page, lost).getByText("Down").waitFor();
   await page.inspect("degraded");
@@ -80,13 +81,25 @@ test("a lost member is seen down, and then replaced", async (t) => {
   await page.see("RemoveMember", "dialog");
   await page.inspect("plan");
   await page.press("Apply");
-  await page.see(/Replacing a member|Adding a member/);
-  await page.locator(".members .joining").waitFor();
+  const shown = Promise.all([
+    page.see(/Replacing a member|Adding a member/),
+    page.locator(".members .joining").waitFor(),
+  ]);
+  // The new member is held, or it could join between two polls of the page.
+  let isShown = false;
+  let held;
+  await Promise.all([
+    shown.then(() => (isShown = true)),
+    until("it is held", () => isShown || ((held = pidOf("shown-4")) && process.kill(held, "SIGSTOP")), 240_000),
+  ]);
   if (process.env.SCREENSHOTS) await page.inspect("healing");
-  process.kill(Number(pid), "SIGKILL");
+  if (held) process.kill(held, "SIGCONT");
+  // The kubelet may have killed it already.
+  spawnSync("kill", ["-KILL", String(pid)]);
   await page.see(HEALTHY);
   await card(page, lost).waitFor({ state: "detached" });
-  assert.equal((await page.api("key", { cluster, key: "/team/plan" })).value, "ship it");
+  const read = async () => (await page.api("key", { cluster, key: "/team/plan" })).value;
+  assert.equal(await until("the console has reached the new members", read), "ship it");
 });
 
 test("the chart's console admits the store's users", async (t) => {

@@ -148,8 +148,7 @@ final class BackupTrial {
               .mapToLong(value -> source.put("missed", value, 0))
               .max()
               .orElseThrow();
-      Kubernetes.mustSucceed(
-          Program.command("etcdctl", "--endpoints=" + etcd.endpoint(), "compact", "" + last));
+      Kubernetes.mustSucceed(etcdctl(etcd.endpoint(), "compact " + last));
     }
     kubernetes.patch(standby, "{\"paused\": false}");
   }

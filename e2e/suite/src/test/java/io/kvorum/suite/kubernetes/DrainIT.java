@@ -24,8 +24,13 @@ final class DrainIT {
           new StoreClient(kubernetes.awaitEndpoints("drained", replicas).getFirst(), BOUND)) {
         client.put("kept", value);
       }
-      assertThat(kubernetes.kubectl("get", "kvc", "drained"))
-          .containsPattern("drained +Healthy +\\d +\\d +0 ");
+      Kubernetes.await(
+          "it is healthy, and tolerates no failure",
+          BOUND,
+          () ->
+              kubernetes
+                  .kubectl("get", "kvc", "drained")
+                  .matches("(?s).*drained +Healthy +\\d +\\d +0 .*"));
       String node = kubernetes.container("drained-1").node();
       kubernetes.kubectl(
           "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=50s");

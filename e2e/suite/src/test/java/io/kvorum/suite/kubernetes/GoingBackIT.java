@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.suite.members.StoreContents;
-import io.kvorum.testkit.Program;
 import io.kvorum.testkit.s3.S3Server;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,7 +46,7 @@ final class GoingBackIT {
     kubernetes.apply(
         "StoreBackupSchedule",
         "nightly",
-        "clusterRef: {name: live}, schedule: '0 2 * * *', firstBackup: Immediate, verification: {mode: Disabled}, "
+        "clusterRef: {name: live}, schedule: '0 0 29 2 *', firstBackup: Immediate, verification: {mode: Disabled}, "
             + BackupTrial.claim(kubernetes, "in-place"));
     trial.awaitSaved("nightly", 1);
     String service = kubernetes.service("live");
@@ -56,8 +55,7 @@ final class GoingBackIT {
         var store = new StoreContents(service);
         var reader = new UserClient(plain, service)) {
       long good = store.put("precious", "yes", 0);
-      Kubernetes.mustSucceed(
-          Program.command("etcdctl", "--endpoints=" + service, "del", "precious"));
+      Kubernetes.mustSucceed(BackupTrial.etcdctl(service, "del precious"));
       List<String> members = kubernetes.members("live");
       assertThat(restore("live", "typo", "at: {revision: 999999999}"))
           .startsWith("Failed JobFailed")
@@ -144,7 +142,7 @@ final class GoingBackIT {
     kubernetes.apply(
         "StoreBackupSchedule",
         "git",
-        "clusterRef: {name: git}, schedule: '0 2 * * *', firstBackup: Immediate, deltas: {interval: 30s}, verification: {mode: Disabled}, "
+        "clusterRef: {name: git}, schedule: '0 0 29 2 *', firstBackup: Immediate, deltas: {interval: 30s}, verification: {mode: Disabled}, "
             + destination);
   }
 

@@ -120,9 +120,9 @@ final class MonitoringIT {
       assertThat(alert.metrics()).as(alert.name()).isNotEmpty();
       for (String metric : alert.metrics()) {
         String series = metric.equals("kvorum_operator_leader") ? metric : metric + OURS;
-        assertThat(prometheus.sinceStart("count(" + series + ")"))
-            .as("%s of %s", metric, alert.name())
-            .isNotEmpty();
+        await(
+            metric + " of " + alert.name(),
+            () -> !prometheus.sinceStart("count(" + series + ")").isEmpty());
       }
     }
     awaitSeries(prometheus, "kvorum_operator_leader == 1");

@@ -56,7 +56,10 @@ final class MoveInIT {
       Kubernetes.mustSucceed(api.kubectl("create", "configmap", "before"));
       kubernetes.awaitCondition("new", "Ready", "");
       try (var early = new UserClient(root, kubernetes.service("new"))) {
-        assertThat(early.get("/steady/0")).isEqualTo("v");
+        Kubernetes.await(
+            "the standby has the first write",
+            BOUND,
+            () -> early.get(writer.acknowledged.getFirst()).equals("v"));
         assertThat(early.put("other", "")).contains("is a standby");
       }
       Kubernetes.mustSucceed(etcdctl(address, "user", "add", "late:second"));
@@ -101,10 +104,15 @@ final class MoveInIT {
       List<String> acknowledged = List.copyOf(writer.acknowledged);
       assertThat(writer.stored()).containsAll(acknowledged);
       Kubernetes.mustSucceed(api.kubectl("create", "configmap", "after"));
-      assertThat(
-              Kubernetes.mustSucceed(
-                  api.kubectl("get", "--raw=/api/v1/configmaps?resourceVersion=0")))
-          .contains("before", "after");
+      Kubernetes.await(
+          "the watch cache has both",
+          BOUND,
+          () -> {
+            String cached =
+                Kubernetes.mustSucceed(
+                    api.kubectl("get", "--raw=/api/v1/configmaps?resourceVersion=0"));
+            return cached.contains("before") && cached.contains("after");
+          });
       assertThat(cacheInitializations(api)).isNotEmpty().isEqualTo(lists);
       Kubernetes.await(
           "the agents have ended",
@@ -381,17 +389,14 @@ final class MoveInIT {
 
       // The end of this lease is one revision with more keys than a transaction may have.
       String lease =
-          Kubernetes.mustSucceed(
-                  Program.command(
-                      "etcdctl", "--endpoints=" + etcd.endpoint(), "lease", "grant", "600"))
+          Kubernetes.mustSucceed(BackupTrial.etcdctl(etcd.endpoint(), "lease grant 600"))
               .split(" ", -1)[1];
       IntStream.range(0, 600)
           .forEach(i -> {
             var _ =
                 source.put("wide/%03d".formatted(i), "", i % 2 * Long.parseUnsignedLong(lease, 16));
           });
-      Kubernetes.mustSucceed(
-          Program.command("etcdctl", "--endpoints=" + etcd.endpoint(), "lease", "revoke", lease));
+      Kubernetes.mustSucceed(BackupTrial.etcdctl(etcd.endpoint(), "lease revoke " + lease));
       last = source.revision();
       awaitCaughtUp();
       try (var standby = new StoreContents(trial.awaitEndpoint("new"))) {
