@@ -248,6 +248,48 @@ final class AncestryTest {
     assertThat(production.save(run).fork()).contains("the newest may be a-1");
   }
 
+  @ParameterizedTest(name = "etcd: {0}, applied again: {1}, {2}")
+  @CsvSource({"false,false,DELTA", "false,true,FULL", "true,false,FULL"})
+  void oldVolumes_withAHigherAuthRevision_areAFork(boolean etcd, boolean appliedAgain, Run run) {
+    production.store.isEtcd = etcd;
+    production.store.authRevision = 5;
+    production.save(run);
+    Cluster stale = appliedAgain ? production.cloned().atHome() : production;
+    stale.store.authRevision = 6;
+
+    assertThat(stale.save(run).fork()).contains("the newest may be a-1");
+  }
+
+  @Test
+  void idleStore_savesItsNewWitness_forALaterChangeOfAccounts() {
+    production.store.authRevision = 5;
+    production.save(Run.DELTA);
+    production.witnesses = List.of("restarted");
+    production.save(Run.DELTA);
+    assertThat(production.save(Run.DELTA).unchanged()).isTrue();
+    production.store.authRevision++;
+
+    assertThat(production.save(Run.DELTA))
+        .extracting(BackupOutcome::timeline, BackupOutcome::gap)
+        .containsExactly("a-1", "");
+  }
+
+  @ParameterizedTest(name = "old volumes: {0}, {1}")
+  @CsvSource({"true,DELTA,a-2", "true,FULL,a-2", "false,DELTA,a-1", "false,FULL,a-1"})
+  void equalLastChange_isNoProof_soTheHoldKeepsAllMarks(boolean old, Run run, String timeline) {
+    production.holdBytes = 1;
+    production.store.write(List.of("k"), "same", 0);
+    production.save(Run.DELTA);
+    if (old) {
+      production.store.forkAt(3);
+      production.write();
+      production.store.write(List.of("k"), "same", 0);
+    }
+    production.store.compactRevision = 5;
+
+    assertThat(production.save(run).timeline()).isEqualTo(timeline);
+  }
+
   @Test
   void otherAccountsWithAWitness_areNamedByTheGap() {
     production.witnesses = List.of("p");
@@ -261,6 +303,7 @@ final class AncestryTest {
   @ParameterizedTest(name = "later writes: {0}")
   @ValueSource(ints = {0, 1, 14})
   void marks_thatTheirOwnRevisionReplaced_mayBeCompacted(int later) {
+    production.witnesses = List.of("p");
     production.store.write(List.of("k", "k"), "v", 0);
     IntStream.range(0, later).forEach(_ -> production.write());
     production.save(Run.DELTA);
@@ -340,7 +383,9 @@ final class AncestryTest {
 
   @ParameterizedTest(name = "etcd: {0}")
   @ValueSource(booleans = {false, true})
-  void compactedStore_needsNoWitness_ifItHasTheLastChange(boolean etcd) {
+  void compactedStore_needsNoWitness_ifItHasTheLastChanges(boolean etcd) {
+    writeDistinctKeys();
+    production.save(Run.FULL);
     production.store.isEtcd = etcd;
     IntStream.range(0, 3).forEach(_ -> production.store.write(List.of("other"), "v", 0));
     production.store.compactRevision = production.store.revision();
@@ -458,7 +503,7 @@ final class AncestryTest {
     }
     other.save(Run.FULL);
     production.uid = other.uid;
-    production.store.heldFrom = 4;
+    production.store.heldFrom = 2;
     writeAndCompact();
 
     assertThat(production.save(Run.DELTA).timeline()).isEqualTo(timeline);
@@ -827,6 +872,11 @@ final class AncestryTest {
     production.store.saveSnapshot(file);
     fixture.timeline = "a-1";
     var _ = SurvivorCopy.upload(fixture.catalog(), file, "ab", fixture.now);
+  }
+
+  /// Fills a backup's marks with changes that a compaction leaves.
+  private void writeDistinctKeys() {
+    IntStream.range(0, 16).forEach(i -> production.store.write(List.of("k" + i), "v", 0));
   }
 
   private void writeAndCompact() {

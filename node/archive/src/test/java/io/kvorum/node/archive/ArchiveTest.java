@@ -172,6 +172,9 @@ final class ArchiveTest {
   @Test
   void hold_movesOnlyAfterTheManifest() {
     writeAnd(Run.FULL);
+    for (int marks = 1; marks < 16; marks++) {
+      write();
+    }
     fixture.destination.atCall =
         () -> assertThat(fixture.store.heldFrom).as("while the archive is written").isEqualTo(2);
     writeAnd(Run.DELTA);

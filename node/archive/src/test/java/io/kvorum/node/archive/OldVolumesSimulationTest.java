@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Mixes old volumes, new writers, failed runs, lost manifests and survivors' copies at one site.
-/// Forks often have equal revisions.
+/// Forks often have equal revisions, and some changes are the same in all of them.
 final class OldVolumesSimulationTest {
   private static final int STEPS = 6;
 
@@ -43,6 +43,7 @@ final class OldVolumesSimulationTest {
     private final RandomGenerator random;
     private final List<ModelStore> volumes = new ArrayList<>();
     private final Set<Change> saved = new HashSet<>();
+    private final Set<String> savedUsers = new HashSet<>();
     private final List<String> story = new ArrayList<>();
     private ModelStore store = fixture.store;
     private int serial;
@@ -67,14 +68,20 @@ final class OldVolumesSimulationTest {
         volumes.add(copy(store));
         long goal = store.revision() + random.nextInt(4);
         if (happens(3, "old volumes")) {
-          goal = random.nextInt(4) == 0 ? goal - 2 : store.revision();
+          goal = random.nextInt(4) == 0 ? goal - 2 : store.revision() + random.nextInt(2);
           store = copy(volumes.get(random.nextInt(Math.max(0, step - 2), step + 1)));
           store.heldFrom = happens(2, "hold broken") ? 0 : store.heldFrom;
           process++;
         }
         uid += happens(2, "applied again") ? 1 : 0;
         while (store.revision() < goal) {
-          store.write(List.of("k"), "v" + serial++, 0);
+          boolean isCommon = store.revision() % 3 == 2;
+          store.write(
+              List.of(isCommon ? "k" + store.revision() : "k"), isCommon ? "v" : "v" + serial++, 0);
+        }
+        while (happens(4, "user added")) {
+          store.users.add("u" + serial++);
+          store.authRevision++;
         }
         if (happens(2, "compacted")) {
           store.compactRevision = store.revision();
@@ -103,6 +110,8 @@ final class OldVolumesSimulationTest {
       copy.history.addAll(from.history);
       copy.compactRevision = from.compactRevision;
       copy.heldFrom = from.heldFrom;
+      copy.users.addAll(from.users);
+      copy.authRevision = from.authRevision;
       copy.isEtcd = from.isEtcd;
       return copy;
     }
@@ -136,6 +145,7 @@ final class OldVolumesSimulationTest {
       try {
         story.add(fixture.run(run, request, store).timeline());
         saved.addAll(store.history);
+        savedUsers.addAll(store.users);
       } catch (ArchiveException | DestinationException _) {
         story.add("failed");
       }
@@ -152,7 +162,7 @@ final class OldVolumesSimulationTest {
       }
       List<Change> history = restored.state().history();
       if (restored.warnings().isEmpty()) {
-        // Each value is written once, so the last change tells the whole history.
+        // Each value of "k" is written once, so its last change tells the whole history.
         List<Change> whole =
             Stream.concat(volumes.stream(), Stream.of(store))
                 .filter(each -> each.history.containsAll(history))
@@ -160,6 +170,7 @@ final class OldVolumesSimulationTest {
                 .map(each -> each.state().left(restored.state().revision(), -1))
                 .orElseThrow(() -> new AssertionError("two histories are mixed: " + story));
         assertThat(saved).as("%s", story).isSubsetOf(whole);
+        assertThat(savedUsers).as("%s", story).isSubsetOf(restored.state().users());
       }
     }
   }

@@ -102,7 +102,7 @@ public record Archiver(
     var warnings = new ArrayList<>(saved.warnings());
     if (request.holdBytes() > 0 && saved.holdFrom() > 0) {
       try {
-        store.hold(folder.hold(), saved.holdFrom(), request.holdBytes());
+        moveHold(folder.hold(), saved, request.holdBytes());
       } catch (ArchiveException e) {
         warnings.add("compaction will not wait for the next delta: " + e.text());
       }
@@ -129,6 +129,25 @@ public record Archiver(
             : "this cluster is saved in timeline %s, but the newest may be %s. If this cluster is not a drill and has the right data, give up those backups: %s"
                 .formatted(own.id(), Ancestry.describe(forks), advice(ancestry.rivals(own), own)),
         warnings);
+  }
+
+  /// Holds the last saved changes too, as far as the store has them. The next run compares them.
+  private void moveHold(String name, ChainWriter.Saved saved, long maxBytes) {
+    BackupManifest.Contents backup = saved.backup().contents();
+    long held = store.heldFrom(name);
+    long readable = held == 0 ? backup.compactRevision() : Math.min(held, backup.compactRevision());
+    long first =
+        backup.lastChanges().stream()
+            .mapToLong(LastChanges::revision)
+            .filter(
+                revision -> revision >= readable && revision > saved.holdFrom() - LastChanges.COUNT)
+            .reduce(saved.holdFrom(), Math::min);
+    try {
+      store.hold(name, first, maxBytes);
+    } catch (ArchiveException _) {
+      // The store may have compacted them since. The next delta must still find its start.
+      store.hold(name, saved.holdFrom(), maxBytes);
+    }
   }
 
   private static String advice(List<Timeline> others, Timeline own) {
@@ -160,13 +179,19 @@ public record Archiver(
     Optional<BackupManifest> newest = other.lastUpload().flatMap(other::manifestOrDraft);
     Lineage.Verdict verdict =
         newest.map(each -> Lineage.of(store, each.contents())).orElse(Lineage.Verdict.UNKNOWN);
-    if (verdict == Lineage.Verdict.UNSUPPORTED || verdict == Lineage.Verdict.UNKNOWN) {
-      Path file = work.newPath("compared.db");
-      store.saveSnapshot(file);
-      verdict = FullFile.read(file, newest).lineage();
-      WorkFolder.remove(file);
-    }
-    return verdict == Lineage.Verdict.CONTINUES;
+    Predicate<Lineage.Verdict> suffices =
+        timeline.writer().isEmpty() ? Lineage.Verdict::matches : Lineage.Verdict.CONTINUES::equals;
+    return suffices.test(verdict)
+        || (verdict != Lineage.Verdict.FORKED
+            && newest.map(this::compareSnapshot).filter(suffices).isPresent());
+  }
+
+  Lineage.Verdict compareSnapshot(BackupManifest backup) {
+    Path file = work.newPath("compared.db");
+    store.saveSnapshot(file);
+    Lineage.Verdict verdict = FullFile.read(file, Optional.of(backup)).lineage();
+    WorkFolder.remove(file);
+    return verdict;
   }
 
   /// A full destination is pruned although the run fails. If retention waited for a success, a

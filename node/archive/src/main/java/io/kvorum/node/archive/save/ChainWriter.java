@@ -59,7 +59,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     return switch (verdict) {
       case FORKED -> throw new Forked();
       case UNSUPPORTED -> "the store cannot send its changes, as with etcd";
-      case UNKNOWN, CONTINUES ->
+      case UNKNOWN, PLAUSIBLE, CONTINUES ->
           ("the store has compacted its history since revision %d, or has other users or roles;"
                   + " to keep history, back up more often, or let it hold more (--hold-bytes)")
               .formatted(newest.backup().revision());
@@ -156,10 +156,12 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   /// The file may lack compacted changes that the store still holds. If neither has them, only a
   /// witness tells the store from old volumes. A timeline without a writer needs none.
   private boolean isFork(FullFile full, BackupManifest newest) {
-    return switch (full.lineage() == Lineage.Verdict.UNKNOWN ? lineage(newest) : full.lineage()) {
+    boolean isOpen =
+        full.lineage() == Lineage.Verdict.UNKNOWN || full.lineage() == Lineage.Verdict.PLAUSIBLE;
+    return switch (isOpen ? lineage(newest) : full.lineage()) {
       case CONTINUES -> false;
       case FORKED -> true;
-      case UNKNOWN, UNSUPPORTED -> !isWitnessed(newest);
+      case PLAUSIBLE, UNKNOWN, UNSUPPORTED -> !isWitnessed(newest);
     };
   }
 
@@ -200,9 +202,9 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
 
   private Extension extend(ChainHead.Sound head, BackupManifest.Labels labels) {
     BackupName last = catalog.lastUpload().orElseThrow();
-    if (!last.equals(head.newest().backup()) && !catalog.timeline().writer().isEmpty()) {
+    if (!catalog.timeline().writer().isEmpty()) {
       Lineage.Verdict verdict =
-          catalog.manifestOrDraft(last).map(this::lineage).orElse(Lineage.Verdict.UNKNOWN);
+          catalog.manifestOrDraft(last).map(this::prove).orElse(Lineage.Verdict.UNKNOWN);
       if (verdict != Lineage.Verdict.CONTINUES) {
         return new Extension.Refused(verdict);
       }
@@ -216,6 +218,15 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     return extension;
   }
 
+  /// Settles a plausible history by a witness, or by the compacted changes that a snapshot has.
+  private Lineage.Verdict prove(BackupManifest backup) {
+    Lineage.Verdict verdict = lineage(backup);
+    if (verdict != Lineage.Verdict.PLAUSIBLE) {
+      return verdict;
+    }
+    return isWitnessed(backup) ? Lineage.Verdict.CONTINUES : archiver.compareSnapshot(backup);
+  }
+
   /// Saves deltas from `start` up to the revision that the store has now.
   private Extension extend(
       BackupManifest start, BackupManifest newest, BackupManifest.Labels labels) {
@@ -223,7 +234,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     long goal = Long.MAX_VALUE;
     while (last.backup().revision() < goal) {
       Lineage.Verdict verdict = lineage(last, newest);
-      if (verdict != Lineage.Verdict.CONTINUES) {
+      if (!verdict.matches()) {
         return new Extension.Refused(verdict);
       }
       Path file = archiver.work().newPath("delta.gz");
@@ -234,7 +245,9 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
       if (delta == null) {
         return new Extension.Refused(Lineage.Verdict.UNKNOWN);
       }
-      if (!needsBackup && changesNothing(delta.contents(), newest.contents())) {
+      if (!needsBackup
+          && !hasOnlyNewWitnesses(newest)
+          && changesNothing(delta.contents(), newest.contents())) {
         return new Extension.Done(last, false);
       }
       goal = Math.min(goal, delta.contents().stateRevision());
@@ -257,13 +270,17 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   /// The store must continue both, since it may have forked between them.
   private Lineage.Verdict lineage(BackupManifest last, BackupManifest newest) {
     Lineage.Verdict verdict = lineage(last);
-    return verdict == Lineage.Verdict.CONTINUES && newest.backup().isAfter(last.backup())
-        ? lineage(newest)
-        : verdict;
+    return verdict.matches() && newest.backup().isAfter(last.backup()) ? lineage(newest) : verdict;
   }
 
   private Lineage.Verdict lineage(BackupManifest backup) {
     return Lineage.of(archiver.store(), backup.contents());
+  }
+
+  /// Even an idle store saves them, or none could vouch for its next change of accounts.
+  private boolean hasOnlyNewWitnesses(BackupManifest newest) {
+    List<String> present = request.writer().witnesses();
+    return !present.isEmpty() && present.stream().noneMatch(newest.store()::wasSeenBy);
   }
 
   private static boolean changesNothing(

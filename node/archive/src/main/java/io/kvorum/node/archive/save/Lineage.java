@@ -19,11 +19,19 @@ final class Lineage {
   /// How a history relates to a backup.
   enum Verdict {
     CONTINUES,
+    /// The history ends like the backup, but old volumes may too: earlier changes are compacted, or
+    /// the accounts have changed since.
+    PLAUSIBLE,
     FORKED,
     /// The changes to compare are compacted, or the accounts are in doubt.
     UNKNOWN,
     /// The store sends no changes.
-    UNSUPPORTED
+    UNSUPPORTED;
+
+    /// Whether the history has the backup's end, and nothing that differs.
+    boolean matches() {
+      return this == CONTINUES || this == PLAUSIBLE;
+    }
   }
 
   private final BackupManifest.Contents backup;
@@ -32,6 +40,7 @@ final class Lineage {
   private final long firstPosition;
   private boolean differs;
   private boolean hasOtherAccounts;
+  private boolean hasLaterAccounts;
   private boolean hasChangeAtEnd;
 
   Lineage(BackupManifest.Contents backup) {
@@ -44,7 +53,7 @@ final class Lineage {
 
   /// Compares a running store with a backup, as far back as the store can still read.
   ///
-  /// The archive's hold keeps the backup's last revision readable.
+  /// The archive's hold keeps the backup's last changes readable.
   static Verdict of(LiveStore store, BackupManifest.Contents backup) {
     var lineage = new Lineage(backup);
     if (backup.authRevision() > 1) {
@@ -87,6 +96,7 @@ final class Lineage {
   void compareAccounts(LeasesAndAccounts state) {
     long authRevision = state.authRevision().orElse(1L);
     differs |= authRevision < backup.authRevision();
+    hasLaterAccounts = backup.authRevision() > 1 && authRevision > backup.authRevision();
     hasOtherAccounts =
         authRevision == backup.authRevision()
             && !state.accountsSha256().equals(backup.accountsSha256());
@@ -149,6 +159,11 @@ final class Lineage {
     boolean hasAll = unseen.isEmpty() && completeFrom <= backup.compactRevision() + 1;
     // etcd may have compacted the backup's last deletion. No change can be compared with that.
     boolean endsAlike = !hasChangeAtEnd && (completeFrom <= backup.revision() || hasAll);
-    return !hasOtherAccounts && (hasLast || endsAlike) ? Verdict.CONTINUES : Verdict.UNKNOWN;
+    if (hasOtherAccounts || !(hasLast || endsAlike)) {
+      return Verdict.UNKNOWN;
+    }
+    boolean hasCompactedMarks =
+        unseen.stream().anyMatch(mark -> LastChanges.revision(mark) < completeFrom);
+    return hasLaterAccounts || hasCompactedMarks ? Verdict.PLAUSIBLE : Verdict.CONTINUES;
   }
 }

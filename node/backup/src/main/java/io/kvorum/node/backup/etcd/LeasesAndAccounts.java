@@ -54,7 +54,8 @@ public record LeasesAndAccounts(List<BackupRow> rows) {
     return HexFormat.of().formatHex(digest.digest());
   }
 
-  /// A hash of the users and roles. It omits passwords, which each member of etcd 3.4 salts itself.
+  /// A hash of the users and roles. It differs between members of etcd 3.4, which each salt the
+  /// passwords themselves.
   public String accountsSha256() {
     MessageDigest digest = BackupFile.sha256();
     bucket(EtcdBuckets.AUTH_ROLES).values().forEach(digest::update);
@@ -62,11 +63,7 @@ public record LeasesAndAccounts(List<BackupRow> rows) {
       digest.update(user.getKey());
       try {
         digest.update(
-            User.parseFrom(user.getValue()).toBuilder()
-                .clearPassword()
-                .clearOptions()
-                .build()
-                .toByteArray());
+            User.parseFrom(user.getValue()).toBuilder().clearOptions().build().toByteArray());
       } catch (InvalidProtocolBufferException e) {
         throw new DamagedBackupException("cannot parse a user: " + e.getMessage());
       }
