@@ -29,7 +29,9 @@ public record RecoveryState(
   ///
   /// @param survivor the volume with the latest data of that time, if it is known
   /// @param successor the serial of the volume that was to take its place
-  public record RetiredVolume(String name, String survivor, int successor) {}
+  /// @param successorClusterId the cluster ID on that volume, if it is known
+  public record RetiredVolume(
+      String name, String survivor, int successor, String successorClusterId) {}
 
   public static final RecoveryState NONE =
       new RecoveryState(

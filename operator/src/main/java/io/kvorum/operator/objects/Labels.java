@@ -74,6 +74,9 @@ public final class Labels {
   /// On a claim that a recovery has kept: the new claim.
   public static final String SUCCESSOR = "kvorum.io/successor";
 
+  /// On a claim that a recovery has kept: the new cluster ID.
+  public static final String SUCCESSOR_CLUSTER_ID = "kvorum.io/successor-cluster-id";
+
   /// On a StoreBackup: the name of the schedule that created it.
   public static final String SCHEDULE = "kvorum.io/schedule";
 

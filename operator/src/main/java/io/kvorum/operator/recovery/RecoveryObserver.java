@@ -126,7 +126,8 @@ public final class RecoveryObserver {
             new RecoveryState.RetiredVolume(
                 claim.getMetadata().getName(),
                 PodMapper.label(claim, Labels.SURVIVOR),
-                naming.serial(PodMapper.label(claim, Labels.SUCCESSOR)).orElse(0)))
+                naming.serial(PodMapper.label(claim, Labels.SUCCESSOR)).orElse(0),
+                PodMapper.label(claim, Labels.SUCCESSOR_CLUSTER_ID)))
         .toList();
   }
 

@@ -307,13 +307,11 @@ public final class RecoveryRequests {
   }
 
   /// Says so if a previous cluster has retired volumes, and left none that succeeds them. A
-  /// deletion during the switch does that. This cluster would start empty, or from a part of the
-  /// old volumes.
+  /// deletion during the switch does that. This cluster would start empty, from a part of the old
+  /// volumes, or from a backup that is older than they are.
   public static Optional<String> lostSuccessor(Situation s) {
     List<String> existing = s.observed().existingVolumes();
     if (s.desired().existingVolumes() == StorageSpec.ExistingVolumes.IGNORE
-        || (existing.isEmpty() && RestoreRules.applies(s))
-        || !s.observed().members().isEmpty()
         || s.hasVolumesWithoutRecord()
         || lostRecord(s).isPresent()) {
       return Optional.empty();
@@ -321,6 +319,10 @@ public final class RecoveryRequests {
     List<RetiredVolume> retired = s.observed().recovery().retiredVolumes();
     return retired.stream()
         .max(Comparator.comparingInt(RetiredVolume::successor))
+        .filter(last ->
+            (existing.isEmpty() && RestoreRules.applies(s))
+                ? hasRestoredOtherData(s, last)
+                : s.observed().members().isEmpty())
         .filter(last ->
             existing.stream()
                 .allMatch(name -> s.naming().serial(name).orElse(0) < last.successor()))
@@ -330,6 +332,19 @@ public final class RecoveryRequests {
                     Stream.concat(retired.stream().map(RetiredVolume::name), existing.stream())
                         .collect(Collectors.joining(", ")),
                     last.survivor().isEmpty() ? "NAME" : last.survivor()));
+  }
+
+  /// Only a backup of its successor is known to be newer than a retired volume. The Job tells whose
+  /// backup it has found, before a member starts on it.
+  private static boolean hasRestoredOtherData(Situation s, RetiredVolume retired) {
+    return s.observed().members().stream()
+            .allMatch(member -> member.pod() instanceof PodState.Absent)
+        && s.origin()
+            .latestData()
+            .filter(data ->
+                data.lineage()
+                    .noneMatch(backup -> backup.startsWith(retired.successorClusterId() + "-")))
+            .isPresent();
   }
 
   /// Whether the members before this new one have a quorum, so that it has not taken their place.

@@ -121,6 +121,8 @@ public final class RecoverySteps {
     labels.put(Labels.FORMER_CLUSTER_ID, step.recovery().formerClusterId());
     labels.put(Labels.SURVIVOR, step.recovery().survivor());
     labels.put(Labels.SUCCESSOR, step.recovery().member());
+    Optional.ofNullable(step.recovery().data())
+        .ifPresent(data -> labels.put(Labels.SUCCESSOR_CLUSTER_ID, data.clusterID()));
     claim.patch(options, relabel(there.getMetadata().getUid(), labels));
     return new StepOutcome.Made();
   }

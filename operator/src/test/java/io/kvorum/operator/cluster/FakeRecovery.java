@@ -69,6 +69,7 @@ final class FakeRecovery {
   final Map<String, Pod> fencedPods = new TreeMap<>();
   final Map<String, Volume> fencedVolumes = new TreeMap<>();
   final Map<String, Volume> retired = new TreeMap<>();
+  @Nullable List<String> restoredAncestors;
   private final List<RecoveryState.RetiredVolume> retirements = new ArrayList<>();
 
   /// The volumes that a Job has filled and no member has started on, with their source.
@@ -212,7 +213,8 @@ final class FakeRecovery {
     }
     return new RestoreJobState.Succeeded(
         job.uid,
-        new RestoredData(job.source, 42, null, "c-" + job.step.member(), "1s", null, null));
+        new RestoredData(
+            job.source, 42, null, "c-" + job.step.member(), "1s", null, restoredAncestors));
   }
 
   private boolean canMount(@Nullable Volume volume) {
@@ -261,7 +263,13 @@ final class FakeRecovery {
   void create(Step.CreateJob step) {
     boolean restores = step.request().isEmpty();
     RecoveryRecord recovery = kubernetes.clusterRecord.origin().recovery();
-    assertThat(restores && world.store.formed()).as("a second restore by %s", step).isFalse();
+    boolean allAreRetired =
+        !retired.isEmpty()
+            && kubernetes.volumes.values().stream().allMatch(volume -> volume.identity == null)
+            && !kubernetes.clusterRecord.bootstrapped();
+    assertThat(restores && world.store.formed() && !allAreRetired)
+        .as("a second restore by %s", step)
+        .isFalse();
     RestoreRecord restore = kubernetes.clusterRecord.origin().restore();
     String source =
         restores
@@ -301,7 +309,8 @@ final class FakeRecovery {
           new RecoveryState.RetiredVolume(
               name,
               recovery.survivor(),
-              world.desired.naming().serial(recovery.member()).orElseThrow()));
+              world.desired.naming().serial(recovery.member()).orElseThrow(),
+              Objects.requireNonNull(recovery.data()).clusterID()));
     }
   }
 

@@ -128,14 +128,14 @@ final class ObserverTest {
   }
 
   @Test
-  void retiredClaim_keepsANewClusterFromStartingEmpty_butNotFromItsBackups() {
+  void retiredClaim_keepsANewClusterFromStartingEmpty_butNotFromReadingItsBackups() {
     has(
         RETIRED,
-        "items: [{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: demo-2, labels: {kvorum.io/survivor: demo-2, kvorum.io/successor: demo-4}}}]");
+        "items: [{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: demo-2, labels: {kvorum.io/survivor: demo-2, kvorum.io/successor: demo-4, kvorum.io/successor-cluster-id: b2}}}]");
     ObservedState seen = look();
 
     assertThat(seen.recovery().retiredVolumes())
-        .containsExactly(new RecoveryState.RetiredVolume("demo-2", "demo-2", 4));
+        .containsExactly(new RecoveryState.RetiredVolume("demo-2", "demo-2", 4, "b2"));
     assertThat(Planner.next(Demo.settings("").desired(), seen).step())
         .isInstanceOf(Step.Wait.class);
     assertThat(

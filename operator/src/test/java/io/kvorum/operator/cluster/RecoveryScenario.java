@@ -225,7 +225,7 @@ final class RecoveryScenario {
 
   /// The StoreCluster is deleted after so many steps of the switch, and applied again. It takes all
   /// old volumes or the new one, or it waits. Returns whether the switch had more steps.
-  boolean deleteDuringSwitch(boolean inPlace, int steps) {
+  boolean deleteDuringSwitch(boolean inPlace, int steps, BackupOf backupOf) {
     if (inPlace) {
       world.scale(3);
       faults.awaitHealthyVoters(faults::isDone);
@@ -261,10 +261,43 @@ final class RecoveryScenario {
         .contains(world.recoveries.retired.keySet())
         .contains("claimName: " + recovery.survivor());
     status.requireReason(ConditionType.STALLED, Reason.VOLUMES_EXIST);
+    if (backupOf != BackupOf.NOT_USED && kubernetes.volumes.isEmpty()) {
+      restoreBesideRetiredVolumes(recovery, backupOf, status);
+      return switches;
+    }
     world.decide(StorageSpec.ExistingVolumes.IGNORE);
     faults.awaitHealthyVoters(Step.CreateStoreMember.class::isInstance);
     assertThat(kubernetes.records).as("a name that no claim has had").containsOnlyKeys("demo-5");
     return switches;
+  }
+
+  /// Whose backup `spec.bootstrap.restore` finds.
+  enum BackupOf {
+    NOT_USED,
+    NOBODY,
+    OLD_CLUSTER,
+    NEW_CLUSTER
+  }
+
+  private void restoreBesideRetiredVolumes(
+      RecoveryRecord recovery, BackupOf backupOf, StatusChecker status) {
+    world.recoveries.restoredAncestors =
+        switch (backupOf) {
+          case NOT_USED, NOBODY -> null;
+          case OLD_CLUSTER -> List.of(recovery.formerClusterId() + "-1/1/42/42");
+          case NEW_CLUSTER ->
+              List.of(Objects.requireNonNull(recovery.data()).clusterID() + "-1/1/42/42");
+        };
+    world.restoreFrom("bucket");
+    if (backupOf != BackupOf.NEW_CLUSTER) {
+      faults.awaitHealthyVoters(step ->
+          step instanceof Step.CreatePod
+              || step.reason().contains("claimName: " + recovery.survivor()));
+      assertThat(kubernetes.pods).as("Pods with older data than the retired volumes").isEmpty();
+      status.requireReason(ConditionType.STALLED, Reason.VOLUMES_EXIST);
+      world.decide(StorageSpec.ExistingVolumes.IGNORE);
+    }
+    faults.awaitHealthyVoters(Step.CreatePod.class::isInstance);
   }
 
   private Step stepWith(StorageSpec.ExistingVolumes policy) {

@@ -114,11 +114,12 @@ final class RecoverySimulationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void clusterDeletedDuringTheSwitch_returnsWholeOrWaits(boolean inPlace) {
+  @CsvSource({"true,NOT_USED", "false,NOBODY", "true,OLD_CLUSTER", "false,NEW_CLUSTER"})
+  void clusterDeletedDuringTheSwitch_returnsWholeOrWaits(
+      boolean inPlace, RecoveryScenario.BackupOf backupOf) {
     int steps = 0;
     while (new RecoveryScenario(new SplittableRandom(steps), PlannerSimulationTest::sound)
-        .deleteDuringSwitch(inPlace, steps)) {
+        .deleteDuringSwitch(inPlace, steps, backupOf)) {
       assertThat(steps++).as("the steps of a switch").isLessThan(30);
     }
   }

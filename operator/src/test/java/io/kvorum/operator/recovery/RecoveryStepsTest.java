@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.RestoredData;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.cluster.StepExecutorTest;
 import io.kvorum.operator.model.ClusterRecord;
@@ -184,7 +185,7 @@ final class RecoveryStepsTest {
             "p",
             new RecoveryRecord.Shortfall(1, List.of()),
             RecoveryRecord.Stage.SWITCHING,
-            null,
+            new RestoredData("", 7, null, "b2", "1s", null, null),
             0,
             null,
             false);
@@ -193,7 +194,7 @@ final class RecoveryStepsTest {
         .isEqualTo(
             "{'metadata':{'uid':'v','labels':{'kvorum.io/cluster':null,'kvorum.io/cluster-uid':null,"
                 + "'kvorum.io/former-cluster-id':'a1','kvorum.io/retired-from':'demo',"
-                + "'kvorum.io/successor':'demo-4','kvorum.io/survivor':'demo-2'}}}");
+                + "'kvorum.io/successor':'demo-4','kvorum.io/successor-cluster-id':'b2','kvorum.io/survivor':'demo-2'}}}");
   }
 
   @Test

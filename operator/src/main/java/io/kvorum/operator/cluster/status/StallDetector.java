@@ -97,8 +97,8 @@ final class StallDetector {
           case ADOPT -> observed.leftovers().earlier().areSeveral();
           case IGNORE -> new Situation(settings.desired(), observed).hasVolumesWithoutRecord();
         };
-    return (undecided || RecoveryRequests.lostSuccessor(cluster.situation()).isPresent())
-            && observed.members().isEmpty()
+    return ((undecided && observed.members().isEmpty())
+                || RecoveryRequests.lostSuccessor(cluster.situation()).isPresent())
             && !cluster.clusterRecord().bootstrapped()
         ? Optional.of(new Finding(Reason.VOLUMES_EXIST, cluster.activity()))
         : Optional.empty();
