@@ -31,6 +31,7 @@ import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.standby.StandbyRules;
 import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.users.AuthRules;
 import io.kvorum.operator.users.ClusterAccounts;
 import io.kvorum.operator.users.UserReconciler;
 import java.time.Clock;
@@ -213,7 +214,10 @@ final class ManagedCluster implements AutoCloseable {
         view.observed().clusterRecord().clusterId(),
         view.leader().filter(leader -> hosts.contains(leader.host())).orElse(null),
         !hasOwnUsers,
-        pods.stream().anyMatch(MemberArguments::awaitsAuth),
+        AuthRules.awaitsAuth(
+            settings,
+            pods.stream().anyMatch(MemberArguments::awaitsAuth),
+            view.observed().clusterRecord().origin()),
         view.observed().certificates().authorities());
   }
 

@@ -42,6 +42,11 @@ public record DataOrigin(
         : lastRecovery;
   }
 
+  /// An import is recorded as a restore, but its users are current.
+  public boolean hasRestoredUsers(boolean isImport) {
+    return committedRecovery() != null || (restore != null && !isImport);
+  }
+
   /// The data that the latest recovery, or else the restore, started the cluster with.
   public Optional<RestoredData> latestData() {
     return Optional.ofNullable(committedRecovery())

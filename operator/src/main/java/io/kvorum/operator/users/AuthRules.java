@@ -11,6 +11,8 @@ import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.operator.model.BuiltInUser;
+import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.objects.ClusterSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -81,6 +83,16 @@ public final class AuthRules {
                     store, users.absent().stream().filter(store::isManaged).sorted()),
                 "no StoreUser declares " + new TreeSet<>(users.absent())))
         .orElseGet(() -> new AccountStep.Report(finding(seen, builtIn), false));
+  }
+
+  /// Whether all users must be verified before authentication is first enabled or disabled. A
+  /// restore's Job may have relied on `--await-auth`, and an edit may have taken that from the Pod.
+  public static boolean awaitsAuth(
+      ClusterSettings settings, boolean podHasFlag, DataOrigin origin) {
+    return podHasFlag
+        || (settings.spec().auth() != null
+            && settings.hasAdminPort()
+            && origin.hasRestoredUsers(settings.importFrom() != null));
   }
 
   /// The users that the cluster needs. An imported root keeps its password until the spec names

@@ -6,12 +6,12 @@ import org.jspecify.annotations.Nullable;
 
 /// What both loops observe of a cluster's accounts.
 ///
-/// @param closed whether the members reject all clients, because their data is new or restored
+/// @param closed whether the data is new or restored, and no client can log in yet
 public record ObservedAccounts(
     ClusterSettings settings, StoredAccounts store, boolean closed, TenantRules.Tenants tenants) {
   /// Adds what follows from the spec and the store.
   ///
-  /// @param awaitsAuth whether a member runs with `--await-auth`
+  /// @param awaitsAuth see [AuthRules#awaitsAuth]
   public static ObservedAccounts of(
       ClusterSettings settings, StoredAccounts store, boolean awaitsAuth) {
     boolean closed =

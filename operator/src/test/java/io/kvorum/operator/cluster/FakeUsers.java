@@ -31,6 +31,7 @@ import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.DataOrigin;
+import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.users.AccountStep;
@@ -99,6 +100,9 @@ public final class FakeUsers {
   private static final List<StoreUserSpec.KeyPermission> REVERSED =
       List.of(new StoreUserSpec.KeyPermission(null, "z", "a", null));
 
+  private static final DataOrigin RESTORED =
+      new DataOrigin(new RestoreRecord("demo-1", "", null, null), null, null, null, false);
+
   private final ClusterSimulation sim;
   private final Set<Bug> bugs = EnumSet.noneOf(Bug.class);
 
@@ -115,6 +119,7 @@ public final class FakeUsers {
   private final Map<String, String> passwords = new TreeMap<>();
   private boolean enabled;
   private boolean decided;
+  private boolean podAwaitsAuth = true;
 
   // The operator.
   private Map<String, StoreUser> cache = Map.of();
@@ -304,6 +309,13 @@ public final class FakeUsers {
     checkRevoked();
   }
 
+  /// Authentication was disabled in the backup, and in the spec when the Pod was created. It was
+  /// enabled for the Job, which has therefore dropped no user.
+  void restoreIntoOpenPod(Backup backup) {
+    podAwaitsAuth = false;
+    restore(new Backup(false, backup.users(), backup.roles(), backup.passwords()));
+  }
+
   /// The store gets the accounts of a source that another operator manages.
   public void importFromSource() {
     String role = "kvorum:user:" + IMPORTED;
@@ -425,7 +437,10 @@ public final class FakeUsers {
 
   private ObservedAccounts observe() {
     var seen =
-        ObservedAccounts.of(settings, new StoredAccounts(enabled, decided, users, roles), true);
+        ObservedAccounts.of(
+            settings,
+            new StoredAccounts(enabled, decided, users, roles),
+            AuthRules.awaitsAuth(settings, podAwaitsAuth, RESTORED));
     if (bugs.contains(Bug.INVALID_TENANT_IS_DROPPED) && seen.tenants().fault() != null) {
       seen.tenants().byNamespace().remove("a");
     }

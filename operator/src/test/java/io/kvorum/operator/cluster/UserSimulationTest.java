@@ -66,6 +66,7 @@ final class UserSimulationTest {
       switch (random.nextInt(15)) {
         case 0 -> backups.add(users.save());
         case 1 -> users.restore(backups.get(random.nextInt(backups.size())));
+        case 2 -> users.restoreIntoOpenPod(backups.get(random.nextInt(backups.size())));
         default -> users.disturb(random);
       }
       if (hasUnlisted && random.nextInt(6) == 0) {

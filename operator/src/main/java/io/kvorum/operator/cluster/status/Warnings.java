@@ -7,7 +7,6 @@ import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.members.SuspensionRules;
-import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -51,11 +50,11 @@ final class Warnings {
         .toList();
   }
 
-  /// An import is recorded as a restore, but its users are current.
   private static boolean wasRestored(ClusterHealth cluster) {
-    DataOrigin origin = cluster.clusterRecord().origin();
-    return origin.committedRecovery() != null
-        || (origin.restore() != null && cluster.settings().importFrom() == null);
+    return cluster
+        .clusterRecord()
+        .origin()
+        .hasRestoredUsers(cluster.settings().importFrom() != null);
   }
 
   private static Optional<Finding> otherCluster(ClusterHealth cluster) {
