@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /// Observes the certificates of one cluster. A source that cannot be used is a fault, and gets no
@@ -100,10 +101,10 @@ public final class CertificateObserver {
   /// The TLS files of a client: the CAs and, if the operator has the CA's key, a certificate. Any
   /// thread may call it.
   ///
-  /// @param commonName empty for a certificate that names no user; null for none
+  /// @param holder the certificate's subject; null for no certificate
   /// @throws GeneralSecurityException if the cluster's own certificates are not there yet
   public Map<String, String> forClient(
-      ClusterSettings settings, Certificates stored, @Nullable String commonName, Instant now)
+      ClusterSettings settings, Certificates stored, @Nullable X500Principal holder, Instant now)
       throws GeneralSecurityException {
     var of =
         new PlaneSecrets(
@@ -112,19 +113,19 @@ public final class CertificateObserver {
             Objects.requireNonNullElseGet(secrets, () -> new Secrets(client, settings)),
             Plane.CLIENT,
             now);
-    boolean issues = commonName != null && of.hasApplicationSecret();
+    boolean issues = holder != null && of.hasApplicationSecret();
     if (!of.bundle().missing().isEmpty()
         || (issues && !of.secrets().isStored(of.authority().own(), null))) {
       throw new CertificateException("the cluster's certificates are not ready");
     }
-    if (commonName == null || !issues) {
+    if (holder == null || !issues) {
       return Map.of("ca.crt", of.bundle().pem("ca.crt"));
     }
     try {
-      return of.forClient(stored, commonName).pems();
+      return of.forClient(stored, holder).pems();
     } catch (CertificateException _) {
       // Somebody has damaged the client's Secret.
-      return of.forClient(new Certificates(stored.secret(), Map.of()), commonName).pems();
+      return of.forClient(new Certificates(stored.secret(), Map.of()), holder).pems();
     }
   }
 

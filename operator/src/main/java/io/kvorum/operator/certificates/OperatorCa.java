@@ -55,14 +55,16 @@ record OperatorCa(Certificates own, Instant now) {
     return new OperatorCa(filled(stored, certificate, keys, certificate), now);
   }
 
-  /// Returns the stored certificate if this CA issued it for these hosts and it is not due.
-  /// Otherwise issues a new one.
-  ///
-  /// @param commonName empty for a certificate that opens a connection and names no user
   Certificates issue(Certificates stored, String commonName, List<String> hosts)
       throws GeneralSecurityException {
+    return issue(stored, new X500Principal("CN=" + commonName), hosts);
+  }
+
+  /// Returns the stored certificate if this CA issued it for these hosts and it is not due.
+  /// Otherwise issues a new one.
+  Certificates issue(Certificates stored, X500Principal holder, List<String> hosts)
+      throws GeneralSecurityException {
     X500Principal name = own.chain("tls.crt").getFirst().getSubjectX500Principal();
-    var holder = new X500Principal(commonName.isEmpty() ? "O=kvorum" : "CN=" + commonName);
     if (stored.missing().isEmpty()) {
       X509Certificate leaf = stored.chain("tls.crt").getFirst();
       if (leaf.getIssuerX500Principal().equals(name)

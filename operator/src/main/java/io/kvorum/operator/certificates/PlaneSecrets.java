@@ -21,11 +21,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /// What the Secrets of one plane should hold. It writes nothing.
 record PlaneSecrets(
     KubernetesClient client, ClusterSettings settings, Secrets secrets, Plane plane, Instant now) {
+  private static final X500Principal APP = new X500Principal("CN=app");
 
   /// Enough for the slowest kubelet to deliver the members' next certificate.
   private static final Duration BEFORE_EXPIRY = Duration.ofHours(1);
@@ -73,15 +75,16 @@ record PlaneSecrets(
 
   /// The applications keep their certificate until the members are known to trust its successor.
   Certificates application() throws GeneralSecurityException {
-    return forClient(own("app"), "app");
+    return forClient(own("app"), APP);
   }
 
-  Certificates forClient(Certificates stored, String commonName) throws GeneralSecurityException {
+  Certificates forClient(Certificates stored, X500Principal holder)
+      throws GeneralSecurityException {
     boolean mayChange =
         !stored.missing().isEmpty()
             || bundle().pem("tls.crt").equals(source().pem("tls.crt"))
             || overlapSince().isPresent();
-    return (mayChange ? authority().issue(stored, commonName, List.of()) : stored)
+    return (mayChange ? authority().issue(stored, holder, List.of()) : stored)
         .with("ca.crt", bundle().pem("ca.crt"));
   }
 
@@ -89,7 +92,7 @@ record PlaneSecrets(
   /// applications, it is the bundle.
   Certificates forApplications() throws GeneralSecurityException {
     return hasApplicationSecret()
-        ? authority().issue(own("app"), "app", List.of()).with("ca.crt", bundle().pem("ca.crt"))
+        ? authority().issue(own("app"), APP, List.of()).with("ca.crt", bundle().pem("ca.crt"))
         : bundle();
   }
 

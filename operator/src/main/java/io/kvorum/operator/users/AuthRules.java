@@ -6,6 +6,7 @@ import io.kvorum.crds.AuthSpec;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreUser;
+import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.node.proto.tenancy.ListedUser;
@@ -79,8 +80,7 @@ public final class AuthRules {
         .or(() -> setAuth(seen, builtIn, users))
         .or(() ->
             AccountRules.update(
-                AccountRules.revoke(
-                    store, users.absent().stream().filter(store::isManaged).sorted()),
+                revokeAbsent(store, users.absent()),
                 "no StoreUser declares " + new TreeSet<>(users.absent())))
         .orElseGet(() -> new AccountStep.Report(finding(seen, builtIn), false));
   }
@@ -111,12 +111,28 @@ public final class AuthRules {
         .toList();
   }
 
-  /// The operator's users that nothing in the cache declares.
+  /// The names of the operator's users and certificates that nothing in the cache declares.
   public static List<String> orphans(
       StoredAccounts store, Set<BuiltInUser> builtIn, Set<String> declared) {
-    return marked(store, builtIn)
-        .filter(name -> store.isManaged(name) && !declared.contains(name))
+    Stream<String> certified =
+        store.marked(CertificateRole.PREFIX).stream()
+            .map(rest -> rest.split(":", 2)[0])
+            .filter(name -> !store.hasImportedUser(name));
+    return Stream.concat(marked(store, builtIn).filter(store::isManaged), certified)
+        .distinct()
+        .filter(name -> !declared.contains(name))
         .toList();
+  }
+
+  /// Certificates end with their StoreUser, and not with a user that may be created again.
+  private static List<AccountRules.Change> revokeAbsent(StoredAccounts store, Set<String> names) {
+    List<AccountRules.Change> changes =
+        AccountRules.revoke(store, names.stream().filter(store::isManaged).sorted());
+    names.stream()
+        .sorted()
+        .flatMap(name -> store.certificateRoles(name).stream())
+        .forEach(role -> changes.add(AccountRules.deleteRole(role)));
+    return changes;
   }
 
   /// Names the users that the operator leaves as they are. After a restore nothing tells whether

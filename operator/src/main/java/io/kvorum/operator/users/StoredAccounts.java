@@ -1,5 +1,6 @@
 package io.kvorum.operator.users;
 
+import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.ListedUser;
@@ -47,6 +48,16 @@ public record StoredAccounts(
         .takeWhile(role -> role.startsWith(prefix))
         .map(role -> role.substring(prefix.length()))
         .toList();
+  }
+
+  /// The roles that keep certificates for this name valid.
+  List<String> certificateRoles(String name) {
+    String prefix = CertificateRole.PREFIX + name + ":";
+    return marked(prefix).stream().map(uid -> prefix + uid).toList();
+  }
+
+  boolean hasImportedUser(String name) {
+    return isImported(Grant.USER_ROLE + name) && !family(name).isEmpty();
   }
 
   /// An empty role if there is none.

@@ -57,8 +57,8 @@ public final class UserReconciler implements Reconciler<StoreUser> {
   /// Bounds the users' load on the API server and the members.
   private static final int MAX_CONCURRENT_PASSES = 8;
 
-  /// A rotation takes four, and a restore up to seven.
-  private static final int MAX_STEPS_PER_PASS = 8;
+  /// A rotation takes four, and a restore up to eight.
+  private static final int MAX_STEPS_PER_PASS = 9;
 
   /// The errors that say nothing about the request. Logins expire, and are renewed.
   private static final Set<ErrorType> TRANSIENT =

@@ -7,6 +7,7 @@ import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
 import io.kvorum.crds.StoreUserStatus;
 import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.tenancy.ListedUser;
 import io.kvorum.node.proto.tenancy.TenantLimits;
@@ -85,6 +86,13 @@ public final class UserRules {
     return name(user) + (rotation == 0 ? "" : "~" + rotation);
   }
 
+  /// The [CertificateRole] of this object alone; null if it has a password.
+  static @Nullable String certificateRole(StoreUser user) {
+    return user.getSpec().credentials().type() == StoreUserSpec.CredentialType.CERTIFICATE
+        ? CertificateRole.PREFIX + name(user) + ":" + user.getMetadata().getUid()
+        : null;
+  }
+
   /// The names that these objects keep from being revoked.
   public static Set<String> declared(Stream<StoreUser> users) {
     return users
@@ -157,6 +165,9 @@ public final class UserRules {
         .or(() ->
             AccountRules.update(inherited(usable), name + " has credentials of another object"))
         .or(() ->
+            AccountRules.update(
+                certificates(), "the certificates of " + name + " have a new owner"))
+        .or(() ->
             wanted.stream()
                 .flatMap(each -> AccountRules.provide(seen, verdict.grant(), each).stream())
                 .findFirst())
@@ -170,6 +181,23 @@ public final class UserRules {
     return !isOwn && seen.settings().runsEtcd() && store.users().containsKey(usable.username())
         ? List.of(AccountRules.deleteUser(usable.username()))
         : List.of();
+  }
+
+  /// Revokes the certificates of a deleted StoreUser. Its users go too, which ends their watches.
+  /// An imported user's certificates stay beside those of the object that takes it over.
+  private List<AccountRules.Change> certificates() {
+    String own = certificateRole(user);
+    List<String> roles = store.certificateRoles(name);
+    boolean keeps = own != null && (roles.contains(own) || store.hasImportedUser(name));
+    var changes = new ArrayList<AccountRules.Change>();
+    if (!keeps && !roles.isEmpty()) {
+      store.family(name).forEach(each -> changes.add(AccountRules.deleteUser(each.getName())));
+      roles.forEach(role -> changes.add(AccountRules.deleteRole(role)));
+    }
+    if (own != null) {
+      changes.addAll(AccountRules.role(store, own, List.of()));
+    }
+    return changes;
   }
 
   /// Only the status knows of an earlier rotation that was deleted by hand.

@@ -14,6 +14,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.SecretKeyRef;
 import io.kvorum.crds.StoreUser;
 import io.kvorum.crds.StoreUserSpec;
+import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.certificates.Secrets;
 import io.kvorum.operator.jobs.CtlJob;
@@ -40,19 +41,21 @@ import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /// The Secret that the operator writes for one user: all that an application needs to connect.
 ///
 /// @param metadata that of a new Secret
 /// @param extra the labels and annotations from a spec
+/// @param certificateRole null for a user with a password
 /// @param given where the password comes from; null if it is generated
 /// @param prefix a tenant's prefix, or empty
 record UserSecret(
     ObjectMeta metadata,
     MetadataSpec extra,
     String username,
-    boolean hasPassword,
+    @Nullable String certificateRole,
     @Nullable SecretKeyRef given,
     String prefix,
     Duration overlap) {
@@ -64,6 +67,9 @@ record UserSecret(
 
   /// With a number, the key of `USERNAME:PASSWORD` of an earlier rotation. A restore needs them.
   private static final String PREVIOUS = "previous-";
+
+  /// Its certificate opens a connection and names no user.
+  private static final X500Principal NO_USER = new X500Principal("O=kvorum");
 
   /// The Secret cannot be made until somebody acts.
   static final class Unusable extends Exception {
@@ -137,7 +143,7 @@ record UserSecret(
         metadata,
         MetadataSpec.NONE.and(user.getSpec().secretMetadata()),
         UserRules.username(user),
-        credentials.type() == StoreUserSpec.CredentialType.PASSWORD,
+        UserRules.certificateRole(user),
         credentials.passwordSecretRef(),
         prefix,
         UserRules.overlap(user));
@@ -163,7 +169,7 @@ record UserSecret(
         metadata,
         settings.inheritedMetadata(),
         user.username(),
-        true,
+        null,
         user == BuiltInUser.ROOT && auth != null ? auth.rootPasswordSecretRef() : null,
         "",
         Duration.ZERO);
@@ -195,7 +201,7 @@ record UserSecret(
       data.put("prefix", prefix);
     }
     Finding fault = null;
-    if (hasPassword) {
+    if (certificateRole == null) {
       Optional<String> last = text(kept, "password").filter(UserSecret::fits);
       try {
         data.put(
@@ -210,14 +216,13 @@ record UserSecret(
       var stored = new TreeMap<String, String>();
       MemberEndpoint.Certificates.KEYS.forEach(
           key -> text(kept, key).ifPresent(pem -> stored.put(key, pem)));
-      String commonName =
-          !hasPassword ? username : settings.requiresClientCertificates() ? "" : null;
+      X500Principal holder =
+          certificateRole != null
+              ? CertificateRole.subject(username, certificateRole)
+              : settings.requiresClientCertificates() ? NO_USER : null;
       data.putAll(
           certificates.forClient(
-              settings,
-              new MemberEndpoint.Certificates(metadata.getName(), stored),
-              commonName,
-              now));
+              settings, new MemberEndpoint.Certificates(metadata.getName(), stored), holder, now));
     }
     Secret wanted = before == null ? new Secret() : before.edit().build();
     wanted.setMetadata(Labels.inherit(before == null ? metadata : before.getMetadata(), extra));
@@ -267,7 +272,7 @@ record UserSecret(
         .map(line -> line.split(":", 2))
         .filter(
             parts -> parts.length == 2 && parts[0].matches(family) && !parts[0].equals(username))
-        .filter(parts -> hasPassword ? fits(parts[1]) : parts[1].isEmpty())
+        .filter(parts -> certificateRole == null ? fits(parts[1]) : parts[1].isEmpty())
         .limit(AccountRules.MAX_FORMER)
         .forEach(parts -> found.putIfAbsent(parts[0], parts[1]));
     return found;

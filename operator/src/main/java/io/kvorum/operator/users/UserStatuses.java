@@ -97,8 +97,8 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             quota == 0 ? null : quota));
   }
 
-  /// A certificate holds only a name, so it also logs in as a user with a password. Nothing tells
-  /// whether a deleted StoreUser had the name. It got no certificate once this object and its
+  /// With upstream etcd or another CA, a certificate logs in as any user with its name. Nothing
+  /// tells whether a deleted StoreUser had the name. It got no certificate once this object and its
   /// Secret existed.
   private String earlierCertificates(ClusterSettings settings, Instant secretCreatedAt) {
     if (!settings.asksForCertificates(Plane.CLIENT)) {
@@ -109,7 +109,7 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             .plus(CertificateObserver.LEAF_VALIDITY)
             .truncatedTo(ChronoUnit.SECONDS);
     boolean isOwnCa = settings.tls(Plane.CLIENT).source() == TlsSpec.Source.OPERATOR;
-    return isOwnCa && now.isAfter(until)
+    return isOwnCa && (!settings.runsEtcd() || now.isAfter(until))
         ? ""
         : "; if a deleted StoreUser had a certificate for %s, that works too until %s, or until you rotate the credentials"
             .formatted(UserRules.username(user), isOwnCa ? until + " at the latest" : "it expires");

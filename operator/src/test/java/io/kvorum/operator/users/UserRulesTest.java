@@ -285,6 +285,47 @@ final class UserRulesTest {
         .containsExactly("name: \"app\"");
   }
 
+  private List<String> ofSuccessor(String type) {
+    StoreUser user = user("own", "app", "credentials: {type: %s}".formatted(type));
+    user.getMetadata().setUid("new");
+    store.addRolesBuilder().setName("kvorum:certificate:app:old");
+    store.addRolesBuilder().setName("kvorum:certificate:apple:other");
+    return requests(next("tls: {client: {source: Operator}}", user));
+  }
+
+  @Test
+  void certificateOfADeletedObject_ends_beforeItsSuccessorGetsRights() {
+    store.addRolesBuilder().setName("kvorum:user:app");
+    addUsers("app");
+    String role = "role: \"kvorum:certificate:app:old\"";
+
+    assertThat(ofSuccessor("Password")).containsExactly("name: \"app\"", role);
+    assertThat(ofSuccessor("Certificate"))
+        .containsExactly("name: \"app\"", role, "name: \"kvorum:certificate:app:new\"");
+  }
+
+  @Test
+  void certificateOfAnImportedUser_outlastsTheTakeOver() {
+    addImported("app", "app");
+    store.getUsersBuilder(0).setNoPassword(true);
+
+    assertThat(ofSuccessor("Certificate")).containsExactly("name: \"kvorum:certificate:app:new\"");
+    store.addRolesBuilder().setName("kvorum:certificate:app:new");
+    store.removeRoles(1);
+    assertThat(ofSuccessor("Certificate")).noneMatch(request -> request.contains(":old"));
+  }
+
+  @Test
+  void certificateWithoutAnObject_ends_unlessItsUserIsImported() {
+    addImported("kept", "kept");
+    store.addRolesBuilder().setName("kvorum:certificate:kept:old");
+    store.addRolesBuilder().setName("kvorum:certificate:app:old");
+    store.addUsersBuilder().setName("app");
+
+    assertThat(sweep(false)).isInstanceOf(AccountStep.Report.class);
+    assertThat(requests(sweep(true))).containsExactly("role: \"kvorum:certificate:app:old\"");
+  }
+
   private AccountStep open(Set<String> declared, Set<String> verified) {
     store.setEnabled(true).setDecided(false);
     ObservedAccounts seen = seen("auth: {}");

@@ -422,9 +422,11 @@ final class UserStatusesTest {
   void certificateOfAPredecessor_isReported_untilItHasExpired() {
     Instant created = Instant.parse(app().get().getMetadata().getCreationTimestamp());
     Instant end = created.plus(Duration.ofDays(90)).truncatedTo(ChronoUnit.SECONDS);
+    String etcd = "engine: Etcd, version: v3.6.18, " + Demo.CLIENT_TLS;
 
-    assertThat(reported(Demo.CLIENT_TLS, created)).contains("for app, that works too until " + end);
-    assertThat(reported(Demo.CLIENT_TLS, end.plusSeconds(1))).doesNotContain("certificate");
+    assertThat(reported(Demo.CLIENT_TLS, created)).doesNotContain("certificate");
+    assertThat(reported(etcd, created)).contains("for app, that works too until " + end);
+    assertThat(reported(etcd, end.plusSeconds(1))).doesNotContain("certificate");
     assertThat(reported("", created)).doesNotContain("certificate");
   }
 
@@ -500,7 +502,7 @@ final class UserStatusesTest {
       if (step instanceof AccountStep.Update update) {
         session.calls().perform(session.leader(), update);
       }
-    } while (++steps < 3);
+    } while (++steps < (hasPassword ? 3 : 4));
 
     assertThat(step).isInstanceOf(AccountStep.WriteSecret.class);
     assertThat(passwords).isEqualTo(Map.of("app", hasPassword ? "first" : ""));

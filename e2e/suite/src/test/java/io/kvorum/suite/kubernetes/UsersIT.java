@@ -235,6 +235,14 @@ final class UsersIT {
     System.out.println("answers under load: " + answers);
     assertThat(answers).containsOnlyKeys("OK");
 
+    kubernetes.kubectl("delete", "kvu/certificate");
+    applyUser(
+        "busy", "certificate", "permissions: [{prefix: /app/}], credentials: {type: Certificate}");
+    try (var successor = client("busy", UserClient.awaitSecret(kubernetes, "certificate"))) {
+      assertThat(successor.put("/app/key", "value")).isEqualTo("OK");
+      assertThat(former).noneMatch(old -> old.put("/app/old", "value").equals("OK"));
+    }
+
     kubernetes.patch("busy", "{\"auth\": {\"enabled\": false}}");
     awaitAnswer("OK", () -> former.getFirst().put("/other", "value"));
     assertThat(kubernetes.pod("busy-1").at("/metadata/uid")).isEqualTo(pod);

@@ -250,6 +250,13 @@ final class EtcdctlAuthIT {
         for (String client : List.of("first", "last")) {
           answers.add(client + "\n" + etcdctl(member, certificates, client).run("put k 1"));
         }
+        String role = "kvorum:certificate:u:1";
+        certificates.issueAs("bound", "/UID=" + role + "/CN=u", "IP:127.0.0.1");
+        EtcdctlScript bound = etcdctl(member, certificates, "bound");
+        assertThat(bound.run("put k 1"))
+            .contains(product == Product.ETCD ? "OK" : "permission denied");
+        answers.add(root.run("role add " + role));
+        answers.add(bound.run("put k 1"));
         answers.add(root.run("user list"));
         answers.add(root.run("auth disable"));
         answers.add(etcdctl(member, certificates, "stranger").run("get k"));

@@ -53,6 +53,16 @@ final class CommonNameTest {
   }
 
   @Test
+  void roleOfACertificate_comesBackBesideTheName() {
+    String role = CertificateRole.PREFIX + "a/b_c@d.e:1-2";
+    var subject = new X500Principal(CertificateRole.subject("a/b_c@d.e~1", role).getEncoded());
+
+    assertThat(CommonName.of(subject)).isEqualTo("a/b_c@d.e~1");
+    assertThat(CertificateRole.in(subject.getName())).isEqualTo(role);
+    assertThat(CertificateRole.in("CN=a,UID=a")).isEmpty();
+  }
+
+  @Test
   void ambiguousName_isStillPresent() {
     assertThat(CommonName.isIn(new X500Principal("CN=a+CN=root"))).isTrue();
     assertThat(CommonName.isIn(new X500Principal("CN=,O=o"))).isFalse();

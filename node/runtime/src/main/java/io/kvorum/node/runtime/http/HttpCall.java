@@ -29,7 +29,8 @@ public record HttpCall(
   /// @param address the remote address
   /// @param secure whether the connection uses TLS
   /// @param commonName the common name in its certificate; empty if there is none
-  public record Client(SocketAddress address, boolean secure, String commonName) {}
+  /// @param role the role that its certificate depends on; empty if there is none
+  public record Client(SocketAddress address, boolean secure, String commonName, String role) {}
 
   /// Matches an absolute URL as the request target. Some proxies forward that form unchanged.
   private static final Pattern ABSOLUTE_URL = Pattern.compile("(?i)https?://([^/?#]*)(.*)");

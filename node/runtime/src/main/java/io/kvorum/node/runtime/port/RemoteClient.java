@@ -1,10 +1,12 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
+import javax.net.ssl.SSLSession;
 
 /// The address and certificate name of a connection's client, looked up once.
 final class RemoteClient {
@@ -19,8 +21,13 @@ final class RemoteClient {
     HttpCall.Client client = kept.get();
     if (client == null) {
       SslHandler tls = ctx.pipeline().get(SslHandler.class);
-      String commonName = tls == null ? "" : CommonName.of(tls.engine().getSession());
-      client = new HttpCall.Client(ctx.channel().remoteAddress(), tls != null, commonName);
+      SSLSession session = tls == null ? null : tls.engine().getSession();
+      client =
+          new HttpCall.Client(
+              ctx.channel().remoteAddress(),
+              tls != null,
+              CommonName.of(session),
+              CertificateRole.of(session));
       kept.set(client);
     }
     return client;

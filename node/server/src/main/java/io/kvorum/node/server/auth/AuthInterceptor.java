@@ -11,6 +11,7 @@ import io.grpc.ServerInterceptor;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.http.HttpCall;
@@ -24,6 +25,7 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /// Identifies the caller for the handler, and enforces who may call each method according to
@@ -107,22 +109,30 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   private ClientIdentity.Credentials certified(ServerCall<?, ?> call, Metadata headers) {
-    String name =
-        settings.certificateNames() && !headers.containsKey(GATEWAY) ? commonName(call) : "";
-    return () -> named(name);
+    SSLSession session =
+        settings.certificateNames() && !headers.containsKey(GATEWAY)
+            ? call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)
+            : null;
+    String name = CommonName.of(session);
+    String role = name.isEmpty() ? "" : CertificateRole.of(session);
+    return () -> named(name, role);
   }
 
-  private ClientIdentity named(String name) {
+  /// A revoked certificate is refused like that of a deleted user: no user has its role's name.
+  private ClientIdentity named(String name, String role) {
+    Accounts accounts = backend.accounts();
+    boolean isRevoked = !role.isEmpty() && accounts.role(role).isEmpty();
     return name.isEmpty()
         ? ClientIdentity.Known.NOBODY
-        : new ClientIdentity.Known(new Identity(name, backend.accounts().revision(), true));
+        : new ClientIdentity.Known(
+            new Identity(isRevoked ? role : name, accounts.revision(), true));
   }
 
   /// Identifies the caller of an HTTP page that is not part of the gateway.
   ClientIdentity caller(HttpCall call) {
     String token = withoutScheme(call.header("authorization"));
     return token.isEmpty()
-        ? named(settings.certificateNames() ? call.client().commonName() : "")
+        ? named(settings.certificateNames() ? call.client().commonName() : "", call.client().role())
         : caller(token);
   }
 
@@ -132,10 +142,6 @@ final class AuthInterceptor implements ServerInterceptor {
       case TokenProvider.Resolution.Bad _, TokenProvider.Resolution.Later _ ->
           new ClientIdentity.BadToken();
     };
-  }
-
-  private static String commonName(ServerCall<?, ?> call) {
-    return CommonName.of(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
   }
 
   private <Q, S> ServerCall.Listener<Q> admitted(
