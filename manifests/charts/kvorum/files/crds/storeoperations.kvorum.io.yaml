@@ -79,6 +79,7 @@ spec:
                       - SmallerLimits
                       - Authentication
                       - UnknownShape
+                      - WeakFence
                       - SingleNode
                       type: string
                     maxItems: 32

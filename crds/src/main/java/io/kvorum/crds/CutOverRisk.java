@@ -13,6 +13,7 @@ public enum CutOverRisk implements ApiName {
   SMALLER_LIMITS,
   AUTHENTICATION,
   UNKNOWN_SHAPE,
+  WEAK_FENCE,
   SINGLE_NODE;
 
   /// The plugin's parser takes this spelling.

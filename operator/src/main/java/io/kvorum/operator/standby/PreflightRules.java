@@ -719,11 +719,12 @@ final class PreflightRules {
       warnings.add(
           "etcd 3.4 does not show that a password has changed, so its snapshot is read behind the fence; allow for that in maxPause.");
     }
-    if (status.sourceVersion().matches("3\\.[45]\\..*")) {
-      warnings.add(
-          "Before 3.6, a fenced etcd takes deletions again once a request exceeds its quota; check that it is not nearly full.");
+    if (Phases.hasWeakFence(status.sourceVersion())) {
+      risk(
+          CutOverRisk.WEAK_FENCE,
+          "Before 3.6, a fenced etcd takes deletions again once a request exceeds its quota, so no member may be nearly full; upgrade it");
     }
-    if (status.sourceAuthEnabled() && status.sourceVersion().matches("3\\.[45]\\..*")) {
+    if (status.sourceAuthEnabled() && Phases.hasWeakFence(status.sourceVersion())) {
       warnings.add(
           "Before 3.6, a fenced etcd lets any user make itself root; upgrade it, or keep untrusted clients away during the cut-over.");
     }

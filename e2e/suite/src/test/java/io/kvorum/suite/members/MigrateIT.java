@@ -53,9 +53,10 @@ final class MigrateIT {
         writing.get();
         busy.awaitLeasesEnded();
         rejected("the source answers", cutOver(kvorum, "--without-fence"));
-        rejected("more than 1 ms", cutOver(kvorum, "--max-pause=1ms"));
+        rejected("--accept-weak-fence", cutOver(kvorum, "--max-pause=1m"));
+        rejected("more than 1 ms", cutOver(kvorum, "--max-pause=1ms").with("--accept-weak-fence"));
         etcd.succeed("put", "given", "back");
-        succeed(cutOver(kvorum, "--max-pause=1m"));
+        succeed(cutOver(kvorum, "--max-pause=1m").with("--accept-weak-fence"));
         second.awaitLine("DRAINING", BOUND);
       }
       assertThat(etcd.etcdctl("put", "late", "").errors()).contains("corrupt");

@@ -25,6 +25,9 @@ public final class Agent {
   /// The size of a request to the standby, unless one value is larger.
   public static final int PART_BYTES = 256 << 10;
 
+  private static final String UNFENCED =
+      "the source's fence was lifted, so both sides take writes; shut one down";
+
   private static final Action[] ACTIONS = Action.values();
 
   private final Stores stores;
@@ -142,6 +145,13 @@ public final class Agent {
   }
 
   private void disconnect() {
+    if (queue != null && AgentRules.hasLastRevision(state.record())) {
+      try {
+        checkWatch(queue);
+      } catch (StoreFailure _) {
+        // A broken watch fails once all that has arrived is read.
+      }
+    }
     if (source != null) {
       source.close();
     }
@@ -226,7 +236,7 @@ public final class Agent {
     state.polledAt = at;
     state.failures.remove(Action.CONNECT);
     if (AgentRules.isUnfenced(state.record(), facts)) {
-      state.splitBrain = "the source's fence was lifted, so both sides take writes; shut one down";
+      state.splitBrain = UNFENCED;
     }
     // The standby's revision was read before the source's.
     if (facts.getRevision() < state.standby.getRevision() && !AgentRules.isOver(state)) {
@@ -317,7 +327,11 @@ public final class Agent {
             new ChangeQueue(
                 source(), Objects.requireNonNull(state.source).getRevision(), partBytes);
       }
-      queue.fill(revision);
+      if (AgentRules.hasLastRevision(state.record())) {
+        checkWatch(queue);
+      } else {
+        queue.fill(revision);
+      }
     } else if (queue != null && queue.continues(revision)) {
       state.isWatching = true;
     } else if (KeyComparison.isCompacted(source(), revision)) {
@@ -331,6 +345,16 @@ public final class Agent {
       // Not from the next revision: older releases drop the deletions of their compact revision.
       queue = new ChangeQueue(source(), revision, partBytes);
       state.isWatching = true;
+    }
+  }
+
+  /// The watch shows a write behind the fence even if the source stops before the next poll.
+  private void checkWatch(ChangeQueue changes) throws StoreFailure {
+    long last = state.record().getSource().getRevision();
+    try {
+      changes.fill(last);
+    } finally {
+      state.splitBrain = changes.newest() > last ? UNFENCED : state.splitBrain;
     }
   }
 

@@ -56,7 +56,13 @@ final class AgentRules {
     }
     return switch (action) {
       case READ -> !s.isCurrent || since >= (isUrgent ? FAST : RETRY);
-      case CONNECT -> s.source == null && since >= RETRY;
+      // A call to a stopped source may outlast DRAINING, so a split brain is reported first.
+      case CONNECT ->
+          s.source == null
+              && since >= RETRY
+              && !(s.isCurrent
+                  && s.hasSplitBrain()
+                  && s.record().getProblem() != Problem.SOURCE_UNFENCED);
       case POLL -> s.source != null && now - s.polledAt >= (isUrgent ? RETRY : HEARTBEAT);
       case LIFT -> fenceToLift(s, now).isPresent();
       case WRITE -> s.isCurrent && mustWrite(s, now);
@@ -68,8 +74,10 @@ final class AgentRules {
               && reasonToRollBack(s, now).isEmpty();
       case WATCH ->
           s.source != null
-              && !Phases.takesWrites(s.record())
-              && ((s.copy == null || isOver(s)) ? since >= RETRY : s.isCurrent && !s.isWatching);
+              && s.phase() != Phase.OPEN
+              && ((s.copy == null || isOver(s))
+                  ? since >= (hasLastRevision(s.record()) ? FAST : RETRY)
+                  : s.isCurrent && !s.isWatching);
       case CHECK_SOURCE -> s.source != null && s.phase() == Phase.DRAINING && since >= LEASES_EVERY;
       case RELEASE ->
           s.isCurrent && s.isFollower() && s.phase() == Phase.DRAINING && since >= HEARTBEAT;
@@ -342,9 +350,14 @@ final class AgentRules {
                 "the source has another alarm, perhaps of another cut-over; see etcdctl alarm list"));
   }
 
+  /// Whether the source's revision in the record is the one at its fence.
+  static boolean hasLastRevision(StandbyRecord record) {
+    return record.getPhase() == Phase.COPIED || record.getPhase() == Phase.DRAINING;
+  }
+
   /// The source must have been asked after the record was read.
   static boolean isUnfenced(StandbyRecord record, SourceFacts source) {
-    return (record.getPhase() == Phase.COPIED || record.getPhase() == Phase.DRAINING)
+    return hasLastRevision(record)
         && (!source.getAlarmsList().contains(record.getFence())
             || source.getRevision() > record.getSource().getRevision());
   }

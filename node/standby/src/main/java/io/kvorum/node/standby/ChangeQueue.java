@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// The source's changes that the standby may lack, cut into requests of a bounded size.
 final class ChangeQueue {
@@ -18,6 +17,12 @@ final class ChangeQueue {
 
   /// Bounds the time of one [#fill].
   private static final int MAX_RESPONSES = 10_000;
+
+  /// How many changes before the queue are kept for a comparison. etcd's writes wait while it
+  /// serves a watch that starts far behind.
+  private static final int OVERLAP = 64;
+
+  private static final long MAX_OVERLAP_BYTES = 4 << 20;
 
   private final Stores.Source source;
   private final int partBytes;
@@ -33,7 +38,9 @@ final class ChangeQueue {
   /// How many parts of the revision `first` the standby has staged.
   private int staged;
 
-  private @Nullable KeyValue lastDropped;
+  private final Deque<KeyValue> overlap = new ArrayDeque<>();
+  private long overlapBytes;
+  private long newest;
 
   /// A request: whole revisions, or a part of one.
   record Batch(CopiedPart part, boolean isLast) {}
@@ -42,7 +49,11 @@ final class ChangeQueue {
     this.source = source;
     this.first = first;
     this.partBytes = partBytes;
-    source.watch(first);
+    long back = Math.min(OVERLAP, first - 1);
+    while (back > 0 && KeyComparison.isCompacted(source, first - back)) {
+      back /= 2;
+    }
+    source.watch(first - back);
   }
 
   /// Whether it can deliver every change after this revision.
@@ -58,9 +69,14 @@ final class ChangeQueue {
     return staged > 0;
   }
 
-  /// The source's last change at or before the standby's revision, if the watch has delivered one.
-  Optional<KeyValue> lastDropped() {
-    return Optional.ofNullable(lastDropped);
+  /// The revision of the last change that has arrived; 0 if none has.
+  long newest() {
+    return newest;
+  }
+
+  /// The source's last changes up to the standby's revision. It is empty until all have arrived.
+  List<KeyValue> overlap() {
+    return complete >= first - 1 ? List.copyOf(overlap) : List.of();
   }
 
   /// Drops what a standby at this revision has, and reads on until there is a full batch.
@@ -78,7 +94,8 @@ final class ChangeQueue {
       for (Event event : response.getEventsList()) {
         changes.add(event.getKv());
         bytes += size(event.getKv());
-        complete = event.getKv().getModRevision() - (response.getFragment() ? 1 : 0);
+        newest = event.getKv().getModRevision();
+        complete = newest - (response.getFragment() ? 1 : 0);
       }
       drop();
     }
@@ -86,7 +103,11 @@ final class ChangeQueue {
 
   private void drop() {
     while (!changes.isEmpty() && changes.element().getModRevision() < first) {
-      lastDropped = remove();
+      while (overlap.size() >= OVERLAP || overlapBytes > MAX_OVERLAP_BYTES) {
+        overlapBytes -= size(overlap.remove());
+      }
+      overlap.add(remove());
+      overlapBytes += size(overlap.getLast());
     }
   }
 

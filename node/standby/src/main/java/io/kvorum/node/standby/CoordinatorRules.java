@@ -123,14 +123,12 @@ public final class CoordinatorRules {
   }
 
   /// Returns the next step of a request that is no longer wanted.
-  public static Next cancel(Seen seen, CutOverRequest request) {
+  public static Next cancel(Seen seen, CutOverRequest request, String why) {
     StandbyRecord record = seen.state().getRecord();
     if (!record.getRequest().getId().equals(request.getId())) {
-      return new Next.Failed(Failure.ROLLED_BACK, "it was canceled");
+      return new Next.Failed(Failure.ROLLED_BACK, why);
     }
-    return Phases.rollBack(record, "").equals(record)
-        ? next(seen, request)
-        : rollBack(seen, "it was canceled");
+    return Phases.rollBack(record, "").equals(record) ? next(seen, request) : rollBack(seen, why);
   }
 
   private static Next begin(Seen seen, CutOverRequest request) {

@@ -8,6 +8,7 @@ import io.kvorum.node.proto.standby.CopiedPart;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import io.kvorum.node.standby.KeyComparison.Divergence;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -52,6 +53,8 @@ final class Copier {
   /// The TTLs that the source has told.
   private final Map<Long, Long> ttls = new HashMap<>();
 
+  private final List<KeyValue> uncompared = new ArrayList<>();
+  private boolean hasOverlap;
   private KeyComparison comparison;
   private long comparedMillis;
   private boolean doubtsKeylessLeases;
@@ -150,13 +153,8 @@ final class Copier {
     ChangeQueue.Batch batch = queue.next().orElse(null);
     copy.hasBacklog = batch != null && queue.isFull();
     copy.isStaging = queue.isStaging();
-    if (batch == null) {
+    if (!compareOverlap(queue) || batch == null) {
       return;
-    }
-    // A source that was restored from a backup has most keys in common, but not the last change.
-    KeyValue last = queue.lastDropped().orElse(null);
-    if (!copy.isVerified && last != null && last.getModRevision() == revision) {
-      comparison.compareChange(last);
     }
     // A lease that gets a key may have been granted again, with another TTL.
     batch.part().getChangesList().forEach(change -> ttls.remove(change.getLease()));
@@ -167,6 +165,22 @@ final class Copier {
       queue.staged(batch.part());
       copy.isStaging = true;
     }
+  }
+
+  /// A restored source may have the same keys by other changes. Returns false if some are left.
+  private boolean compareOverlap(ChangeQueue queue) throws StoreFailure, Divergence {
+    if (!hasOverlap) {
+      uncompared.addAll(queue.overlap());
+      hasOverlap = !uncompared.isEmpty();
+    }
+    for (long end = stores.now() + SHARE_MILLIS; !uncompared.isEmpty() && stores.now() < end; ) {
+      KeyValue last = uncompared.getLast();
+      comparison.compareChange(last);
+      // A read shows only the last change of a key in a transaction.
+      uncompared.removeIf(each ->
+          each.getModRevision() == last.getModRevision() && each.getKey().equals(last.getKey()));
+    }
+    return uncompared.isEmpty();
   }
 
   /// The order among the changes does not matter: the standby ends no lease that has keys.

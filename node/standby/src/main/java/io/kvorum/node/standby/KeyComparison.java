@@ -69,14 +69,20 @@ final class KeyComparison {
     }
   }
 
-  /// Checks that the standby has this change of the source.
+  /// Checks that the standby has this change of the source, unless it has compacted it.
   void compareChange(KeyValue change) throws StoreFailure, Divergence {
     RangeRequest range = key(change.getKey(), change.getModRevision()).build();
     RangeResponse expected =
         RangeResponse.newBuilder()
             .addAllKvs(change.getVersion() == 0 ? List.of() : List.of(change))
             .build();
-    requireEqual(target.range(range), expected, change.getModRevision());
+    try {
+      requireEqual(target.range(range), expected, change.getModRevision());
+    } catch (StoreFailure e) {
+      if (e.kind() != StoreFailure.Kind.COMPACTED) {
+        throw e;
+      }
+    }
   }
 
   /// Whether a source that has compacted the standby's revision shows the same origin: some of its

@@ -34,6 +34,9 @@ public final class Phases {
   /// As a restore's default.
   private static final long BUMP = 1_000_000_000;
 
+  /// More than most stores write. Revisions stay below 10^14, which even Lua prints exactly.
+  private static final long BUMP_PER_MILLI = 10;
+
   private Phases() {}
 
   /// Whether the member takes `to` in place of `from`.
@@ -67,9 +70,14 @@ public final class Phases {
 
   /// The revision at which a promoted standby opens; 0 for any other transition. Clients may have
   /// seen the revisions of lost writes, so those are never used again.
-  public static long bumpTo(StandbyState from, StandbyRecord to) {
+  ///
+  /// The source may have been restored or promoted without an agent seeing it. So the bump grows
+  /// with the time: any constant would be the source's too.
+  public static long bumpTo(StandbyState from, StandbyRecord to, long unixMillis) {
     return from.getRecord().getPhase() == Phase.SOURCE_LOST && takesWrites(to)
-        ? Math.max(from.getRevision(), from.getRecord().getSource().getRevision()) + BUMP
+        ? Math.max(from.getRevision(), from.getRecord().getSource().getRevision())
+            + BUMP
+            + BUMP_PER_MILLI * unixMillis
         : 0;
   }
 
@@ -86,8 +94,13 @@ public final class Phases {
   /// Whether any user of the source may be able to change all users behind the fence. etcd 3.4 and
   /// 3.5 skip that permission check under an alarm. The version is empty until an agent reports it.
   public static boolean fenceExposesUsers(StandbyState state) {
-    return state.getAuthEnabled()
-        && state.getRecord().getSource().getVersion().matches("(3\\.[45]\\..*)?");
+    String version = state.getRecord().getSource().getVersion();
+    return state.getAuthEnabled() && (version.isEmpty() || hasWeakFence(version));
+  }
+
+  /// Whether a later NOSPACE replaces the fence in this version of etcd, so that deletions pass.
+  public static boolean hasWeakFence(String version) {
+    return version.matches("3\\.[45]\\..*");
   }
 
   /// Whether only a new import ends the problem.

@@ -56,7 +56,8 @@ public interface Stores {
     /// Watches all keys from a revision on, in place of the earlier watch.
     void watch(long revision) throws StoreFailure;
 
-    /// The watch's next events, if any have arrived. A fragment may end inside a revision.
+    /// The watch's next events, if any have arrived. A fragment may end inside a revision. Those
+    /// that have arrived can still be read after the connection has broken.
     Optional<WatchResponse> events() throws StoreFailure;
 
     /// The IDs of all leases, as of the last [#facts] or later.

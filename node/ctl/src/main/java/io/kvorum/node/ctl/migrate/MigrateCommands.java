@@ -78,6 +78,9 @@ public final class MigrateCommands {
                   "10s",
                   "roll back if the standby is not open this long after the fence"),
               FlagSpec.toggle(
+                  "accept-weak-fence",
+                  "fence etcd 3.4 or 3.5, which takes deletions again once a request exceeds its quota"),
+              FlagSpec.toggle(
                   "without-witness",
                   "need only one agent; if it is lost, the source stays fenced until another starts"),
               FlagSpec.toggle(
@@ -185,7 +188,8 @@ public final class MigrateCommands {
         invocation.printError(
             "Warning: while etcd 3.4 or 3.5 is fenced, any of its users can grant itself the role root, or lift the fence. Shut it down soon after the cut-over.");
       }
-      StandbyRecord record = coordinate(client, request, invocation.console().errors());
+      StandbyRecord record =
+          coordinate(client, request, flags.on("accept-weak-fence"), invocation.console().errors());
       if (!request.getWithoutFence()) {
         invocation.println(
             "The source was fenced %d ms ago. Its clients cannot write until you move them here. Then shut it down."
@@ -196,7 +200,7 @@ public final class MigrateCommands {
 
   /// Once the request may have begun, it outlasts failures: only the record tells how it ends.
   private static StandbyRecord coordinate(
-      Client client, CutOverRequest request, ConsoleOutput progress)
+      Client client, CutOverRequest request, boolean acceptsWeakFence, ConsoleOutput progress)
       throws CtlFailure, IOException {
     AtomicBoolean stopped = stopSignal();
     CoordinatorRules.Seen seen = null;
@@ -205,10 +209,21 @@ public final class MigrateCommands {
       try {
         long at = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
         seen = CoordinatorRules.Seen.of(seen, read(client), at);
-        next =
-            stopped.get()
-                ? CoordinatorRules.cancel(seen, request)
-                : CoordinatorRules.next(seen, request);
+        // An agent may report the version only after the request has begun.
+        String version = seen.state().getRecord().getSource().getVersion();
+        if (stopped.get()) {
+          next = CoordinatorRules.cancel(seen, request, "it was canceled");
+        } else if (Phases.hasWeakFence(version)
+            && !request.getWithoutFence()
+            && !acceptsWeakFence) {
+          next =
+              CoordinatorRules.cancel(
+                  seen,
+                  request,
+                  "before 3.6, a fenced etcd takes deletions again once a request exceeds its quota, so no member may be nearly full; upgrade it, or add --accept-weak-fence");
+        } else {
+          next = CoordinatorRules.next(seen, request);
+        }
         if (next instanceof Next.Write(StandbyRecord record, _)) {
           var _ =
               client.read(

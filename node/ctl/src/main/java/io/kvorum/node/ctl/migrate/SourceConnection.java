@@ -126,6 +126,10 @@ final class SourceConnection implements Stores.Source {
 
   private <R extends Message> R checked(R response) throws StoreFailure {
     requireWatch();
+    return ofSameCluster(response);
+  }
+
+  private <R extends Message> R ofSameCluster(R response) throws StoreFailure {
     var header =
         (ResponseHeader)
             response.getField(response.getDescriptorForType().findFieldByName("header"));
@@ -216,9 +220,12 @@ final class SourceConnection implements Stores.Source {
   @Override
   public Optional<WatchResponse> events() throws StoreFailure {
     try {
-      requireWatch();
       Optional<WatchResponse> response = Objects.requireNonNull(spool).poll();
-      return response.isEmpty() ? response : Optional.of(checked(response.get()));
+      if (response.isEmpty()) {
+        requireWatch();
+        return response;
+      }
+      return Optional.of(ofSameCluster(response.get()));
     } catch (IOException e) {
       throw local(e);
     }

@@ -107,7 +107,8 @@ public final class StandbyMessages {
   /// again, so the record is still this one when the command takes effect.
   ///
   /// @throws IllegalArgumentException if the record does not allow the update
-  static Optional<Command> command(StandbyState state, UpdateStandbyRequest request) {
+  static Optional<Command> command(
+      StandbyState state, UpdateStandbyRequest request, long unixMillis) {
     StandbyRecord record = state.getRecord();
     if (request.getClusterId() != state.getClusterId()
         || request.getVersion() != state.getVersion()
@@ -124,17 +125,18 @@ public final class StandbyMessages {
     return Optional.of(
         request.hasCompactRevision()
             ? new Command.Compact(request.getCompactRevision())
-            : new StandbyCommand(request.getVersion(), update(state, request)));
+            : new StandbyCommand(request.getVersion(), update(state, request, unixMillis)));
   }
 
-  private static StandbyCommand.Update update(StandbyState state, UpdateStandbyRequest request) {
+  private static StandbyCommand.Update update(
+      StandbyState state, UpdateStandbyRequest request, long unixMillis) {
     CopiedAccounts accounts = request.getAccounts();
     return switch (request.getUpdateCase()) {
       case RECORD ->
           new StandbyCommand.Replace(
               mode(request.getRecord()),
               Bytes.wrap(request.getRecord().toByteArray()),
-              Phases.bumpTo(state, request.getRecord()));
+              Phases.bumpTo(state, request.getRecord(), unixMillis));
       case STAGE -> new StandbyCommand.Stage(part(request.getStage()));
       case APPEND -> new StandbyCommand.Append(part(request.getAppend()));
       case ACCOUNTS ->

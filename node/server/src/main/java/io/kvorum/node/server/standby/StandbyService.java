@@ -47,7 +47,7 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     StandbyState state = state(false);
     Optional<Command> command;
     try {
-      command = StandbyMessages.command(state, request);
+      command = StandbyMessages.command(state, request, System.currentTimeMillis());
     } catch (IllegalArgumentException | DamagedBackupException e) {
       client.onError(
           Status.INVALID_ARGUMENT

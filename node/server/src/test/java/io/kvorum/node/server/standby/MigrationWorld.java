@@ -75,12 +75,16 @@ final class MigrationWorld {
     RESTORED_HOSTILE_TENANT,
     /// A restored source reaches the same auth revision with other users.
     RESTORED_USERS,
+    /// A restored source reaches the same keys and revision through another value.
+    OVERWRITTEN_DIFFERENCE,
     /// One call of each agent times out, while only their watches have the compacted changes.
     SLOW_SOURCE,
     /// A lease without keys is granted again, with another TTL.
     REUSED_LEASE,
     /// The source bumps its revision, and is lost later.
     BUMPED_SOURCE,
+    /// The source is restored or promoted, and lost before an agent sees its new revision.
+    UNSEEN_BUMP,
     /// The source is itself a standby, and then drains.
     STANDBY_SOURCE,
     /// The source is shut down after the cut-over, and only the agents notice.
@@ -96,6 +100,8 @@ final class MigrationWorld {
     REIMPORT_AFTER_LATE_USER,
     /// The source stops before the follower can report a split brain.
     BRIEF_SPLIT_BRAIN,
+    /// A write passes the fence, and the source stops before the next poll.
+    LEAK_BEFORE_STOP,
     /// A write passes the fence just before the opening. There is no lease to wait for.
     LEAK_AT_OPENING,
     /// The same with a new role, and each agent misses an answer.
@@ -227,9 +233,11 @@ final class MigrationWorld {
                 || target.view.accounts().user("lost0").orElseThrow().changedAt() > tokenRevision,
             "a token ends with its password");
       }
+      case OVERWRITTEN_DIFFERENCE -> overwrittenDifference();
       case SLOW_SOURCE -> slowSource();
       case REUSED_LEASE -> reusedLease();
       case BUMPED_SOURCE -> bumpedSource();
+      case UNSEEN_BUMP -> unseenBump();
       case STANDBY_SOURCE -> standbySource();
       case LATE_USER -> lateUser();
       case STALLED_DOWNLOAD -> stalledDownload();
@@ -261,6 +269,7 @@ final class MigrationWorld {
         reimport();
       }
       case BRIEF_SPLIT_BRAIN -> briefSplitBrain();
+      case LEAK_BEFORE_STOP -> leakBeforeStop();
       case LEAK_AT_OPENING, ROLE_AT_OPENING, UNREAD_OPENING -> changeAtOpening();
       case RESTORED_BEFORE_OPENING -> restoredBeforeOpening(backup);
       case RESTORED_AFTER_OPENING -> restoredAfterOpening(backup);
@@ -342,6 +351,16 @@ final class MigrationWorld {
         }
         runFor(7_000);
       }
+      stopSource();
+      endSplitBrain();
+    }
+  }
+
+  private void leakBeforeStop() {
+    cutOver(false);
+    runFor(random.nextInt(3_000));
+    if (record.getPhase() == Phase.DRAINING) {
+      leak();
       stopSource();
       endSplitBrain();
     }
@@ -511,6 +530,19 @@ final class MigrationWorld {
     disaster();
   }
 
+  private void unseenBump() {
+    downUntil.put(Side.SOURCE, Long.MAX_VALUE);
+    holderAt = null;
+    StandbyState.Builder lost = StandbyState.newBuilder().setRevision(source.view.revision());
+    lost.getRecordBuilder().setPhase(Phase.SOURCE_LOST);
+    long bumped =
+        random.nextBoolean()
+            ? lost.getRevision() + 1_000_000_000
+            : Phases.bumpTo(lost.build(), CoordinatorRules.sourceStopped(record), now);
+    cutOver(true);
+    require(target.view.compactRevision() > bumped + 10_000, "it opens above an unseen bump");
+  }
+
   private void standbySource() {
     holderAt = null;
     source = source.copy(NEW, 1 << 20);
@@ -567,6 +599,25 @@ final class MigrationWorld {
     runFor(40_000);
     source = backup;
     sources.add(backup);
+  }
+
+  private void overwrittenDifference() {
+    isIdle = true;
+    holderAt = null;
+    runFor(20_000);
+    SimulatedStore backup = source.copy(Standby.NONE, 1 << 20);
+    Bytes key = Bytes.utf8("first");
+    var _ = source.apply(Command.Put.of(key, Bytes.utf8("lost")));
+    var _ = backup.apply(Command.Put.of(key, Bytes.utf8("other")));
+    for (int left = random.nextInt(1, 30); left > 0; left--) {
+      List.of(source, backup).forEach(each -> each.apply(Command.Put.of(key, Bytes.EMPTY)));
+    }
+    runFor(10_000);
+    source = backup;
+    sources.add(backup);
+    isIdle = compacts || random.nextBoolean();
+    runFor(20_000);
+    require(Phases.isFinal(record.getProblem()), "it reports a difference in an earlier revision");
   }
 
   private void hostileTenant() {
@@ -761,7 +812,7 @@ final class MigrationWorld {
     seen = CoordinatorRules.Seen.of(seen, state(false), now);
     Next next =
         losesMessage()
-            ? CoordinatorRules.cancel(seen, request)
+            ? CoordinatorRules.cancel(seen, request, "it was canceled")
             : CoordinatorRules.next(seen, request);
     if (next instanceof Next.Write(StandbyRecord written, _)) {
       UpdateStandbyRequest write = CoordinatorRules.update(seen.state(), written);
@@ -856,7 +907,7 @@ final class MigrationWorld {
 
   /// As the service does it. A repeated request may pass its check, and reach the log much later.
   UpdateStandbyResponse.Result update(UpdateStandbyRequest update) {
-    Optional<Command> command = StandbyMessages.command(state(false), update);
+    Optional<Command> command = StandbyMessages.command(state(false), update, now);
     if (command.isEmpty()) {
       return UpdateStandbyResponse.Result.CONFLICT;
     }

@@ -176,7 +176,9 @@ final class SimulatedAgent implements Stores, Stores.Target {
     @Override
     public RangeResponse range(RangeRequest request) throws StoreFailure {
       return ask(() ->
-          (world.bug == MigrationWorld.Bug.NO_COMPARISON ? world.target : store)
+          (world.bug == MigrationWorld.Bug.NO_COMPARISON && !request.getCountOnly()
+                  ? world.target
+                  : store)
               .range(request, Side.SOURCE));
     }
 
@@ -211,17 +213,21 @@ final class SimulatedAgent implements Stores, Stores.Target {
         throw new StoreFailure(Side.SOURCE, Kind.UNAVAILABLE, "the watch was canceled");
       }
       unread.clear();
-      next = revision;
+      next =
+          world.bug == MigrationWorld.Bug.NO_COMPARISON
+              ? Math.max(revision, world.target.view.revision() + 1)
+              : revision;
     }
 
     /// What has arrived is in the spool, where no compaction reaches it.
     @Override
     public Optional<WatchResponse> events() {
-      if (unread.isEmpty() && next <= store.view.revision() && world.isUp(Side.SOURCE)) {
+      boolean hasArrived = world.isUp(Side.SOURCE) || world.isSourceStopped;
+      if (unread.isEmpty() && next <= store.view.revision() && hasArrived) {
         store.history.tailMap(next).values().forEach(revision -> unread.addAll(revision.changes()));
         next = store.view.revision() + 1;
       }
-      if (unread.isEmpty() || random.nextInt(8) == 0) {
+      if (unread.isEmpty() || (random.nextInt(8) == 0 && !world.isSourceStopped)) {
         return Optional.empty();
       }
       var response = WatchResponse.newBuilder();

@@ -19,7 +19,7 @@ final class StandbyMessagesTest {
         .setName(ByteString.fromHex("61ff"));
 
     assertThatThrownBy(
-            () -> StandbyMessages.command(StandbyState.getDefaultInstance(), update.build()))
+            () -> StandbyMessages.command(StandbyState.getDefaultInstance(), update.build(), 0))
         .hasMessageContaining("is not UTF-8");
   }
 }
