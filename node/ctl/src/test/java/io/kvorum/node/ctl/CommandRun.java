@@ -3,6 +3,7 @@ package io.kvorum.node.ctl;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.ExitStatus;
+import io.kvorum.testkit.EtcdServer;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -31,5 +32,16 @@ public record CommandRun(int exitCode, String output, String errors) {
 
   public static CommandRun of(String... words) {
     return of(List.of(words), "", Map.of());
+  }
+
+  /// The environment for calls to a server, with timeouts that suit a loaded machine.
+  public static Map<String, String> patientWith(EtcdServer server) {
+    return Map.of(
+        "ETCDCTL_ENDPOINTS",
+        server.endpoint(),
+        "ETCDCTL_COMMAND_TIMEOUT",
+        "100s",
+        "ETCDCTL_DIAL_TIMEOUT",
+        "100s");
   }
 }

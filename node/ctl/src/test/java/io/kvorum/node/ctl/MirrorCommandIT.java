@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -64,7 +63,7 @@ final class MirrorCommandIT {
                 .start(() -> {
                   var all = new ArrayList<>(words);
                   all.add(ours.endpoint());
-                  CommandRun.of(all, "", at(source));
+                  CommandRun.of(all, "", CommandRun.patientWith(source));
                 });
         try {
           await(ours, stocks, "a");
@@ -94,7 +93,8 @@ final class MirrorCommandIT {
   }
 
   private static String contents(EtcdServer server) {
-    return CommandRun.of(List.of("get", "", "--prefix"), "", at(server)).output();
+    return CommandRun.of(List.of("get", "", "--prefix"), "", CommandRun.patientWith(server))
+        .output();
   }
 
   @Test
@@ -113,10 +113,7 @@ final class MirrorCommandIT {
   }
 
   private void run(String... words) {
-    assertThat(CommandRun.of(List.of(words), "", at(source)).exitCode()).isZero();
-  }
-
-  private static Map<String, String> at(EtcdServer server) {
-    return Map.of("ETCDCTL_ENDPOINTS", server.endpoint());
+    assertThat(CommandRun.of(List.of(words), "", CommandRun.patientWith(source)).exitCode())
+        .isZero();
   }
 }

@@ -20,7 +20,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
@@ -70,11 +69,12 @@ final class SameServerIT {
   }
 
   private CommandRun run(String... words) {
-    return CommandRun.of(List.of(words), "", Map.of("ETCDCTL_ENDPOINTS", server.endpoint()));
+    return CommandRun.of(List.of(words), "", CommandRun.patientWith(server));
   }
 
   private Program.Launch stock(List<String> words) {
     return Program.command("etcdctl")
+        .patient()
         .with("--endpoints=" + server.endpoint())
         .with(words.toArray(String[]::new));
   }
@@ -125,8 +125,14 @@ final class SameServerIT {
       })
   void reads_areTheSame(String line) {
     List<String> words = List.of(line.split(" ", -1));
-    Program.Result expected = stock(words).run(BOUND);
-    CommandRun actual = run(words.toArray(String[]::new));
+    Program.Result expected;
+    CommandRun actual;
+    do {
+      // The server's file may change its size a moment after the last write.
+      expected = stock(words).run(BOUND);
+      actual = run(words.toArray(String[]::new));
+    } while (line.startsWith("endpoint status")
+        && !stock(server, words).equals(expected.rawOutput()));
     if (!EtcdctlDifferences.include(line)) {
       assertThat(actual.output()).isEqualTo(expected.rawOutput());
     }
@@ -184,7 +190,7 @@ final class SameServerIT {
 
   @Test
   void keepAlive_isTheSame() throws IOException {
-    String id = run("lease", "grant", "60").output().split(" ", -1)[1];
+    String id = run("lease", "grant", "3600").output().split(" ", -1)[1];
     compareUntilStopped(List.of("lease", "keep-alive", id), InputStream.nullInputStream(), "");
     compareUntilStopped(
         List.of("lease", "keep-alive", id, "-w", "json"), InputStream.nullInputStream(), "");
@@ -193,7 +199,7 @@ final class SameServerIT {
   @Test
   void alarms_areTheSame(@TempDir Path folder) {
     try (var full = new EtcdServer(folder, "--quota-backend-bytes=60000")) {
-      var environment = Map.of("ETCDCTL_ENDPOINTS", full.endpoint());
+      var environment = CommandRun.patientWith(full);
       String value = "x".repeat(20_000);
       Await.until(
           "the quota is exceeded",
@@ -232,6 +238,7 @@ final class SameServerIT {
 
   private static String stock(EtcdServer server, List<String> words) {
     return Program.command("etcdctl", "--endpoints=" + server.endpoint())
+        .patient()
         .with(words.toArray(String[]::new))
         .run(BOUND)
         .rawOutput();
@@ -240,11 +247,12 @@ final class SameServerIT {
   @Test
   void users_signIn(@TempDir Path folder) {
     try (var guarded = new EtcdServer(folder)) {
-      var environment = Map.of("ETCDCTL_ENDPOINTS", guarded.endpoint());
+      var environment = CommandRun.patientWith(guarded);
       CommandRun.of(List.of("put", "k", "v"), "", environment);
       for (String line :
           List.of("user add root:secret", "user grant-role root root", "auth enable")) {
         Program.command("etcdctl", "--endpoints=" + guarded.endpoint())
+            .patient()
             .with(line.split(" ", -1))
             .run(BOUND);
       }
@@ -260,6 +268,7 @@ final class SameServerIT {
         List<String> words = List.of(line.split(" ", -1));
         Program.Result expected =
             Program.command("etcdctl", "--endpoints=" + guarded.endpoint())
+                .patient()
                 .with(words.toArray(String[]::new))
                 .run(BOUND);
         CommandRun actual = CommandRun.of(words, "", environment);
@@ -301,7 +310,7 @@ final class SameServerIT {
               input,
               new ConsoleOutput(output),
               new ConsoleOutput(OutputStream.nullOutputStream()),
-              Map.of("ETCDCTL_ENDPOINTS", server.endpoint()));
+              CommandRun.patientWith(server));
       var code = new CompletableFuture<ExitStatus>();
       Thread ours = Thread.ofPlatform().start(() -> code.complete(Ctl.run(words, console)));
       try {
@@ -314,7 +323,10 @@ final class SameServerIT {
       } finally {
         ours.interrupt();
       }
-      assertThat(output.toString(StandardCharsets.UTF_8)).isEqualTo(expected);
+      String actual = output.toString(StandardCharsets.UTF_8);
+      assertThat(actual).startsWith(expected);
+      // etcdctl may have been stalled, and not done.
+      stock.awaitWhileAlive("it prints " + actual, BOUND, () -> stock.output().startsWith(actual));
     }
   }
 }

@@ -42,6 +42,9 @@ final class StockEtcdctlIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
+  /// Decimal and hexadecimal ids share a mask, because a hexadecimal one may have no letter.
+  private static final Pattern ID = Pattern.compile("\\b[0-9a-f]{11,20}\\b");
+
   @TempDir private Path folder;
 
   @TestFactory
@@ -124,8 +127,9 @@ final class StockEtcdctlIT {
         input = words.get(at + 1);
         words.subList(at, at + 2).clear();
       }
-      var environment = new HashMap<String, String>();
-      environment.put("ETCDCTL_ENDPOINTS", server.endpoint());
+      var environment = new HashMap<>(CommandRun.patientWith(server));
+      // Both clients refuse a flag beside its variable.
+      environment.keySet().removeIf(name -> name.endsWith("_TIMEOUT") && line.contains("-timeout"));
       while (words.getFirst().matches("[A-Z_]+=.*")) {
         String[] pair = words.removeFirst().split("=", 2);
         environment.put(pair[0], pair[1]);
@@ -177,7 +181,7 @@ final class StockEtcdctlIT {
     }
 
     private static String firstId(String output) {
-      var id = Pattern.compile("\\b[0-9a-f]{13,16}\\b").matcher(output);
+      var id = ID.matcher(output);
       assertThat(id.find()).as("an id in: " + output).isTrue();
       return id.group();
     }
@@ -196,8 +200,7 @@ final class StockEtcdctlIT {
     private String mask(String text) {
       return initialClusterSorted(text)
           .replace(server.endpoint().substring(0, server.endpoint().indexOf(':')), "ADDRESS")
-          .replaceAll("\\b\\d{16,20}\\b", "NUMBER")
-          .replaceAll("\\b[0-9a-f]{13,16}\\b", "ID")
+          .replaceAll(ID.pattern(), "ID")
           .replaceAll("\\d+(\\.\\d+)?(ms|µs|Âµs|s)\\b(?!\\))", "TIME")
           .replaceAll("\"raft(AppliedIndex|Index|Term|_term)\":\\d+", "\"raft$1\":N")
           .replaceAll("\"Raft(AppliedIndex|Index|Term)\" : \\d+", "\"Raft$1\" : N")
@@ -205,7 +208,7 @@ final class StockEtcdctlIT {
           .replaceAll("(dbSize|dbSizeInUse)\":\\d+", "$1\":N")
           .replaceAll("(DBSize|DBSizeInUse|Hash)\" : \\d+", "$1\" : N")
           .replaceAll("\"hash\":\\d+", "\"hash\":N")
-          .replaceAll("(\"ttl\":|\"TTL\" : |remaining\\()9\\d", "$1N")
+          .replaceAll("(\"ttl\":|\"TTL\" : |remaining\\()[6-9]\\d", "$1N")
           .replaceAll("(?m)^\\+[-+]+$", "+-+")
           .replaceAll(" {2,}", " ");
     }

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class V2EtcdctlIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
+  private static final String[] PATIENT = {"--timeout=100s", "--total-timeout=100s"};
 
   /// Words are apart by one space; `~` stands for one within a word, `_` alone for an empty word.
   private static final String COMMANDS =
@@ -140,6 +141,7 @@ final class V2EtcdctlIT {
 
   private static Program.Launch stock(String endpoint) {
     return Program.command("old-etcdctl", "--endpoints", "http://" + endpoint)
+        .with(PATIENT)
         .environment("ETCDCTL_API", "2");
   }
 
@@ -168,6 +170,7 @@ final class V2EtcdctlIT {
 
   private Printed own(String line, String input) {
     var words = new ArrayList<>(List.of("--endpoints", "http://" + ours.endpoint()));
+    words.addAll(List.of(PATIENT));
     words.addAll(words(line));
     return own(words, input);
   }
@@ -179,7 +182,7 @@ final class V2EtcdctlIT {
         printed
             .output()
             .replaceAll("127\\.\\d+\\.\\d+\\.\\d+", "HOST")
-            .replaceAll("[0-9a-f]{14,16}", "ID"),
+            .replaceAll("[0-9a-f]{11,16}", "ID"),
         printed.errors());
   }
 
@@ -213,6 +216,7 @@ final class V2EtcdctlIT {
           Program mine =
               Program.ofThisModule("ctl")
                   .with("--endpoints", "http://" + endpoint)
+                  .with(PATIENT)
                   .with(words(line).toArray(String[]::new))
                   .environment("ETCDCTL_API", "2")
                   .start()) {

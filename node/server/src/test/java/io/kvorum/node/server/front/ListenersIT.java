@@ -141,7 +141,7 @@ final class ListenersIT {
   }
 
   private static String etcdctl(String... flags) {
-    return Program.command("etcdctl", "put", "a", "b").with(flags).run(BOUND).output();
+    return Program.command("etcdctl", "put", "a", "b").with(flags).patient().run(BOUND).output();
   }
 
   /// The health page behind a URL, and its status.
