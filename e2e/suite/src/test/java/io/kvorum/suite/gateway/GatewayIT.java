@@ -99,13 +99,19 @@ final class GatewayIT {
       Future<String> awaited = threads.submit(() -> reference.run(command));
       String actual = ours.client().run(command);
       // Go's protobuf varies its spaces from build to build.
-      String expected = anyPatch(awaited.get()).replace('\u00a0', ' ');
+      String expected = anyPatch(anyDeadline(awaited.get())).replace('\u00a0', ' ');
       if (!anyPatch(asEtcdWrites(actual)).equals(expected)) {
         String request = String.join(" ", command.args()) + "\n" + command.input();
         differences.append(
             "%s %s\n----\n%s\n\n".formatted(command.name(), request.strip(), expected.strip()));
       }
       return actual;
+    }
+
+    /// etcd's gateway and its gRPC server both watch a deadline. Sometimes the server is first.
+    private static String anyDeadline(String response) {
+      return response.replace(
+          "stream terminated by RST_STREAM with error code: CANCEL", "context deadline exceeded");
     }
 
     private static String anyPatch(String response) {
