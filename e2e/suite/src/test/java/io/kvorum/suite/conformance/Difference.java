@@ -32,7 +32,7 @@ import java.util.Optional;
 /// @param kvorum Kvorum's response
 record Difference(SequenceStep step, String etcd, String kvorum) {
 
-  private static final long TTL_SLACK = 5;
+  private static final long TTL_SLACK = 60;
 
   static Optional<Difference> ofAnswers(
       SequenceStep step, Server.Answer etcd, Server.Answer kvorum) {

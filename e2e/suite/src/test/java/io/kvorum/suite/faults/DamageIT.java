@@ -150,6 +150,8 @@ final class DamageIT {
   /// Data in tables, which are read when they are needed, and behind them segments of log.
   private static long fill(FaultyCluster cluster, MemberProcess victim) throws IOException {
     long _ = write(cluster);
+    // A follower may lag. Its health check waits until it has applied the writes.
+    victim.awaitHealthy();
     defragment(cluster, victim);
     for (int life = 2; life < WRITINGS; life++) {
       victim.program().kill();
@@ -158,6 +160,7 @@ final class DamageIT {
       long _ = write(cluster);
     }
     long revision = write(cluster);
+    victim.awaitHealthy();
     victim.program().kill();
     return revision;
   }

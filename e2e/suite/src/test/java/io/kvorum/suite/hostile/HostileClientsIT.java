@@ -97,7 +97,7 @@ final class HostileClientsIT {
         try {
           told.add(unreadable(channel));
           if (product == Product.KVORUM) {
-            int before = cluster.lastWords().length();
+            int before = cluster.member(0).program().errors().length();
             for (int i = 0; i < UNREADABLE; i++) {
               assertThat(unreadable(channel)).isEqualTo(told.getLast());
             }
@@ -107,7 +107,9 @@ final class HostileClientsIT {
                 .startsWith("UNIMPLEMENTED");
             leave(cluster);
             assertGoesOn(cluster);
-            assertThat(cluster.lastWords().substring(before))
+            String logged = cluster.member(0).program().errors().substring(before);
+            // A loaded machine causes warnings of its own.
+            assertThat(logged.replaceAll("(?m)^.*(request took too long|slow fdatasync).*\n", ""))
                 .doesNotContain("xception")
                 .hasSizeLessThan(1_000);
           }

@@ -90,7 +90,7 @@ final class EtcdctlAuthIT {
     try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).start(CHEAP)) {
       var etcdctl = new EtcdctlScript(cluster.member(0).endpoint());
       enable(etcdctl);
-      assertThat(etcdctl.run("L = --user=u:u lease grant 3")).contains("granted with TTL(3s)");
+      assertThat(etcdctl.run("L = --user=u:u lease grant 8")).contains("granted with TTL(8s)");
       assertThat(etcdctl.run("--user=u:u put kl leased --lease=$L")).isEqualTo("exit 0\nOK\n");
       try (Program watch = cluster.command("--user=u:u", "watch", "k", "--prefix").start()) {
         Await.until(

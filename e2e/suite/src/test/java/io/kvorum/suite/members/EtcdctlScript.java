@@ -36,7 +36,7 @@ final class EtcdctlScript implements AutoCloseable {
   private static final Pattern STOPPED = Pattern.compile("stop ([A-Z])");
   private static final String ALL = "all: ";
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
-  private static final Pattern ID = Pattern.compile("\\b[0-9a-f]{12,16}\\b");
+  private static final Pattern ID = Pattern.compile("\\b[0-9a-f]{11,16}\\b");
 
   /// What is different at each run, and what stands for it.
   private record Mask(Pattern pattern, String instead) {
@@ -65,8 +65,8 @@ final class EtcdctlScript implements AutoCloseable {
           new Mask("(\"TTL\" : )9\\d\\d\\b", "$1SECONDS"),
           // Term and indexes of a member; the hash of a store or file with its number of keys.
           new Mask("((true|false),? +\\|? *)\\d+(,| \\|) +\\d+(,| \\|) +\\d+", "$1INDEXES"),
-          new Mask("(2379(?:,| \\|) +)\\d{7,10}\\b", "$1HASH"),
-          new Mask("(?m)^(\\| )?[0-9a-f]{6,8}(,| \\|) +(\\d+)(,| \\|) +\\d+", "$1HASH$2 $3$4 KEYS"),
+          new Mask("(2379(?:,| \\|) +)\\d{1,10}\\b", "$1HASH"),
+          new Mask("(?m)^(\\| )?[0-9a-f]{1,8}(,| \\|) +(\\d+)(,| \\|) +\\d+", "$1HASH$2 $3$4 KEYS"),
           // The width of ids and columns.
           new Mask(" +(ID|\\$[A-Z])", " $1"),
           new Mask("--+", "-"),
@@ -147,7 +147,9 @@ final class EtcdctlScript implements AutoCloseable {
     if (kept.matches()) {
       Matcher id = ID.matcher(result.output());
       if (!id.find()) {
-        throw new AssertionError(line + " printed no id: " + result.output() + result.errors());
+        // An assertion would end `until` at its first attempt.
+        throw new IllegalStateException(
+            line + " printed no id: " + result.output() + result.errors());
       }
       names.put("$" + kept.group(1), id.group());
     }

@@ -324,10 +324,10 @@ final class JetcdIT {
     assertThat(left.getKeys().stream().map(JetcdIT::text)).containsExactly("leased");
     assertThat(done(lease.keepAliveOnce(id)).getTTL()).isEqualTo(100);
     BlockingQueue<String> renewed = new LinkedBlockingQueue<>();
-    long shortId = done(lease.grant(2, 10, TimeUnit.SECONDS)).getID();
+    long shortId = done(lease.grant(6, BOUND.toSeconds(), TimeUnit.SECONDS)).getID();
     try (CloseableClient _ = lease.keepAlive(shortId, into(renewed))) {
-      assertThat(taken(renewed)).isEqualTo("2");
-      assertThat(taken(renewed)).isEqualTo("2");
+      assertThat(taken(renewed)).isEqualTo("6");
+      assertThat(taken(renewed)).isEqualTo("6");
     }
     done(lease.revoke(id));
     assertThat(done(kv.get(bytes("leased"))).getKvs()).isEmpty();
@@ -413,6 +413,7 @@ final class JetcdIT {
     LeaderKey won = done(election.campaign(name, first, bytes("one"))).getLeader();
     assertThat(text(won.getKey())).isEqualTo("election/" + Long.toHexString(first));
     assertThat(won.getLease()).isEqualTo(first);
+    Await.until("the observer has begun", BOUND, () -> leaders.contains("one"));
     var waiting = election.campaign(name, second, bytes("two"));
     done(election.proclaim(won, bytes("uno")));
     assertThat(text(done(election.leader(name)).getKv().getValue())).isEqualTo("uno");

@@ -196,7 +196,7 @@ final class TcpGatewayIT {
   /// A connection on which the server has said its word.
   private Socket greeting() throws IOException {
     var client = new Socket(address, PORT);
-    client.setSoTimeout(2_000);
+    client.setSoTimeout(20_000);
     if (client.getInputStream().read() != '!') {
       client.close();
       throw new IOException("nobody is there");

@@ -24,7 +24,7 @@ final class V2Generator {
           "/");
   private static final List<String> VALUES = List.of("1", "2", "", "<a&b>", "\u4e2d\n\"\\");
   private static final List<String> BOOLEANS = List.of("true", "false", "1", "T", "", "yes");
-  private static final List<String> TTLS = List.of("100", "100", "3600", "", "x", "-1");
+  private static final List<String> TTLS = List.of("1800", "1800", "3600", "", "x", "-1");
 
   private final RandomGenerator random;
 

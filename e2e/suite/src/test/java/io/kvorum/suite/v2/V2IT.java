@@ -137,13 +137,28 @@ final class V2IT {
 
   @Test
   void whatExpires_isToldAsEtcdTellsIt() throws Exception {
+    Call directory = new Call("PUT", "/keys/t", Map.of("dir", "true"));
+    String made = theirs.answer(directory);
+    assertThat(ours.answer(directory)).isEqualTo(made);
+    // The waits begin before the put, so that they cannot miss the expiry.
+    String afterPut = Long.toString(RecordingV2Client.index(made) + 2);
+    Call wait =
+        new Call(
+            "GET", "/keys/t", Map.of("wait", "true", "recursive", "true", "waitIndex", afterPut));
+    CompletableFuture<String> expected = theirs.await(wait);
+    CompletableFuture<String> actual = ours.await(wait);
     Call put = new Call("PUT", "/keys/t/x", Map.of("value", "v", "ttl", "1"));
-    Call wait = new Call("GET", "/keys/t", Map.of("wait", "true", "recursive", "true"));
-    assertThat(ours.answer(put)).isEqualTo(theirs.answer(put));
-    CompletableFuture<String> told = theirs.await(wait);
-    assertThat(ours.await(wait).get(2, TimeUnit.MINUTES)).isEqualTo(told.get(2, TimeUnit.MINUTES));
+    assertThat(withoutTtl(ours.answer(put))).isEqualTo(withoutTtl(theirs.answer(put)));
+    assertThat(withoutTtl(actual.get(2, TimeUnit.MINUTES)))
+        .contains("expire")
+        .isEqualTo(withoutTtl(expected.get(2, TimeUnit.MINUTES)));
     Call clear = new Call("DELETE", "/keys/t", Map.of("recursive", "true"));
     assertThat(ours.answer(clear)).isEqualTo(theirs.answer(clear));
+  }
+
+  /// A response omits a remaining time of 0, so the field depends on how late the server is.
+  private static String withoutTtl(String answer) {
+    return answer.replace("\"ttl\":...,", "");
   }
 
   @Test
@@ -212,7 +227,7 @@ final class V2IT {
   private static String masked(String answer) {
     return answer
         .replaceAll("\\d+\\.\\d+\\.\\d+\\.\\d+(:\\d+)?", "HOST")
-        .replaceAll("\"[0-9a-f]{14,16}\"", "\"ID\"")
+        .replaceAll("\"[0-9a-f]{11,16}\"", "\"ID\"")
         .replaceAll("\"name\":\"[^\"]*\"", "\"name\":\"NAME\"");
   }
 }

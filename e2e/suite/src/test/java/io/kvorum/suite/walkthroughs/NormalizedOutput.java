@@ -78,7 +78,7 @@ final class NormalizedOutput {
 
   private static String masked(String line) {
     String masked =
-        line.replaceAll("\\b[0-9a-f]{13,16}(?![0-9a-f])", "ID")
+        line.replaceAll("\\b[0-9a-f]{11,16}(?![0-9a-f])", "ID")
             .replaceAll("isLeader=(true|false)", "isLeader=…")
             .replaceAll("(?i)(index)\":\\d+", "$1\":N")
             .replaceAll("(Member|cluster) +ID", "$1 ID")

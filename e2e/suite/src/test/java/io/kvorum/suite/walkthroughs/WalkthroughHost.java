@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// A simulated machine of a walkthrough. It has loopback addresses, a directory as its disk, and
@@ -116,8 +117,8 @@ final class WalkthroughHost implements AutoCloseable {
 
   /// What it printed, as the walkthrough would show it.
   String there(String text) {
-    return text.replace(localhost, "127.0.0.1")
-        .replace(address, aliases.getFirst())
+    return text.replaceAll(Pattern.quote(localhost) + "\\b", "127.0.0.1")
+        .replaceAll(Pattern.quote(address) + "\\b", aliases.getFirst())
         .replace(folder.toString(), "");
   }
 
