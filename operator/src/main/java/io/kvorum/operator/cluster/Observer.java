@@ -393,14 +393,6 @@ public final class Observer {
     return size == null ? 0 : ClusterSettings.bytes(size);
   }
 
-  /// A claim that was never bound has no data, and no Pod can mount a claim that is being deleted.
-  private static boolean mayHoldData(PersistentVolumeClaim claim) {
-    return claim.getMetadata().getDeletionTimestamp() == null
-        && (claim.getStatus() == null
-            || !"Pending".equals(claim.getStatus().getPhase())
-            || claim.getSpec().getVolumeName() != null);
-  }
-
   private ObservedState.Supports supports(
       StoreCluster cluster, ClusterSettings settings, List<ObservedState.ObjectName> mislabelled) {
     Naming naming = settings.naming();
@@ -498,7 +490,7 @@ public final class Observer {
     for (var volume : volumes.entrySet()) {
       highest = Math.max(highest, settings.naming().serial(volume.getKey()).orElse(0));
       if (!records.containsKey(volume.getKey())
-          && mayHoldData(volume.getValue())
+          && Ownership.mayHoldData(volume.getValue())
           && Labels.areOf(settings, volume.getValue().getMetadata().getLabels())) {
         String scheme = PodMapper.annotation(volume.getValue(), Labels.PEER_SCHEME);
         orphans.put(
@@ -522,16 +514,21 @@ public final class Observer {
             .sorted()
             .toList(),
         records.stream().anyMatch(record -> ClusterObjects.isOrphan(settings, record)),
-        List.copyOf(
-            volumes.stream()
-                .filter(volume -> ClusterObjects.isOrphan(settings, volume) && mayHoldData(volume))
-                .collect(
-                    Collectors.groupingBy(
-                        Labels::clusterOf,
-                        LinkedHashMap::new,
-                        Collectors.mapping(
-                            volume -> volume.getMetadata().getName(), Collectors.toList())))
-                .values()));
+        byCluster(Ownership.adoptable(settings, records, volumes)),
+        byCluster(volumes.stream().filter(volume -> ClusterObjects.isOrphan(settings, volume))));
+  }
+
+  private static List<List<String>> byCluster(Stream<PersistentVolumeClaim> volumes) {
+    return List.copyOf(
+        volumes
+            .filter(Ownership::mayHoldData)
+            .collect(
+                Collectors.groupingBy(
+                    Labels::clusterOf,
+                    LinkedHashMap::new,
+                    Collectors.mapping(
+                        volume -> volume.getMetadata().getName(), Collectors.toList())))
+            .values());
   }
 
   private Map<String, MemberDetails> details(

@@ -25,6 +25,7 @@ import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -183,8 +184,10 @@ public final class Ownership {
   /// Adopts the orphaned objects of one previous cluster, preferring one that left StoreMembers.
   /// Volumes of other previous clusters are not changed.
   StepOutcome inherit(ClusterSettings settings) {
-    Stream.of(StoreMember.class, PersistentVolumeClaim.class)
-        .flatMap(type -> orphans(settings, type))
+    List<StoreMember> records = objects(settings, StoreMember.class).toList();
+    Stream.<HasMetadata>concat(
+            records.stream().filter(record -> ClusterObjects.isOrphan(settings, record)),
+            adoptable(settings, records, objects(settings, PersistentVolumeClaim.class).toList()))
         .map(Labels::clusterOf)
         .findFirst()
         .ifPresent(earlier -> inherit(settings, earlier));
@@ -195,8 +198,47 @@ public final class Ownership {
     for (Class<? extends HasMetadata> type : TYPES) {
       orphans(settings, type)
           .filter(object -> Labels.clusterOf(object).equals(earlier))
-          .forEach(object -> claim(settings, object));
+          .forEach(object -> {
+            object.getMetadata().getAnnotations().put(Labels.ADOPTED_FROM, earlier);
+            claim(settings, object);
+          });
     }
+  }
+
+  /// The orphaned volumes that belong with what the cluster has. Any other would start a second
+  /// store, and the members that are not in its member list would be deleted.
+  static Stream<PersistentVolumeClaim> adoptable(
+      ClusterSettings settings,
+      List<StoreMember> records,
+      Collection<PersistentVolumeClaim> claims) {
+    List<PersistentVolumeClaim> volumes = claims.stream().filter(Ownership::mayHoldData).toList();
+    List<HasMetadata> own =
+        Stream.<HasMetadata>concat(records.stream(), volumes.stream())
+            .filter(object -> ClusterObjects.isOwn(settings, object))
+            .toList();
+    return volumes.stream()
+        .filter(volume -> ClusterObjects.isOrphan(settings, volume))
+        .filter(volume ->
+            own.isEmpty() || own.stream().anyMatch(object -> belongsWith(volume, object)));
+  }
+
+  private static boolean belongsWith(PersistentVolumeClaim orphan, HasMetadata own) {
+    return orphan.getMetadata().getName().equals(own.getMetadata().getName())
+        || Labels.clusterOf(orphan)
+            .equals(own.getMetadata().getAnnotations().get(Labels.ADOPTED_FROM));
+  }
+
+  /// No Pod can mount a claim that is being deleted. One that was never bound has no data, unless
+  /// it names a source: a claim of a snapshot may be pending until its first Pod comes.
+  static boolean mayHoldData(PersistentVolumeClaim claim) {
+    var spec = claim.getSpec();
+    return !claim.isMarkedForDeletion()
+        && (claim.getStatus() == null
+            || !"Pending".equals(claim.getStatus().getPhase())
+            || spec.getVolumeName() != null
+            || spec.getSelector() != null
+            || spec.getDataSource() != null
+            || spec.getDataSourceRef() != null);
   }
 
   private <T extends HasMetadata> Stream<T> orphans(ClusterSettings settings, Class<T> type) {

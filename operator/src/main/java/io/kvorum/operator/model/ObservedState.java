@@ -102,9 +102,17 @@ public record ObservedState(
 
   /// What a previous cluster of the same name left: objects that are still being deleted, orphaned
   /// running members, and volumes, with one list per previous cluster.
-  public record Earlier(List<String> ending, boolean members, List<List<String>> volumes) {
+  ///
+  /// @param volumes those that may be adopted
+  /// @param unused the same, and those that do not belong with this cluster's data
+  public record Earlier(
+      List<String> ending, boolean members, List<List<String>> volumes, List<List<String>> unused) {
 
     public static final Earlier NONE = new Earlier(List.of(), false, List.of());
+
+    public Earlier(List<String> ending, boolean members, List<List<String>> volumes) {
+      this(ending, members, volumes, volumes);
+    }
 
     public boolean areSeveral() {
       return volumes.size() > 1;

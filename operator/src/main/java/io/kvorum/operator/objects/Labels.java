@@ -62,6 +62,9 @@ public final class Labels {
   /// On a Job: the UID of the object that it was made for.
   public static final String OWNER_UID = "kvorum.io/owner-uid";
 
+  /// On an adopted object: the UID of the StoreCluster that left it.
+  public static final String ADOPTED_FROM = "kvorum.io/adopted-from";
+
   /// On a claim that a recovery has kept: the name of its StoreCluster.
   public static final String RETIRED_FROM = "kvorum.io/retired-from";
 

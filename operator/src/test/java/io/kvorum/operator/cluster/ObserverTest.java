@@ -392,6 +392,29 @@ final class ObserverTest {
   }
 
   @Test
+  void volumesOfAnEarlierCluster_areNotAdoptedBesideOtherData() {
+    PersistentVolumeClaim own = volumeOf(Demo.UID);
+    own.getMetadata().setName("demo-2");
+    cached.addAll(List.of(volumeOf("first"), own));
+    assertThat(look().existingVolumes()).containsExactly("demo-2");
+
+    own.getMetadata().getAnnotations().put("kvorum.io/adopted-from", "first");
+    assertThat(look().existingVolumes()).containsExactly("demo-2", "demo-1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"dataSource,1", "dataSourceRef,1", "selector,1", "resources,0"})
+  void pendingClaim_hasData_ifItNamesASource(String field, int volumes) {
+    PersistentVolumeClaim claim =
+        Serialization.unmarshal(
+            "spec: {%s: {}}\nstatus: {phase: Pending}".formatted(field),
+            PersistentVolumeClaim.class);
+    claim.setMetadata(volumeOf("before").getMetadata());
+    cached.add(claim);
+    assertThat(look().existingVolumes()).hasSize(volumes);
+  }
+
+  @Test
   void whatARestoredStoreMemberHadLearned_isIgnored() {
     var learned = new StoreMemberRecord(MemberPhase.VOTER, "http://a", "id", "claim", "", null, "");
     StoreMember record = recordOf(Demo.UID);

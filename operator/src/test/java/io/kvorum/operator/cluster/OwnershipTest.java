@@ -202,6 +202,23 @@ final class OwnershipTest {
   }
 
   @Test
+  void inherit_takesLateVolumes_onlyOfTheSameCluster() {
+    create("Retain");
+    ClusterSettings now = Demo.settingsWithUid("u2");
+    var ownership = new Ownership(client, _ -> {});
+    ownership.inherit(now);
+    ClusterSettings other = Demo.settingsWithUid("u0");
+    client.resource(ClusterObjects.volume(other, "demo-3", 1, Scheme.HTTP)).create();
+    client.resource(ClusterObjects.volume(cluster("Retain"), "demo-4", 1, Scheme.HTTP)).create();
+    ownership.inherit(now);
+    ownership.inherit(now);
+    assertThat(claims())
+        .filteredOn(claim -> Labels.areOf(now, claim.getMetadata().getLabels()))
+        .extracting(claim -> claim.getMetadata().getName())
+        .containsExactlyInAnyOrder("demo-1", "demo-2", "demo-4");
+  }
+
+  @Test
   void inherit_takesWhatOneEarlierClusterLeft_andNothingElse() {
     create("Retain");
     ClusterSettings before = cluster("Retain");

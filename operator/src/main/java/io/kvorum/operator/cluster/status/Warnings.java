@@ -96,7 +96,7 @@ final class Warnings {
 
   /// A backup tool may bring them back after the cluster has started without them.
   private static Optional<Finding> unusedVolumes(ClusterHealth cluster) {
-    return cluster.observed().leftovers().earlier().volumes().stream()
+    return cluster.observed().leftovers().earlier().unused().stream()
         .findFirst()
         .filter(_ ->
             cluster.hasQuorum()
