@@ -1743,7 +1743,8 @@ spec:
                   ancestors:
                     description: 'What this cluster continues, newest first: its former
                       IDs, and each restored backup as TIMELINE/SEQUENCE/REVISION/NEW-REVISION.
-                      Its backups note them.'
+                      Its backups note them. A bare TIMELINE is an ancestor of the
+                      backup that the cluster started from.'
                     items:
                       type: string
                     type: array

@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Observes what the restore and the recoveries of one cluster need.
@@ -229,6 +230,11 @@ public final class RecoveryObserver {
   }
 
   private static RestoredData data(JsonNode result, JobFields fields) {
+    List<String> ancestors =
+        Stream.of("ancestor", "earlierTimelines")
+            .filter(result::hasNonNull)
+            .flatMap(field -> Stream.of(result.path(field).asText().split(",", -1)))
+            .toList();
     return new RestoredData(
         result.path("uri").asText(),
         result.path("revision").asLong(),
@@ -236,7 +242,7 @@ public final class RecoveryObserver {
         result.path("clusterID").asText(),
         Jobs.restoreDuration(result),
         result.hasNonNull("warning") ? fields.translate(result.path("warning").asText()) : null,
-        result.hasNonNull("ancestor") ? List.of(result.path("ancestor").asText()) : null);
+        ancestors.isEmpty() ? null : ancestors);
   }
 
   private long remember(ClusterRecord clusterRecord, Collection<StatusOutcome> statuses) {

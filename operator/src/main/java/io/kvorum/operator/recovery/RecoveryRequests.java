@@ -334,8 +334,8 @@ public final class RecoveryRequests {
                     last.survivor().isEmpty() ? "NAME" : last.survivor()));
   }
 
-  /// Only a backup of its successor is known to be newer than a retired volume. The Job tells whose
-  /// backup it has found, before a member starts on it.
+  /// Only a backup of its successor, or of a descendant of that, is known to be newer than a
+  /// retired volume. The Job tells whose backup it has found, before a member starts on it.
   private static boolean hasRestoredOtherData(Situation s, RetiredVolume retired) {
     return s.observed().members().stream()
             .allMatch(member -> member.pod() instanceof PodState.Absent)

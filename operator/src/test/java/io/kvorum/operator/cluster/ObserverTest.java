@@ -206,7 +206,7 @@ final class ObserverTest {
             status:
               containerStatuses:
                 - name: store
-                  state: {terminated: {exitCode: 0, message: '{"revision": 7, "clusterID": "b2", "time": "1970-01-01T00:00:00Z", "restoreSeconds": 1.5, "warning": "w"}'}}
+                  state: {terminated: {exitCode: 0, message: '{"revision": 7, "clusterID": "b2", "time": "1970-01-01T00:00:00Z", "restoreSeconds": 1.5, "warning": "w", "ancestor": "c-1/1/7/7", "earlierTimelines": "a-1,b-1"}'}}
         """);
     has(
         "/apis/kvorum.io/v1beta1/namespaces/default/storebackups?limit=10",
@@ -220,7 +220,15 @@ final class ObserverTest {
     assertThat(seen.recovery().job())
         .isEqualTo(
             new RestoreJobState.Succeeded(
-                "j", new RestoredData("", 7, Instant.EPOCH, "b2", "1500ms", "w", null)));
+                "j",
+                new RestoredData(
+                    "",
+                    7,
+                    Instant.EPOCH,
+                    "b2",
+                    "1500ms",
+                    "w",
+                    List.of("c-1/1/7/7", "a-1", "b-1"))));
     assertThat(seen.recovery().highestRevision()).isEqualTo(9);
     assertThat(seen.leftovers().pods())
         .containsExactly(new ObservedState.Stray("demo-2", "p", false));

@@ -129,7 +129,7 @@ final class GoingBackIT {
           applyFromGit(BackupTrial.bucket(s3, "git"));
         }
       }
-      assertThat(kubernetes.storeCluster("git").at("/status/restoredFrom/ancestors")).hasSize(1);
+      assertThat(kubernetes.storeCluster("git").at("/status/restoredFrom/ancestors")).hasSize(3);
       trial.awaitSaved("git", 1);
     }
   }

@@ -3,6 +3,8 @@ package io.kvorum.node.ctl.backup;
 import com.google.gson.JsonObject;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.Ancestor;
+import io.kvorum.node.archive.catalog.Ancestry;
 import io.kvorum.node.archive.catalog.ArchiveListing;
 import io.kvorum.node.archive.catalog.ArchiveWriter;
 import io.kvorum.node.archive.catalog.BackupName;
@@ -27,6 +29,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Where a restore gets its file from.
 sealed interface RestoreSource extends AutoCloseable {
@@ -198,6 +201,12 @@ sealed interface RestoreSource extends AutoCloseable {
               .orElseThrow();
       report.put(
           "ancestor", catalog.folder().timeline() + "/" + sequence + "/" + target.revision());
+      report.put(
+          "earlierTimelines",
+          catalog.timeline().ancestors().stream()
+              .map(Ancestor::timeline)
+              .limit(Ancestry.MAX_SHOWN)
+              .collect(Collectors.joining(",")));
       report.put("uri", catalog.folder().uri(last.dataObject()));
       report.put("time", target.time().toString());
     }
