@@ -291,6 +291,21 @@ final class AncestryTest {
   }
 
   @Test
+  void compactedFullBackup_leavesTheMarksOfTheDeltasHeld() {
+    production.holdBytes = 1;
+    production.write();
+    production.save(Run.DELTA);
+    production.store.compactRevision = production.store.revision();
+    for (Run run : List.of(Run.FULL, Run.VERIFY, Run.DELTA)) {
+      production.save(run);
+    }
+    production.write();
+    production.save(Run.DELTA);
+
+    assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
+  }
+
+  @Test
   void otherAccountsWithAWitness_areNamedByTheGap() {
     production.witnesses = List.of("p");
     production.store.authRevision++;

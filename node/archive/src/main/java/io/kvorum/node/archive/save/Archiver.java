@@ -102,7 +102,7 @@ public record Archiver(
     var warnings = new ArrayList<>(saved.warnings());
     if (request.holdBytes() > 0 && saved.holdFrom() > 0) {
       try {
-        moveHold(folder.hold(), saved, request.holdBytes());
+        moveHold(catalog, saved, request.holdBytes());
       } catch (ArchiveException e) {
         warnings.add("compaction will not wait for the next delta: " + e.text());
       }
@@ -132,12 +132,19 @@ public record Archiver(
   }
 
   /// Holds the last saved changes too, as far as the store has them. The next run compares them.
-  private void moveHold(String name, ChainWriter.Saved saved, long maxBytes) {
+  private void moveHold(Catalog catalog, ChainWriter.Saved saved, long maxBytes) {
+    String name = catalog.folder().hold();
+    // The next delta inherits the marks of the last one, which a compacted full backup lacks.
+    List<BackupManifest> starts =
+        ChainHead.of(catalog) instanceof ChainHead.Sound head
+            ? head.starts()
+            : List.of(saved.backup());
     BackupManifest.Contents backup = saved.backup().contents();
     long held = store.heldFrom(name);
     long readable = held == 0 ? backup.compactRevision() : Math.min(held, backup.compactRevision());
     long first =
-        backup.lastChanges().stream()
+        starts.stream()
+            .flatMap(start -> start.contents().lastChanges().stream())
             .mapToLong(LastChanges::revision)
             .filter(
                 revision -> revision >= readable && revision > saved.holdFrom() - LastChanges.COUNT)

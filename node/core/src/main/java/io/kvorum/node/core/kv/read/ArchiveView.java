@@ -55,7 +55,7 @@ public final class ArchiveView {
     return CompactionProgress.read(reader).heldBytes();
   }
 
-  /// How many revisions the oldest hold waits for; 0 without a hold. Its first one is archived.
+  /// How many revisions the oldest hold waits for; 0 without a hold. The first few are archived.
   public long unarchivedRevisions() {
     long last = state.revision();
     return last - holds().stream().mapToLong(Hold::firstRevision).reduce(last, Math::min);
