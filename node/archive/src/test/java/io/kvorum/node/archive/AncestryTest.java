@@ -305,6 +305,24 @@ final class AncestryTest {
     assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
   }
 
+  @ParameterizedTest(name = "etcd: {0}, {1}")
+  @CsvSource({"false,DELTA", "false,FULL", "true,FULL"})
+  void oldVolumes_onWhichTheSameLargeLeaseExpires_areAFork(boolean etcd, Run run) {
+    List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
+    production.store.isEtcd = etcd;
+    production.store.write(leased, "v", 0);
+    production.write();
+    production.save(run);
+    production.store.write(leased, "", 0);
+    production.save(run);
+    assertThat(production.save(run).fork()).isEmpty();
+    production.store.forkAt(5);
+    production.write();
+    production.store.write(leased, "", 0);
+
+    assertThat(production.save(run).fork()).contains("the newest may be a-1");
+  }
+
   @Test
   void otherAccountsWithAWitness_areNamedByTheGap() {
     production.witnesses = List.of("p");

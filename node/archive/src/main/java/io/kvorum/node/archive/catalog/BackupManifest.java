@@ -47,6 +47,8 @@ public record BackupManifest(
   /// @param stateSha256 the hash of the leases and accounts
   /// @param authRevision starts at 1, and rises with each change of a user or role
   /// @param lastChanges marks of the last few changes, by which the same history is recognised
+  /// @param lastPut the mark of the last put. Deletions prove little, since the same leases expire
+  ///   on old volumes.
   public record Contents(
       long afterRevision,
       long revision,
@@ -55,7 +57,8 @@ public record BackupManifest(
       String stateSha256,
       long authRevision,
       String accountsSha256,
-      List<String> lastChanges) {
+      List<String> lastChanges,
+      @Nullable String lastPut) {
 
     /// Whether the leases and accounts are those of `revision`.
     public boolean hasOwnState() {

@@ -30,7 +30,7 @@ final class DeltaReceiver {
 
   DeltaReceiver(BackupManifest.Contents before) {
     this.before = before;
-    last = new LastChanges(before.lastChanges());
+    last = new LastChanges(before.lastChanges(), before.lastPut());
     revision = before.revision();
   }
 
@@ -60,7 +60,8 @@ final class DeltaReceiver {
             rows.sha256(),
             rows.authRevision().orElse(1L),
             rows.accountsSha256(),
-            last.marks());
+            last.marks(),
+            last.lastPut());
     return Optional.of(new Received(contents, Instant.ofEpochMilli(end.getUnixMillis())));
   }
 

@@ -41,7 +41,7 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
     contents.requireKeys();
     long compactRevision = contents.compaction().scheduled();
     long revision = Math.max(1, compactRevision);
-    var last = new LastChanges(List.of());
+    var last = new LastChanges(List.of(), null);
     boolean comparing = lineage.isPresent();
     try (BoltEntries rows = file.entries(KeyBucket.NAME)) {
       while (rows.next()) {
@@ -64,7 +64,8 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
             state.sha256(),
             state.authRevision().orElse(1L),
             state.accountsSha256(),
-            last.marks()),
+            last.marks(),
+            last.lastPut()),
         lineage.map(each -> each.verdict(compactRevision + 1)).orElse(Lineage.Verdict.UNKNOWN));
   }
 }

@@ -7,6 +7,7 @@ import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -38,6 +39,11 @@ final class Lineage {
   private final Set<String> unseen;
   private final long firstRevision;
   private final long firstPosition;
+
+  /// The revision of the backup's last put, or 0.
+  private final long putRevision;
+
+  private boolean hasPut;
   private boolean differs;
   private boolean hasOtherAccounts;
   private boolean hasLaterAccounts;
@@ -49,6 +55,7 @@ final class Lineage {
     boolean none = backup.lastChanges().isEmpty();
     firstRevision = none ? 1 : LastChanges.revision(backup.lastChanges().getFirst());
     firstPosition = none ? 0 : LastChanges.position(backup.lastChanges().getFirst());
+    putRevision = backup.lastPut() == null ? 0 : LastChanges.revision(backup.lastPut());
   }
 
   /// Compares a running store with a backup, as far back as the store can still read.
@@ -64,6 +71,10 @@ final class Lineage {
     }
     var starts = new TreeSet<>(Set.of(backup.revision()));
     backup.lastChanges().forEach(mark -> starts.add(LastChanges.revision(mark)));
+    if (lineage.putRevision > 1) {
+      // Only a start before its revision shows that the put is missing.
+      starts.addAll(List.of(lineage.putRevision - 1, lineage.putRevision));
+    }
     for (long first : starts) {
       LiveStore.ChangesOutcome outcome = store.changes(first, 0, lineage::add);
       if (outcome == LiveStore.ChangesOutcome.SENT) {
@@ -125,6 +136,11 @@ final class Lineage {
   boolean add(byte[] key, byte[] value) {
     long revision = KeyBucket.revision(key);
     long position = KeyBucket.position(key);
+    String put = backup.lastPut();
+    if (put != null && revision == putRevision && position == LastChanges.position(put)) {
+      hasPut = put.equals(LastChanges.mark(key, value));
+      differs |= !hasPut && value.length > 0;
+    }
     boolean marked =
         revision > firstRevision || (revision == firstRevision && position >= firstPosition);
     if (marked && revision <= backup.revision() && value.length > 0) {
@@ -148,7 +164,7 @@ final class Lineage {
                 .filter(mark -> LastChanges.revision(mark) == completeFrom)
                 .limit(1)
                 .anyMatch(unseen::contains);
-    if (differs || lacksChange) {
+    if (differs || lacksChange || (!hasPut && putRevision > completeFrom)) {
       return Verdict.FORKED;
     }
     // A compaction spares the last change while its key is not written again.

@@ -58,7 +58,7 @@ final class EtcdRows {
     return ByteBuffer.wrap(revision).getLong();
   }
 
-  private static boolean isDeletion(byte[] key) {
+  static boolean isDeletion(byte[] key) {
     return key.length == REVISION_BYTES + 1 && key[REVISION_BYTES] == 't';
   }
 

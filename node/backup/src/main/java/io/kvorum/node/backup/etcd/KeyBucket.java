@@ -14,6 +14,10 @@ public final class KeyBucket {
     return EtcdRows.main(rowKey);
   }
 
+  public static boolean isDeletion(byte[] rowKey) {
+    return EtcdRows.isDeletion(rowKey);
+  }
+
   /// The position of that change in its revision, from 0.
   public static long position(byte[] rowKey) {
     return ByteBuffer.wrap(rowKey).getLong(Long.BYTES + 1);
