@@ -273,6 +273,12 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              importedCertificateRoles:
+                description: Roles that keep imported certificates valid.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               keys:
                 description: Number of keys under a tenant's prefix.
                 format: int64

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /// What both loops observe of a cluster's accounts.
 ///
-/// @param closed whether the data is new or restored, and no client can log in yet
+/// @param closed whether the data is new or restored, and no client can log in yet. Members without
+///   `--await-auth` still serve clients while authentication is disabled.
 public record ObservedAccounts(
     ClusterSettings settings, StoredAccounts store, boolean closed, TenantRules.Tenants tenants) {
   /// Adds what follows from the spec and the store.

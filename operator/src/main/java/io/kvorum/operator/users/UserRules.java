@@ -184,11 +184,17 @@ public final class UserRules {
   }
 
   /// Revokes the certificates of a deleted StoreUser. Its users go too, which ends their watches.
-  /// An imported user's certificates stay beside those of the object that takes it over.
+  /// An imported user's certificates stay beside those of the object that takes it over. Only its
+  /// status tells that after a restore, because an earlier object may have revoked them.
   private List<AccountRules.Change> certificates() {
     String own = certificateRole(user);
     List<String> roles = store.certificateRoles(name);
-    boolean keeps = own != null && (roles.contains(own) || store.hasImportedUser(name));
+    StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
+    List<String> imported = status.importedCertificateRoles();
+    boolean takesOver =
+        (imported != null && imported.containsAll(roles))
+            || (store.hasImportedUser(name) && !(seen.closed() && status.secretName() != null));
+    boolean keeps = own != null && (roles.contains(own) || takesOver);
     var changes = new ArrayList<AccountRules.Change>();
     if (!keeps && !roles.isEmpty()) {
       store.family(name).forEach(each -> changes.add(AccountRules.deleteUser(each.getName())));
@@ -259,7 +265,8 @@ public final class UserRules {
   Optional<Finding> obstacle(List<StoreUser> others) {
     if (tenant != null) {
       String role = Grant.tenantRole(namespace, tenant);
-      if (!(store.enabled() || seen.closed())
+      // Members may be open until authentication is enabled, and any certificate is root's then.
+      if (!(store.enabled() || (seen.closed() && hadUser(user)))
           || !store.roles().containsKey(role)
           || !AccountRules.limits(seen, role, tenant).isEmpty()) {
         return awaitCluster();
@@ -309,6 +316,12 @@ public final class UserRules {
                   tenant != null
                       ? "choose another name"
                       : "set spec.existingUser to Adopt to take it over"));
+    }
+    if (store.family(name).size() > 1 && !seen.closed() && !overlap(user).isZero()) {
+      return because(
+          Reason.USER_EXISTS,
+          "the user %s was imported with several rotations; once all clients use %s, set spec.credentials.overlap to 0s to revoke the others"
+              .formatted(name, username(user)));
     }
     boolean hasPassword = spec.credentials().type() == StoreUserSpec.CredentialType.PASSWORD;
     ListedUser imported = store.users().get(username(user));

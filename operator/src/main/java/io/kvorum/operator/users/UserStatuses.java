@@ -82,6 +82,10 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
         role.hasTenant()
             && (before().keys() == null
                 || ThreadLocalRandom.current().nextInt(users + 1) <= USAGE_UPDATES);
+    List<String> imported =
+        seen.store().certificateRoles(UserRules.name(user)).stream()
+            .filter(each -> !each.equals(UserRules.certificateRole(user)))
+            .toList();
     long quota = role.getTenant().getQuotaBytes();
     write(
         Objects.requireNonNullElse(report.finding(), new Finding(Reason.AS_EXPECTED, ready)),
@@ -94,7 +98,8 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             until,
             updatesUsage ? Long.valueOf(role.getKeys()) : before().keys(),
             updatesUsage ? Long.valueOf(role.getBytes()) : before().bytes(),
-            quota == 0 ? null : quota));
+            quota == 0 ? null : quota,
+            imported.isEmpty() ? null : imported));
   }
 
   /// With upstream etcd or another CA, a certificate logs in as any user with its name. Nothing
@@ -139,7 +144,8 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
             rest.previousExpirationTime(),
             rest.keys(),
             rest.bytes(),
-            rest.quotaBytes());
+            rest.quotaBytes(),
+            rest.importedCertificateRoles());
     if (!status.equals(user.getStatus())) {
       var changed = new StoreUser();
       changed.setMetadata(user.getMetadata());

@@ -513,7 +513,7 @@ public final class FakeUsers {
       Instant until =
           Objects.requireNonNull(credentials.usable()).rotatedAt().plus(Duration.ofDays(1));
       user.setStatus(
-          new StoreUserStatus(null, null, username, null, previous, until, null, null, null));
+          new StoreUserStatus(null, null, username, null, previous, until, null, null, null, null));
     }
   }
 

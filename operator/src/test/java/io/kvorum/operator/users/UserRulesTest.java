@@ -204,7 +204,7 @@ final class UserRulesTest {
     StoreUser user = user("own", "app", "credentials: {%s}".formatted(credentials));
     user.setStatus(
         new StoreUserStatus(
-            null, null, "app~1", null, List.of("app"), Instant.EPOCH, null, null, null));
+            null, null, "app~1", null, List.of("app"), Instant.EPOCH, null, null, null, null));
     return new UserRules(seen(""), user);
   }
 
@@ -313,6 +313,32 @@ final class UserRulesTest {
     store.addRolesBuilder().setName("kvorum:certificate:app:new");
     store.removeRoles(1);
     assertThat(ofSuccessor("Certificate")).noneMatch(request -> request.contains(":old"));
+  }
+
+  private List<String> afterRestore(String status) {
+    store
+        .setEnabled(true)
+        .setDecided(false)
+        .addRolesBuilder()
+        .setName("kvorum:certificate:app:old");
+    StoreUser user = user("own", "app", "credentials: {type: Certificate}");
+    user.getMetadata().setUid("new");
+    user.setStatus(
+        YAML.unmarshal("username: app\nsecretName: app\n" + status, StoreUserStatus.class));
+    return requests(next("tls: {client: {source: Operator}}", user));
+  }
+
+  @Test
+  void importedCertificate_staysRevoked_afterARestore() {
+    addImported("app", "app");
+
+    assertThat(afterRestore("")).contains("role: \"kvorum:certificate:app:old\"");
+  }
+
+  @Test
+  void importedCertificate_staysValid_ifARestoreHasDroppedItsUser() {
+    assertThat(afterRestore("importedCertificateRoles: ['kvorum:certificate:app:old']"))
+        .containsExactly("name: \"kvorum:certificate:app:new\"");
   }
 
   @Test
@@ -518,6 +544,16 @@ final class UserRulesTest {
   }
 
   @Test
+  void tenant_getsNoFirstCredentials_beforeAuthenticationIsEnabled() {
+    addTenant("a", "b");
+    store.setEnabled(false).setDecided(false);
+    ObservedAccounts open = seen(TENANTS);
+    ObservedAccounts awaiting = ObservedAccounts.of(open.settings(), open.store(), true);
+
+    assertThat(new UserRules(awaiting, user("a", "app", "")).obstacle(List.of())).isPresent();
+  }
+
+  @Test
   void tenant_cannotHaveAccountsWithoutEnd() {
     addTenant("a", "b");
     String wide = "permissions: [{key: b%s}]".formatted("x".repeat(1_000));
@@ -632,6 +668,18 @@ final class UserRulesTest {
         .isInstanceOf(AccountStep.Update.class);
     store.getUsersBuilder(0).setNoPassword(true);
     assertThat(refusal(next("", user("own", "app", named.formatted(2))))).contains("was imported");
+  }
+
+  @Test
+  void importedOverlap_endsOnlyOnRequest() {
+    addImported("app", "app~1");
+    addUsers("app");
+    String named = "credentials: {passwordSecretRef: {name: old}, rotation: 1, overlap: %s}";
+
+    assertThat(refusal(next("", user("own", "app", named.formatted("24h")))))
+        .contains("several rotations");
+    assertThat(requests(next("", user("own", "app", named.formatted("0s")))))
+        .containsExactly("name: \"app\"");
   }
 
   @Test

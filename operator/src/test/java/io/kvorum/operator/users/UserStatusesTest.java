@@ -272,7 +272,8 @@ final class UserStatusesTest {
             Map.of("clusterRef", Map.of("name", "demo", "namespace", "default")),
             StoreUserSpec.class));
     user = client.resource(user).create();
-    user.setStatus(new StoreUserStatus(null, null, "a/app", null, null, null, null, null, null));
+    user.setStatus(
+        new StoreUserStatus(null, null, "a/app", null, null, null, null, null, null, null));
     user = client.resource(user).updateStatus();
     for (String role : List.of("kvorum:user:a/app", "kvorum:tenant:a:/a/")) {
       otherRoles.addAll(List.of(role, Grant.IMPORTED_ROLE + role));
