@@ -45,6 +45,9 @@ public final class Main {
 
   private static final Duration SHUTDOWN_LIMIT = Duration.ofSeconds(5);
 
+  /// Listing a flood of objects can take minutes, and a restart would only begin again.
+  private static final Duration SYNC_LIMIT = Duration.ofMinutes(15);
+
   /// The rate limit per cluster. It is above what replacing all members takes, because a change
   /// that hits the limit pauses for the rest of the period.
   private static final int PASSES_PER_PERIOD = 500;
@@ -196,14 +199,16 @@ public final class Main {
     operator.register(reconciler, overrider -> configure(overrider, options));
     operator.register(
         new OperationReconciler(guard.client()), overrider -> configure(overrider, options));
+    var turns = new NamespaceExecutor();
     // The SDK takes a controller's executor from the service that has made its configuration.
     var users =
         ControllerConfigurationOverrider.override(
             ConfigurationService.newOverriddenConfigurationService(overrider ->
                     overrider
                         .withKubernetesClient(client)
-                        .withMetrics(metrics)
-                        .withExecutorService(Executors.newVirtualThreadPerTaskExecutor()))
+                        .withCacheSyncTimeout(SYNC_LIMIT)
+                        .withMetrics(new AggregatedMetrics(List.of(metrics, turns)))
+                        .withExecutorService(turns))
                 .getConfigurationFor(reconciler.users()));
     configure(users, options);
     operator.register(reconciler.users(), users.build());
@@ -224,6 +229,7 @@ public final class Main {
         .withExecutorService(Executors.newCachedThreadPool())
         // The client is still needed after the stop, to release the Lease.
         .withCloseClientOnStop(false)
+        .withCacheSyncTimeout(SYNC_LIMIT)
         .withReconciliationTerminationTimeout(SHUTDOWN_LIMIT)
         .withUseSSAToPatchPrimaryResource(false);
   }

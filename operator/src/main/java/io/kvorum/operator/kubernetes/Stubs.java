@@ -11,16 +11,22 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.KubernetesResourceList;
 import io.fabric8.kubernetes.api.model.ListMeta;
 import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
 import io.fabric8.kubernetes.api.model.Namespaced;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Listable;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kvorum.crds.StoreUser;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -52,6 +58,8 @@ public final class Stubs extends BeanDeserializerModifier {
           "/spec/username",
           "/status/username",
           "/status/observedGeneration");
+
+  private static final Interner<Object> SHARED = Interners.newWeakInterner();
 
   Stubs() {}
 
@@ -90,11 +98,34 @@ public final class Stubs extends BeanDeserializerModifier {
   }
 
   /// Estimates the memory that a value takes.
-  private static long bytes(JsonNode value) {
+  static long bytes(JsonNode value) {
     return BYTES_PER_VALUE
         + 2L * value.asText().length()
         + value.propertyStream().mapToLong(field -> 2L * field.getKey().length()).sum()
         + value.valueStream().mapToLong(Stubs::bytes).sum();
+  }
+
+  /// Makes a stub that shares all it can with others, so it must not be changed.
+  @SuppressWarnings("unchecked") // The stub has the class of the object.
+  static <T extends HasMetadata> T compact(KubernetesSerialization json, T object, JsonNode tree) {
+    T stub = (T) json.convertValue(stub(tree), object.getClass());
+    ObjectMeta metadata = stub.getMetadata();
+    metadata.setNamespace(shared(metadata.getNamespace()));
+    metadata.setLabels(shared(Map.copyOf(metadata.getLabels())));
+    metadata.setAdditionalProperties(shared(Map.of(MARK, true)));
+    metadata.setAnnotations(Map.of());
+    metadata.setFinalizers(List.of());
+    metadata.setManagedFields(List.of());
+    metadata.setOwnerReferences(List.of());
+    if (stub instanceof StoreUser user) {
+      user.setSpec(shared(user.getSpec()));
+    }
+    return shared(stub);
+  }
+
+  @SuppressWarnings("unchecked") // Equal values have the same type.
+  private static <V> V shared(V value) {
+    return (V) SHARED.intern(value);
   }
 
   private static JsonNode stub(JsonNode object) {

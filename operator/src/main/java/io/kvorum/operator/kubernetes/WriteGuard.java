@@ -2,7 +2,12 @@ package io.kvorum.operator.kubernetes;
 
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.google.common.reflect.Reflection;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.KubernetesResourceList;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.MixedOperation;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.internal.HasMetadataOperation;
 import io.fabric8.kubernetes.client.http.HttpClient;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.HttpResponse;
@@ -60,13 +65,22 @@ public final class WriteGuard {
     return client;
   }
 
-  /// A client for the SDK, whose informers get large objects as [Stubs].
+  /// A client for the SDK, whose informers get large objects as [Stubs], and share a [CacheBudget].
   public KubernetesClient newInformerClient() {
+    var budget = new CacheBudget(client.getKubernetesSerialization());
     return new KubernetesClientImpl(
         client.getHttpClient(),
         client.getConfiguration(),
         BaseClient.DEFAULT_EXECUTOR_SUPPLIER,
-        KubernetesClients.serialization(new SimpleModule().setDeserializerModifier(new Stubs())));
+        KubernetesClients.serialization(new SimpleModule().setDeserializerModifier(new Stubs()))) {
+      @Override
+      public <T extends HasMetadata>
+          MixedOperation<T, KubernetesResourceList<T>, Resource<T>> resources(Class<T> type) {
+        var plain =
+            (HasMetadataOperation<T, KubernetesResourceList<T>, Resource<T>>) super.resources(type);
+        return budget.new Resources<>(plain.getOperationContext(), type, plain.getListType());
+      }
+    };
   }
 
   public void openWhile(BooleanSupplier cachesAreSynced) {

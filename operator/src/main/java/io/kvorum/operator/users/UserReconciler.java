@@ -1,8 +1,5 @@
 package io.kvorum.operator.users;
 
-import com.google.common.cache.CacheBuilder;
-import com.google.common.cache.CacheLoader;
-import com.google.common.cache.LoadingCache;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -41,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /// The loop of one StoreUser: it observes, and performs the steps of [UserRules].
 ///
-/// It must run on virtual threads of its own. Each namespace has one pass at a time, and namespaces
+/// It needs an executor of its own, which runs one pass at a time in each namespace. Namespaces
 /// take turns, so a tenant with many or slow users delays only itself.
 ///
 /// A StoreUser has no finalizer. [AuthRules] revokes the user of a deleted one.
@@ -78,8 +75,6 @@ public final class UserReconciler implements Reconciler<StoreUser> {
   private final InstantSource clock = InstantSource.system();
   private final Map<ResourceID, ClusterAccounts> clusters = new ConcurrentHashMap<>();
   private final Semaphore passes = new Semaphore(MAX_CONCURRENT_PASSES, true);
-  private final LoadingCache<String, Semaphore> namespaces =
-      CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(() -> new Semaphore(1, true)));
   private final SimpleInboundEventSource<StoreUser> wakeUps = new SimpleInboundEventSource<>();
   private volatile @Nullable IndexerResourceCache<StoreUser> cache;
 
@@ -132,8 +127,6 @@ public final class UserReconciler implements Reconciler<StoreUser> {
 
   @Override
   public UpdateControl<StoreUser> reconcile(StoreUser queued, Context<StoreUser> context) {
-    Semaphore namespace = namespaces.getUnchecked(queued.getMetadata().getNamespace());
-    namespace.acquireUninterruptibly();
     passes.acquireUninterruptibly();
     Duration delay = RETRY_DELAY;
     try {
@@ -156,7 +149,6 @@ public final class UserReconciler implements Reconciler<StoreUser> {
       }
     } finally {
       passes.release();
-      namespace.release();
     }
     return UpdateControl.<StoreUser>noUpdate().rescheduleAfter(delay);
   }
