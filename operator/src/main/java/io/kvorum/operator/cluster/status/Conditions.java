@@ -109,6 +109,9 @@ final class Conditions {
       return Optional.of(
           new Finding(Reason.UNREACHABLE, firstProblem().orElse(cluster.whyOutOfReach())));
     }
+    if (stall != null && !cluster.clusterRecord().bootstrapped()) {
+      return Optional.of(stall);
+    }
     if (!cluster.hasQuorum()) {
       return Optional.of(
           new Finding(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.Demo;
@@ -19,6 +20,7 @@ import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.PodState.Trouble;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.model.StoreMemberRecord;
@@ -168,6 +170,29 @@ final class StatusBuilderTest {
                 null));
 
     assertThat(condition(ConditionType.STALLED, status)).startsWith(stalled);
+  }
+
+  @Test
+  void ready_saysThatTheImportHasFailed() {
+    String spec = "bootstrap: {importFrom: {endpoints: ['http://etcd:2379']}}";
+    var failure = new RestoreRecord.Failure("u", Reason.SOURCE_UNAVAILABLE, "", 1, Instant.EPOCH);
+    ClusterRecord record =
+        ClusterRecord.NONE.restoring(new RestoreRecord("demo-1", "", failure, null));
+    StoreClusterStatus status =
+        StatusBuilder.of(
+            Demo.cluster(spec),
+            Demo.settings(spec),
+            Demo.observed(
+                record, List.of(), new ReadResult.Unknown<>("no member"), CertificateState.NONE),
+            Map.of(),
+            new StepResult(
+                new Decision(new Step.Wait(""), List.of()),
+                new StepOutcome.Nothing(),
+                null,
+                null,
+                null));
+
+    assertThat(condition(ConditionType.READY, status)).startsWith("False RestoreFailed");
   }
 
   private static String degraded(int restarts, Trouble trouble) {
