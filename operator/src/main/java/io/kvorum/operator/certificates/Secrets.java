@@ -49,15 +49,15 @@ public final class Secrets {
 
   /// Reads a Secret's certificates. Missing keys, or a missing Secret, give empty strings.
   public Certificates read(String name) {
-    Map<String, String> data = get(name).map(Secret::getData).orElse(Map.of());
     var pems = new TreeMap<String, String>();
-    for (String key : Certificates.KEYS) {
-      pems.put(
-          key,
-          new String(
-              Base64.getDecoder().decode(data.getOrDefault(key, "")), StandardCharsets.UTF_8));
-    }
+    Certificates.KEYS.forEach(key -> pems.put(key, text(name, key)));
     return new Certificates(name, pems);
+  }
+
+  /// One entry of a Secret; empty if either is missing.
+  public String text(String name, String key) {
+    String encoded = get(name).map(Secret::getData).map(data -> data.get(key)).orElse("");
+    return new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
   }
 
   /// Like `read`, but fails if the Secret exists and does not belong to this cluster.

@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
@@ -88,5 +89,11 @@ public record Naming(String cluster, String namespace) {
   /// A command for a message, such as `kubectl logs demo-1 -n default`.
   public String kubectl(String command, String object) {
     return "kubectl %s %s -n %s".formatted(command, object, namespace);
+  }
+
+  /// The names by which a Pod can reach a Service.
+  public static List<String> serviceHosts(String service, String namespace, String clusterDomain) {
+    String qualified = service + "." + namespace;
+    return List.of(service, qualified, qualified + ".svc", qualified + ".svc." + clusterDomain);
   }
 }

@@ -390,11 +390,10 @@ public final class ClusterSettings {
     String domain = "." + policy.clusterDomain();
     var names = new LinkedHashSet<>(List.of(naming.host("*"), naming.host("*") + domain));
     if (plane == Plane.CLIENT) {
-      String service = clientService() + "." + naming.namespace();
-      // localhost is for kubectl port-forward.
       names.addAll(
-          List.of(
-              clientService(), service, service + ".svc", service + ".svc" + domain, "localhost"));
+          Naming.serviceHosts(clientService(), naming.namespace(), policy.clusterDomain()));
+      // localhost is for kubectl port-forward.
+      names.add("localhost");
       names.addAll(Objects.requireNonNullElse(spec.tls().client().extraDNSNames(), Set.of()));
     }
     return List.copyOf(names);

@@ -13,6 +13,7 @@ import io.kvorum.node.standby.CoordinatorRules;
 import io.kvorum.node.standby.CoordinatorRules.Next;
 import io.kvorum.node.standby.CoordinatorRules.Seen;
 import io.kvorum.node.standby.Phases;
+import io.kvorum.operator.certificates.TlsRotationRules;
 import io.kvorum.operator.model.DataOrigin.ImportStage;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.ObservedStandby.Agent;
@@ -268,6 +269,10 @@ final class CutOverRules {
               : failed(
                   Reason.REQUEST_REJECTED,
                   "members run with an earlier spec; remove spec.maintenanceWindows until they are updated"));
+    }
+    // The preflight check reads the bundle, which a kubelet may not have delivered yet.
+    if (cutOver.fences() && TlsRotationRules.progress(s.observed().certificates()).isPresent()) {
+      return Optional.of(waiting("waiting until all members have the current certificates"));
     }
     boolean isSettled =
         s.observed().supports().hasFinalizer()

@@ -18,6 +18,7 @@ import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.model.BuiltInUser;
+import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Scheme;
@@ -112,7 +113,9 @@ final class PreflightRules {
   /// Runs the check, and says what is left to redirect.
   ///
   /// @param denial why Kubernetes has rejected a dry run of the redirection, if it has
-  ObservedStandby.Source check(Target target, @Nullable String denial) {
+  /// @param trust null without client TLS or a Service, and once the cut-over has begun
+  ObservedStandby.Source check(
+      Target target, @Nullable String denial, @Nullable ClientTrust trust) {
     StatefulSet set = objects.statefulSet();
     if (set != null) {
       checkVolumes(set);
@@ -128,7 +131,7 @@ final class PreflightRules {
     checkSize(target);
     reportUnread();
     checkFlags();
-    objects.service(asked.serviceRef()).ifPresent(this::checkService);
+    objects.service(asked.serviceRef()).ifPresent(service -> checkService(service, trust));
     checkLimit(
         "max-request-bytes",
         "maxRequestBytes",
@@ -344,7 +347,7 @@ final class PreflightRules {
     }
   }
 
-  private void checkService(Service service) {
+  private void checkService(Service service, @Nullable ClientTrust trust) {
     checkOwner(service);
     if (!SourceObjects.isRedirected(service, settings)) {
       checkSelector(service);
@@ -388,7 +391,10 @@ final class PreflightRules {
           "This cluster serves %s and the source does not, so redirected clients cannot connect; change spec.tls.client"
               .formatted(scheme.text()));
     } else if (scheme == Scheme.HTTPS) {
-      checkCertificates(service);
+      checkClientAuth();
+      if (trust != null) {
+        checkCertificates(service, trust);
+      }
     }
   }
 
@@ -434,18 +440,41 @@ final class PreflightRules {
     }
   }
 
-  private void checkCertificates(Service service) {
-    if (settings.tls(Plane.CLIENT).secretRef() == null
-        && Stream.concat(
-                settings.dnsNames(Plane.CLIENT).stream(),
-                settings.ipAddresses(Plane.CLIENT).stream())
-            .allMatch(
-                host -> objects.isDirect(host.replace("*", name(service)), asked.serviceRef()))) {
+  private void checkCertificates(Service service, ClientTrust trust) {
+    if (!trust.clientsTrustMembers()) {
       risk(
           CutOverRisk.CLIENT_ENCRYPTION,
-          "The members' certificate lacks the name of Service %s; add it to spec.tls.client.extraDNSNames"
-              .formatted(name(service)));
+          "The members' certificate cannot be verified with importFrom.caSecretRef, so redirected clients would reject it; give spec.tls.client a certificate of their CA and a short caOverlap");
     }
+    String missing =
+        join(
+            Naming.serviceHosts(
+                    name(service), objects.namespace(), settings.policy().clusterDomain())
+                .stream()
+                .filter(host -> !trust.covers(host)));
+    if (!missing.isEmpty()) {
+      risk(
+          CutOverRisk.CLIENT_ENCRYPTION,
+          "The members' certificate lacks names of Service %s (%s); add them to %s"
+              .formatted(
+                  name(service),
+                  missing,
+                  settings.tls(Plane.CLIENT).secretRef() == null
+                      ? "spec.tls.client.extraDNSNames"
+                      : "the certificate in spec.tls.client.secretRef"));
+    }
+    BootstrapSpec.Import from = settings.importFrom();
+    if (settings.requiresClientCertificates()
+        && from != null
+        && from.certSecretRef() != null
+        && !trust.membersTrustClients()) {
+      risk(
+          CutOverRisk.CLIENT_ENCRYPTION,
+          "The members do not trust the certificate in importFrom.certSecretRef, so they would reject redirected clients; put its CA into the ca.crt of spec.tls.client.secretRef");
+    }
+  }
+
+  private void checkClientAuth() {
     BootstrapSpec.Import from = settings.importFrom();
     if (settings.requiresClientCertificates() && from != null && from.certSecretRef() == null) {
       risk(
@@ -458,8 +487,6 @@ final class PreflightRules {
           CutOverRisk.CLIENT_ENCRYPTION,
           "The source takes client certificates, and this cluster would admit clients without one; change spec.tls.client.clientAuth");
     }
-    warnings.add(
-        "Clients must trust this cluster's CA, and its certificate must have the name that they use; try a read from the standby.");
   }
 
   private boolean hasSetting(String name, String regex) {
@@ -489,8 +516,7 @@ final class PreflightRules {
     List<String> values =
         sourcePods.stream()
             .map(objects::settings)
-            .flatMap(
-                etcd -> Stream.of(etcd.partialValue(variable), etcd.notes().isEmpty() ? "" : "?"))
+            .flatMap(etcd -> Stream.of(etcd.partialValue(variable), etcd.isComplete() ? "" : "?"))
             .toList();
     if (values.stream().anyMatch(value -> !value.matches("\\d*"))) {
       warnings.add(
@@ -560,6 +586,10 @@ final class PreflightRules {
       warnings.add(
           "Without serviceRef, no client is redirected; point them at %s."
               .formatted(settings.clientUrl()));
+      if (settings.encrypts(Plane.CLIENT)) {
+        warnings.add(
+            "Clients must trust this cluster's CA, and its certificate must have the name that they use; try a read from the standby.");
+      }
       return;
     }
     String remedy = "; point them at Service " + asked.serviceRef().name();

@@ -43,6 +43,7 @@ public final class SourceSettings {
   private final Map<String, String> settings = new TreeMap<>();
   private final Map<String, KeyRef> secrets = new HashMap<>();
   private final Set<String> notes = new LinkedHashSet<>();
+  private final Set<String> unreadCredentials = new LinkedHashSet<>();
   private final Set<String> doubts = new LinkedHashSet<>();
   private final StartCommand.Budget budget = new StartCommand.Budget();
 
@@ -160,9 +161,19 @@ public final class SourceSettings {
     return value(name).flatMap(path -> mounted(path, "secret"));
   }
 
+  /// Whether the Secret can be read, and has this entry.
+  public boolean hasSecret(KeyRef entry) {
+    return lookup.secretKeys(entry.name()).orElse(Set.of()).contains(entry.key());
+  }
+
   /// What was not read or has no effect. No note has a value.
   public List<String> notes() {
-    return List.copyOf(notes);
+    return Stream.concat(unreadCredentials.stream(), notes.stream()).distinct().toList();
+  }
+
+  /// Whether all was read and understood, except perhaps root's credentials.
+  boolean isComplete() {
+    return notes.isEmpty();
   }
 
   /// Why etcd may have other directories than the settings say.
@@ -173,7 +184,7 @@ public final class SourceSettings {
   private void readAll(JsonNode source) {
     String prefix = source.path("prefix").asText();
     // These variables can only be root's credentials.
-    Set<String> unread = prefix.startsWith("ETCD_ROOT_") ? notes : doubts;
+    Set<String> unread = prefix.startsWith("ETCD_ROOT_") ? unreadCredentials : doubts;
     if (source.has("secretRef")) {
       String name = source.at("/secretRef/name").asText();
       lookup

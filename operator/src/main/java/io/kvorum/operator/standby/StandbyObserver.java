@@ -11,6 +11,7 @@ import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.standby.CoordinatorRules.Seen;
+import io.kvorum.operator.certificates.Secrets;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.kubernetes.SavedStatus;
 import io.kvorum.operator.members.PodMapper;
@@ -22,6 +23,7 @@ import io.kvorum.operator.model.ObservedStandby;
 import io.kvorum.operator.model.ObservedStandby.Agent;
 import io.kvorum.operator.model.ObservedStandby.CutOver;
 import io.kvorum.operator.model.OperationRequest;
+import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
@@ -56,7 +58,8 @@ public final class StandbyObserver {
       List<OperationRequest> cutOvers) {}
 
   /// The objects of one cut-over, and why Kubernetes would not let it change them.
-  private record Found(SourceObjects objects, @Nullable String denial) {}
+  private record Found(
+      SourceObjects objects, @Nullable String denial, @Nullable ClientTrust trust) {}
 
   private final KubernetesClient client;
   private final ObjectCache caches;
@@ -122,7 +125,8 @@ public final class StandbyObserver {
       PreflightRules.Target target) {
     try {
       return new ReadResult.Known<>(
-          new PreflightRules(settings, spec, found.objects()).check(target, found.denial()));
+          new PreflightRules(settings, spec, found.objects())
+              .check(target, found.denial(), found.trust()));
     } catch (RuntimeException e) {
       return new ReadResult.Unknown<>(e.toString());
     }
@@ -230,7 +234,10 @@ public final class StandbyObserver {
                   configMaps(namespace, Stream.concat(named.template().stream(), pods.stream()))),
               hasBegun || !caches.mayCreatePods(namespace)
                   ? null
-                  : new StandbySteps(client, settings).denial(spec).orElse(null)));
+                  : new StandbySteps(client, settings).denial(spec).orElse(null),
+              hasBegun || spec.serviceRef() == null || !settings.encrypts(Plane.CLIENT)
+                  ? null
+                  : ClientTrust.read(settings, new Secrets(client, settings)::text)));
     } catch (KubernetesClientException e) {
       return new ReadResult.Unknown<>(ApiRejection.message(e));
     }

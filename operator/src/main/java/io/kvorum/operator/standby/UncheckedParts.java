@@ -16,7 +16,7 @@ final class UncheckedParts {
       "(?!ETCD_).*|ETCD_(NAME|(DATA|WAL)_DIR|(INITIAL|PEER|LOG)_.*|LOGGER|ENABLE_V2"
           + "|(LISTEN|ADVERTISE)_(PEER|CLIENT)_URLS|MAX_(REQUEST_BYTES|TXN_OPS|WALS|SNAPSHOTS)"
           + "|SNAPSHOT_COUNT|HEARTBEAT_INTERVAL|ELECTION_TIMEOUT|ON_K8S|CLUSTER_DOMAIN"
-          + "|ROOT_PASSWORD(_FILE)?)";
+          + "|ROOT_PASSWORD(_FILE)?|(CERT|KEY)_FILE)";
   private static final String POD =
       "containers|initContainers|volumes|host(name|Network|Aliases)|subdomain|dns(Policy|Config)"
           + "|node(Name|Selector)|affinity|tolerations|topologySpreadConstraints|schedulerName"

@@ -185,6 +185,19 @@ final class CutOverSimulationTest {
   }
 
   @Test
+  void newCertificates_reachTheMembers_beforeTheFence() {
+    FakeCertificates certificates = sim.world.certificates;
+    certificates.inUse = true;
+    sim.runUntil(certificates::isSettled);
+    sim.run(5);
+    certificates.deleteAuthority();
+
+    var _ = cutOverUntil(Phase.FENCED);
+
+    assertThat(certificates.isSettled()).isTrue();
+  }
+
+  @Test
   void editedSpec_thatAwaitsAWindow_rejectsAFence() {
     sim.world.follow(true, FaultScenario.NEVER);
     editSpec();

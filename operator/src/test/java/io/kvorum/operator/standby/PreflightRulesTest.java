@@ -12,12 +12,17 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.crds.ObjectRef;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreOperationSpec;
+import io.kvorum.node.net.tls.CertificateIssuer;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.model.ObservedStandby;
+import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +30,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
 import org.junit.jupiter.api.Test;
 
 /// Each case edits a plain StatefulSet of etcd, in lines of `JSON pointer = YAML`. It shows the
@@ -69,6 +75,74 @@ final class PreflightRulesTest {
     for (String edits : List.of(variables, script)) {
       assertThat(check(edits)).anyMatch(line -> line.contains("UnknownShape"));
     }
+  }
+
+  @Test
+  void secretWithRootsPassword_hidesNoLimit() {
+    String edits = "/etcd/envFrom = [{prefix: %s, secretRef: {name: etcd}}]";
+    assertThat(check(edits.formatted("ETCD_ROOT_"))).noneMatch(line -> line.contains("is unknown"));
+    assertThat(check(edits.formatted("ETCD_"))).anyMatch(line -> line.contains("is unknown"));
+  }
+
+  @Test
+  void certificateThatClientsAreNotKnownToTrust_isRejected() {
+    String edits =
+        """
+        /spec/bootstrap/importFrom/endpoints = ['https://etcd-0.peers:2379']
+        /spec/tls/client = {source: Operator, clientAuth: None, extraDNSNames: [etcd]}
+        """;
+    assertThat(check(edits))
+        .anyMatch(line -> line.matches("rejected.*caSecretRef.*ClientEncryption.*"));
+  }
+
+  @Test
+  void certificates_passOnlyIfBothSidesWouldAcceptThem() throws GeneralSecurityException {
+    String[] hosts = {"etcd", "etcd.default", "*.default.svc", "etcd.default.svc.cluster.local"};
+    KeyPair old = CertificateIssuer.newKeys();
+    KeyPair other = CertificateIssuer.newKeys();
+    String shown = "/demo-client-bundle/tls.crt = ";
+    String correct =
+        String.join(
+            "\n",
+            "/spec/bootstrap/importFrom = {endpoints: ['https://etcd-0.peers:2379'], caSecretRef: {name: old, key: roots}, certSecretRef: {name: old}}",
+            "/spec/tls/client = {source: Secret, secretRef: {name: new}}",
+            "/config = {ETCD_CERT_FILE: /a, ETCD_KEY_FILE: /b}",
+            "/old = {roots: %s, tls.crt: %s}".formatted(authority(old), leaf(old)),
+            "/demo-client-bundle/ca.crt = " + authority(old),
+            shown + leaf(old, hosts) + "\n");
+    assertThat(check(correct)).isEqualTo(check(""));
+    Map.of(
+            shown + leaf(other, hosts),
+            "caSecretRef",
+            "/old/roots = damaged",
+            "caSecretRef",
+            shown + leaf(old, "etcd"),
+            "(etcd.default, etcd.default.svc, etcd.default.svc.cluster.local)",
+            "/old/tls.crt = " + leaf(other),
+            "certSecretRef")
+        .forEach((edit, fault) ->
+            assertThat(source(correct + edit).preflight().rejections())
+                .singleElement()
+                .asString()
+                .contains(fault, "ClientEncryption"));
+  }
+
+  private static String authority(KeyPair ca) throws GeneralSecurityException {
+    return YAML.asJson(issuer(ca).authority(subject("CN=ca", ca)));
+  }
+
+  private static String leaf(KeyPair ca, String... hosts) throws GeneralSecurityException {
+    return YAML.asJson(
+        issuer(ca).leaf(subject("CN=leaf", CertificateIssuer.newKeys()), List.of(hosts)));
+  }
+
+  private static CertificateIssuer issuer(KeyPair ca) {
+    return new CertificateIssuer(new X500Principal("CN=ca"), ca.getPrivate());
+  }
+
+  private static CertificateIssuer.Subject subject(String name, KeyPair keys) {
+    return new CertificateIssuer.Subject(
+        new X500Principal(name), keys.getPublic(), Instant.EPOCH, Instant.now().plusSeconds(3_600));
   }
 
   @Test
@@ -435,14 +509,15 @@ final class PreflightRulesTest {
                     .collect(
                         Collectors.toMap(Map.Entry::getKey, each -> each.getValue().asText()))));
     List<String> nodes = all.path("nodes").valueStream().map(JsonNode::asText).toList();
-    return new PreflightRules(
-            Demo.settings(all.path("spec").toString().replaceAll("^.|.$", "")), asked, objects)
+    ClusterSettings settings = Demo.settings(all.path("spec").toString().replaceAll("^.|.$", ""));
+    return new PreflightRules(settings, asked, objects)
         .check(
             new PreflightRules.Target(
                 YAML.convertValue(all.get("status"), StoreClusterStatus.StandbyStatus.class),
                 all.path("voters").asInt(),
                 nodes,
                 nodes),
-            null);
+            null,
+            ClientTrust.read(settings, (name, key) -> all.path(name).path(key).asText()));
   }
 }

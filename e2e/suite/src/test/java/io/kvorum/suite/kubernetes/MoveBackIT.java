@@ -72,7 +72,8 @@ final class MoveBackIT {
     var certificates = new Certificates(folder);
     certificates.issue(
         "tls",
-        "IP:%s,DNS:*.etcd-headless.%s.svc,DNS:*.store-peer.%2$s.svc".formatted(host, namespace));
+        "IP:%s,DNS:*.etcd-headless.%s.svc,DNS:*.store-peer.%2$s.svc,DNS:etcd,DNS:etcd.%2$s,DNS:etcd.%2$s.svc,DNS:etcd.%2$s.svc.cluster.local"
+            .formatted(host, namespace));
     Kubernetes.mustSucceed(
         kubernetes
             .launch("create", "secret", "generic", "etcd-tls", "--from-file=ca.crt,tls.crt,tls.key")

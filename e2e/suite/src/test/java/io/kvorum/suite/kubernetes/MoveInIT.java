@@ -250,7 +250,7 @@ final class MoveInIT {
     kubernetes.applyCluster(
         "new",
         """
-        storage: {size: 1Gi, retention: {whenDeleted: Delete}}, tls: {client: {source: Operator, extraIPAddresses: ['%s'], extraDNSNames: ['*.peers.%s.svc']}}, \
+        storage: {size: 1Gi, retention: {whenDeleted: Delete}}, tls: {client: {source: Operator, extraIPAddresses: ['%s'], extraDNSNames: ['*.peers.%s.svc', etcd, etcd.%2$s, etcd.%2$s.svc, etcd.%2$s.svc.cluster.local]}}, \
         bootstrap: {importFrom: {endpoints: ['https://etcd-0.peers.%2$s.svc:2379', 'https://etcd-1.peers.%2$s.svc:2379', 'https://etcd-2.peers.%2$s.svc:2379'], passwordSecretRef: {name: etcd}, caSecretRef: {name: new-client-app, key: ca.crt}, \
         certSecretRef: {name: new-client-app, key: tls.crt}, keySecretRef: {name: new-client-app, key: tls.key}}}\
         """
