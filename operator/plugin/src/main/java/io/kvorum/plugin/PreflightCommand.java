@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
     name = "preflight",
     description = {
       "Check what the cut-over of a standby would break.",
-      "Nothing is changed. The exit code is 1 if the operator would reject the cut-over."
+      "Nothing is changed. The exit code is 1 if the standby is not Ready, or the operator would reject the cut-over."
     })
 final class PreflightCommand implements Callable<Integer> {
   /// No object can have this name.
@@ -87,21 +87,26 @@ final class PreflightCommand implements Callable<Integer> {
           case ReadResult.Unknown<ObservedStandby.Source>(var why) ->
               throw new PluginException("cannot read the source's objects: " + why);
         };
-    var lines = new ArrayList<String>();
-    found.rejections().forEach(each -> lines.add("Rejected: " + each));
-    found.warnings().forEach(each -> lines.add("Warning: " + each));
-    if (!ConditionList.holds(cluster.getStatus().conditions(), ConditionType.READY)) {
-      lines.add("The standby is not Ready; see kubectl kvorum status.");
+    boolean isReady = ConditionList.holds(cluster.getStatus().conditions(), ConditionType.READY);
+    return report(found, isReady, output, out);
+  }
+
+  /// Prints the result, and returns the exit code.
+  static int report(
+      ObservedStandby.Preflight found, boolean isReady, OutputOption output, PrintWriter out) {
+    var rejections = new ArrayList<>(found.rejections());
+    if (!isReady) {
+      rejections.add("The standby is not Ready; see kubectl kvorum status.");
     }
-    lines.add(
-        found.rejections().isEmpty()
-            ? "The preflight check passes."
-            : "The operator would reject this cut-over.");
+    var lines = new ArrayList<String>();
+    rejections.forEach(each -> lines.add("Rejected: " + each));
+    found.warnings().forEach(each -> lines.add("Warning: " + each));
+    lines.add(rejections.isEmpty() ? "The preflight check passes." : "The preflight check fails.");
     output.print(
         out,
-        Map.of("rejections", found.rejections(), "warnings", found.warnings()),
+        Map.of("rejections", rejections, "warnings", found.warnings()),
         String.join("\n", lines) + "\n");
-    return found.rejections().isEmpty() ? 0 : 1;
+    return rejections.isEmpty() ? 0 : 1;
   }
 
   private StoreOperation operation(StoreCluster cluster) {
