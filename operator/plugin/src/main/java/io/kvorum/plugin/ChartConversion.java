@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /// Turns the values of Bitnami's etcd chart into manifests. Each value that is carried over is
@@ -93,20 +94,21 @@ final class ChartConversion {
     ObjectNode from = spec.withObject("/bootstrap/importFrom");
     boolean secure = take("/auth/client/secureTransport").asBoolean();
     // The Service drops the Pods of a fenced source, so it could not be given back.
+    String headless = take("/headlessServiceName").asText(source + "-headless");
+    String clusterDomain = take("/clusterDomain").asText("cluster.local");
     String domain =
-        "%s.%s.svc.%s:%d"
-            .formatted(
-                take("/headlessServiceName").asText(source + "-headless"),
-                namespace,
-                take("/clusterDomain").asText("cluster.local"),
-                take("/containerPorts/client").asInt(Naming.CLIENT_PORT));
+        advertisedDomain(headless, namespace)
+            .orElse("%s.%s.svc.%s".formatted(headless, namespace, clusterDomain));
+    int port = take("/containerPorts/client").asInt(Naming.CLIENT_PORT);
     ArrayNode endpoints = from.putArray("endpoints");
     for (int pod = 0; pod < replicas; pod++) {
-      endpoints.add("%s://%s-%d.%s".formatted(secure ? "https" : "http", source, pod, domain));
+      endpoints.add(
+          "%s://%s-%d.%s:%d".formatted(secure ? "https" : "http", source, pod, domain, port));
     }
     password(from);
     if (secure) {
-      tls(from);
+      String[] parts = domain.split("\\.svc\\.", 2);
+      tls(from, namespace, parts.length == 2 ? parts[1] : clusterDomain);
     }
     String objects = YAML.writeValueAsString(object("StoreCluster", name, spec)) + backups();
     left(values, "");
@@ -122,6 +124,20 @@ final class ChartConversion {
         + "\n# When the cluster is Ready, create this to cut over:\n"
         + YAML.writeValueAsString(object("StoreOperation", name + "-cut-over", cutOver))
             .replaceAll("(?m)^", "# ");
+  }
+
+  /// What follows a Pod's name in the URL that etcd advertises. Its certificate may have no other
+  /// spelling. An unknown part before `.svc` can only be the namespace.
+  private Optional<String> advertisedDomain(String headless, String namespace) {
+    String urls =
+        settings
+            .partialValue("ETCD_ADVERTISE_CLIENT_URLS")
+            .replace(".?.svc", "." + namespace + ".svc");
+    return Pattern.compile("://[^.,]+\\.(" + Pattern.quote(headless) + "(\\.[\\w.-]+)?):")
+        .matcher(urls)
+        .results()
+        .map(found -> found.group(1))
+        .findFirst();
   }
 
   private void limits() {
@@ -198,7 +214,7 @@ final class ChartConversion {
     }
   }
 
-  private void tls(ObjectNode from) {
+  private void tls(ObjectNode from, String namespace, String clusterDomain) {
     String secret = take("/auth/client/existingSecret").asText("");
     String certificate = take("/auth/client/certFilename").asText("cert.pem");
     String key = take("/auth/client/certKeyFilename").asText("key.pem");
@@ -209,22 +225,36 @@ final class ChartConversion {
     } else {
       from.putObject("caSecretRef")
           .put("name", secret)
-          .put("key", take("/auth/client/caFilename").asText(required ? "ca.crt" : certificate));
+          .put("key", caKey(secret, required ? "ca.crt" : certificate));
       if (required) {
         from.putObject("certSecretRef").put("name", secret).put("key", certificate);
         from.putObject("keySecretRef").put("name", secret).put("key", key);
       }
     }
-    spec.withObject("/tls/client")
-        .put("source", "Operator")
-        .put("clientAuth", required ? "Required" : "None")
-        .putArray("extraDNSNames")
-        .add(source);
+    ArrayNode hosts =
+        spec.withObject("/tls/client")
+            .put("source", "Operator")
+            .put("clientAuth", required ? "Required" : "None")
+            .putArray("extraDNSNames");
+    Naming.serviceHosts(source, namespace, clusterDomain).forEach(hosts::add);
     notes.add(
-        "Not carried over: the CA. Before the cut-over, add the names that clients use to extraDNSNames, and either");
+        "Not carried over: the CA. Clients would reject the operator's, so the preflight check fails. Before you apply this,");
     notes.add(
-        "  give clients the Secret %s-client-app, or set tls.client.source to Secret with a certificate of your CA."
-            .formatted(name));
+        "  set tls.client.source to Secret, and replace extraDNSNames with a secretRef. That needs a certificate of your CA");
+    notes.add(
+        "  for those names, for %s, and for any other name that clients use."
+            .formatted(new Naming(name, namespace).host("*")));
+  }
+
+  private String caKey(String secret, String guess) {
+    JsonNode named = take("/auth/client/caFilename");
+    if (!named.isMissingNode() || settings.hasSecret(new SourceSettings.KeyRef(secret, "ca.crt"))) {
+      return named.asText("ca.crt");
+    }
+    notes.add(
+        "importFrom.caSecretRef is a guess: no ca.crt was found in the Secret %s. Name the CA that clients use."
+            .formatted(secret));
+    return guess;
   }
 
   private String backups() throws IOException {

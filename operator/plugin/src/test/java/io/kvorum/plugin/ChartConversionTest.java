@@ -132,6 +132,29 @@ final class ChartConversionTest {
     }
   }
 
+  @Test
+  void endpoints_haveTheNamesThatEtcdAdvertises() throws IOException {
+    String env =
+        "{name: ETCD_ADVERTISE_CLIENT_URLS, value: 'http://etcd:2379,http://$(POD)%s:2379'}";
+    for (String rest : List.of("", ".prod", ".prod.svc", ".$(NS).svc", ".prod.svc.corp.example")) {
+      assertThat(convertStatefulSet(env.formatted(".etcd-headless" + rest)))
+          .contains("//etcd-0.etcd-headless" + rest.replace("$(NS)", "prod") + ":2379");
+    }
+    for (String unknown : List.of("", ".$(DOMAIN)", ".etcd-headless.$(DOMAIN)")) {
+      assertThat(convertStatefulSet(env.formatted(unknown)))
+          .contains("//etcd-0.etcd-headless.prod.svc.cluster.local:2379");
+    }
+  }
+
+  @Test
+  void ca_isTakenFromTheSecret_orCalledAGuess() throws IOException {
+    String values = "auth: {client: {secureTransport: true, existingSecret: %s}}";
+    assertThat(convertRelease(values.formatted("with-ca")))
+        .contains("key: ca.crt")
+        .doesNotContain("guess");
+    assertThat(convertRelease(values.formatted("other"))).contains("key: cert.pem", "guess");
+  }
+
   private static String convertRelease(String yaml) throws IOException {
     var values = (ObjectNode) ChartConversion.YAML.readTree(yaml);
     return new ChartConversion(

@@ -157,6 +157,6 @@ final class GeneratedSource implements SourceSettings.Lookup {
 
   @Override
   public Optional<Set<String>> secretKeys(String name) {
-    return Optional.of(secret).filter(_ -> name.equals("env"));
+    return Optional.ofNullable(Map.of("env", secret, "with-ca", Set.of("ca.crt")).get(name));
   }
 }
