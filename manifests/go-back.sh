@@ -331,9 +331,9 @@ END
 
 echo "1. Rehearsing, while $CLUSTER takes writes"
 delete_pods
-patch_services --dry-run=server
-kube patch "$etcd" -p "$etcd_patch" --dry-run=server
-kube patch "$store" --type=merge -p 'spec: {replicas: 0}' --dry-run=server
+patch_services --dry-run=server >/dev/null
+kube patch "$etcd" -p "$etcd_patch" --dry-run=server >/dev/null
+kube patch "$store" --type=merge -p 'spec: {replicas: 0}' --dry-run=server >/dev/null
 users_before=$(restore rehearse '' "$old_mount" /tmp/rehearsal 90)
 
 echo "2. Fencing $CLUSTER, and restoring into $directory on each claim"

@@ -36,7 +36,8 @@ kubectl() {
       get*.metadata.labels.kvorum*) echo "$service_owner" ;;
       get*former-ports*) echo "$former_ports" ;;
       get*.spec.selector\}) echo "${selects:-app:$service}" ;;
-      *--dry-run* | 'delete pods '* | 'wait pod/'*) ;;
+      *--dry-run*) echo 'patched in a dry run' ;;
+      'delete pods '* | 'wait pod/'*) ;;
       get*.replicas\}) echo "$etcd" ;;
       get*.status.standby\} | get*.spec.paused\}) ;;
       get*.reason\}) echo "$available" ;;
@@ -112,6 +113,7 @@ finish() { run && [ "$etcd/$service$second" = 1/etcd ] || broken "it does not fi
 exec 3>&1
 begin "no fault"
 finish
+! grep -q patched output || broken "a dry run is shown as a change"
 for ((call = 1, all = calls; call <= all; call++)); do
   begin "call $call fails" fails_from=$call fails_to=$call
   run
