@@ -326,6 +326,7 @@ public final class Agent {
         queue =
             new ChangeQueue(
                 source(), Objects.requireNonNull(state.source).getRevision(), partBytes);
+        stores.log("watching the source");
       }
       if (AgentRules.hasLastRevision(state.record())) {
         checkWatch(queue);
