@@ -49,11 +49,7 @@ final class ChangeQueue {
     this.source = source;
     this.first = first;
     this.partBytes = partBytes;
-    long back = Math.min(OVERLAP, first - 1);
-    while (back > 0 && KeyComparison.isCompacted(source, first - back)) {
-      back /= 2;
-    }
-    source.watch(first - back);
+    source.watch(KeyComparison.firstKept(source, Math.max(1, first - OVERLAP), first));
   }
 
   /// Whether it can deliver every change after this revision.

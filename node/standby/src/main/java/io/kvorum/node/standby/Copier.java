@@ -292,21 +292,11 @@ final class Copier {
     sender.send(UpdateStandbyRequest.newBuilder().setAccounts(accounts.toBuilder().setLast(part)));
   }
 
-  /// No call of etcd tells its compact revision cheaply, so this searches for it.
   void copyCompaction(StandbyState standby) throws StoreFailure, Divergence {
-    long compacted = Math.max(1, standby.getCompactRevision());
-    long kept = standby.getRevision();
-    if (compacted >= kept || !KeyComparison.isCompacted(source, compacted)) {
-      return;
+    long copied = Math.max(1, standby.getCompactRevision());
+    long kept = KeyComparison.firstKept(source, copied, standby.getRevision());
+    if (kept > copied) {
+      sender.send(UpdateStandbyRequest.newBuilder().setCompactRevision(kept));
     }
-    while (kept - compacted > 1) {
-      long middle = (compacted + kept) >>> 1;
-      if (KeyComparison.isCompacted(source, middle)) {
-        compacted = middle;
-      } else {
-        kept = middle;
-      }
-    }
-    sender.send(UpdateStandbyRequest.newBuilder().setCompactRevision(kept));
   }
 }

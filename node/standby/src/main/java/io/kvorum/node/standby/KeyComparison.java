@@ -107,6 +107,19 @@ final class KeyComparison {
     return found;
   }
 
+  /// The first revision from `low` on that is not compacted, or else `high`. No call of etcd tells
+  /// its compact revision cheaply, so this searches for it.
+  static long firstKept(Stores.Keys store, long low, long high) throws StoreFailure {
+    for (long tried = low; low < high; tried = (low + high) >>> 1) {
+      if (isCompacted(store, tried)) {
+        low = tried + 1;
+      } else {
+        high = tried;
+      }
+    }
+    return high;
+  }
+
   /// Whether the store has compacted this revision.
   static boolean isCompacted(Stores.Keys store, long revision) throws StoreFailure {
     try {

@@ -34,7 +34,7 @@ public final class Phases {
   /// As a restore's default.
   private static final long BUMP = 1_000_000_000;
 
-  /// More than most stores write. Revisions stay below 10^14, which even Lua prints exactly.
+  /// More than most stores write. Five promotions stay below 10^14, which Lua prints exactly.
   private static final long BUMP_PER_MILLI = 10;
 
   private Phases() {}

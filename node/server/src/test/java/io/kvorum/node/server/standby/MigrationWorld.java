@@ -609,7 +609,8 @@ final class MigrationWorld {
     Bytes key = Bytes.utf8("first");
     var _ = source.apply(Command.Put.of(key, Bytes.utf8("lost")));
     var _ = backup.apply(Command.Put.of(key, Bytes.utf8("other")));
-    for (int left = random.nextInt(1, 30); left > 0; left--) {
+    var _ = backup.apply(new Command.Compact(backup.view.revision() - random.nextInt(3)));
+    for (int left = random.nextInt(1, 60); left > 0; left--) {
       List.of(source, backup).forEach(each -> each.apply(Command.Put.of(key, Bytes.EMPTY)));
     }
     runFor(10_000);
