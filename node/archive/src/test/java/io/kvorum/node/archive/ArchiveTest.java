@@ -11,6 +11,7 @@ import io.kvorum.node.archive.catalog.ArchiveSummary;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.restore.RestorePoint;
+import io.kvorum.node.archive.restore.Retrieval;
 import io.kvorum.node.archive.retention.Pruner;
 import io.kvorum.node.archive.retention.RetentionPolicy;
 import io.kvorum.node.archive.save.BackupOutcome;
@@ -76,6 +77,17 @@ final class ArchiveTest {
     assertThat(newest().state().keysAt(1_001)).isEqualTo(fixture.store.state().keysAt(1_001));
     assertThat(fixture.restore(new RestorePoint.AtRevision(1_000), "").state().keysAt(1_000))
         .containsKey("last");
+  }
+
+  @Test
+  void bumpThatEndsBelowAPromotion_isRejected() {
+    writeAnd(Run.FULL);
+    fixture.store.compactRevision = 1_000;
+    fixture.run(Run.FULL);
+    ThrowingCallable tooSmall = () -> Retrieval.requireSufficientBump(fixture.catalog(), 2, 100);
+    assertThat(refusal(tooSmall, Reason.OUT_OF_RANGE)).endsWith("--bump-revision to 1098");
+    Retrieval.requireSufficientBump(fixture.catalog(), 2, 1_098);
+    Retrieval.requireSufficientBump(fixture.catalog(), 2, 0);
   }
 
   @Test

@@ -134,6 +134,10 @@ sealed interface RestoreSource extends AutoCloseable {
       }
       var retrieval = new Retrieval(catalog, run.work(), run::progress);
       ChainTarget target = retrieval.find(point, run.flags().backupName("backup"));
+      if (!run.flags().values().isSet("bump-from")) {
+        long bump = run.flags().count("bump-revision");
+        Retrieval.requireSufficientBump(catalog, target.revision(), bump);
+      }
       Retrieval.Retrieved retrieved = retrieval.retrieve(target);
       put(report, catalog, retrieved.route().all().getLast(), target);
       report.warn(retrieval.warnings());
