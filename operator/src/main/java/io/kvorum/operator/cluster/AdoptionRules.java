@@ -47,7 +47,9 @@ final class AdoptionRules {
               "adopting the running members of a previous cluster with this name"));
     }
     List<String> volumes = s.observed().existingVolumes();
-    Optional<Step> wait = RecoveryRequests.lostSuccessor(s).map(Step.Wait::new);
+    Optional<Step> wait =
+        RecoveryRequests.lostSuccessor(s)
+            .map(why -> RestoreRules.discard(s).orElse(new Step.Wait(why)));
     if (wait.isPresent() || volumes.isEmpty() || !s.observed().members().isEmpty()) {
       return wait;
     }

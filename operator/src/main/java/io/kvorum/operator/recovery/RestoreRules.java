@@ -48,6 +48,18 @@ public final class RestoreRules {
     return restore != null && restore.data() != null && seed != null && DataSafety.hasData(seed);
   }
 
+  /// Deletes the Job's copy of a backup that no member may start on. A later cluster would adopt it
+  /// as the successor of the retired volumes.
+  public static Optional<Step> discard(Situation s) {
+    return Optional.ofNullable(s.origin().restore())
+        .filter(_ -> isRestored(s))
+        .map(restore -> s.member(restore.member()))
+        .map(seed ->
+            RecordRules.cleanUp(
+                seed, false, "the restored backup may be older than the retired volumes"))
+        .filter(step -> s.objection(step).isEmpty());
+  }
+
   /// Why the restore is stuck. A failure is reported until a later Job succeeds.
   public static Optional<Finding> stall(Situation s) {
     RestoreRecord restore = s.origin().restore();

@@ -294,6 +294,9 @@ final class RecoveryScenario {
           step instanceof Step.CreatePod
               || step.reason().contains("claimName: " + recovery.survivor()));
       assertThat(kubernetes.pods).as("Pods with older data than the retired volumes").isEmpty();
+      assertThat(kubernetes.volumes.values())
+          .as("what a later cluster could adopt")
+          .allMatch(volume -> volume.terminating);
       status.requireReason(ConditionType.STALLED, Reason.VOLUMES_EXIST);
       world.decide(StorageSpec.ExistingVolumes.IGNORE);
     }
