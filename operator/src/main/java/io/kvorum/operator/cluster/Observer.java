@@ -174,7 +174,7 @@ public final class Observer {
             members,
             answers.list(),
             clusterId(statuses),
-            leftovers(settings, records, pods, volumes),
+            leftovers(settings, records, strays(clusterRecord, records, pods, statuses), volumes),
             new ObservedState.Refused(
                 SpaceRules.quotaRefusal(settings.desired(), members)
                     .or(() ->
@@ -385,7 +385,8 @@ public final class Observer {
         "Lost".equals(phase),
         bytes(claim.getSpec().getResources().getRequests()),
         capacity,
-        ClusterObjects.isOutdated(settings, claim, capacity));
+        ClusterObjects.isOutdated(settings, claim, capacity),
+        !PodMapper.annotation(claim, Labels.CREATED_FOR).equals(record.getMetadata().getUid()));
   }
 
   private static long bytes(@Nullable Map<String, Quantity> resources) {
@@ -470,11 +471,11 @@ public final class Observer {
     return state.equals("new") ? BootstrapState.NEW : BootstrapState.EXISTING;
   }
 
-  private ObservedState.Leftovers leftovers(
-      ClusterSettings settings,
+  private static List<ObservedState.Stray> strays(
+      ClusterRecord clusterRecord,
       Map<String, StoreMember> records,
       Map<String, Pod> pods,
-      Map<String, PersistentVolumeClaim> volumes) {
+      Map<String, StatusOutcome> statuses) {
     var strays = new ArrayList<ObservedState.Stray>();
     pods.forEach((name, pod) -> {
       if (!records.containsKey(name)) {
@@ -482,9 +483,18 @@ public final class Observer {
             new ObservedState.Stray(
                 name,
                 pod.getMetadata().getUid(),
-                pod.getMetadata().getDeletionTimestamp() != null));
+                pod.getMetadata().getDeletionTimestamp() != null,
+                MemberCalls.health(clusterRecord, statuses.get(name))));
       }
     });
+    return strays;
+  }
+
+  private ObservedState.Leftovers leftovers(
+      ClusterSettings settings,
+      Map<String, StoreMember> records,
+      List<ObservedState.Stray> strays,
+      Map<String, PersistentVolumeClaim> volumes) {
     var orphans = new TreeMap<String, Scheme>();
     int highest = 0;
     for (var volume : volumes.entrySet()) {

@@ -189,8 +189,7 @@ public final class Planner {
   }
 
   private static Optional<Step> listAndQuorum(Situation s) {
-    if (s.observed().membership()
-        instanceof ReadResult.Unknown<List<MemberListEntry>>(String why)) {
+    if (s.membership() instanceof ReadResult.Unknown<List<MemberListEntry>>(String why)) {
       return Optional.of(new Step.Wait("cannot read the member list: " + why));
     }
     if (!s.hasQuorum()) {

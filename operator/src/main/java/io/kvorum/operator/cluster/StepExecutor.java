@@ -144,8 +144,7 @@ public final class StepExecutor {
       case Step.DeleteStoreMember(var name, var uid, var _) ->
           delete(
               client.resources(StoreMember.class).inNamespace(namespace).withName(name), name, uid);
-      case Step.CreateVolume(var name, var bytes, var scheme, var _) ->
-          create(settings, ClusterObjects.volume(settings, name, bytes, scheme));
+      case Step.CreateVolume volume -> createVolume(settings, view, volume);
       case Step.ExpandVolume(var name, var bytes, var _) ->
           grow(namespace, name, bytes, view.observed().now());
       case Step.DeleteVolume(var name, var uid, var _) ->
@@ -281,6 +280,16 @@ public final class StepExecutor {
     return there == null
         ? new StepOutcome.NotMade("StoreMember " + add.member() + " no longer exists")
         : onStore(view, null, endpoint -> stores.addLearner(endpoint, add.peerUrl()));
+  }
+
+  private StepOutcome createVolume(
+      ClusterSettings settings, ClusterView view, Step.CreateVolume step) {
+    var claim = ClusterObjects.volume(settings, step.member(), step.bytes(), step.peerScheme());
+    StoreMember member = view.records().get(step.member());
+    if (member != null) {
+      claim.getMetadata().getAnnotations().put(Labels.CREATED_FOR, member.getMetadata().getUid());
+    }
+    return create(settings, claim);
   }
 
   /// Compares resource versions, because a StoreMember may have changed and changed back. A stale

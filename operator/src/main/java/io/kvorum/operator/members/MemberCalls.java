@@ -289,7 +289,8 @@ public final class MemberCalls implements MemberStatusSource {
                   reply.learner(),
                   reply.space(),
                   reply.alarms(),
-                  reply.dataHash())
+                  reply.dataHash(),
+                  reply.clusterId())
               : new MemberHealth.WrongCluster(reply.clusterId());
     };
   }

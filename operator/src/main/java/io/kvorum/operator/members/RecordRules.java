@@ -6,6 +6,7 @@ import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MemberDiagnosis;
+import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.Move;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
@@ -192,8 +193,7 @@ public final class RecordRules {
     return s.listKnown() ? Stream.concat(members, strays(s)) : members;
   }
 
-  /// Keeps the volume of a seed that never joined. Such a seed was created for an existing volume,
-  /// whose data is not this cluster's to delete.
+  /// The volume goes before the member's operation ends, which is the evidence for its removal.
   private static Stream<Step> cleanUp(Situation s, ObservedMember member) {
     boolean left = member.record().phase() == MemberPhase.REMOVED;
     if (!left && !cannotJoin(member) && !abandoned(s, member)) {
@@ -205,10 +205,20 @@ public final class RecordRules {
             : cannotJoin(member)
                 ? "an unrelated PersistentVolumeClaim has its name"
                 : "it never joined and is no longer needed";
-    return Stream.of(
-        endsOperation(s, member)
-            ? new Step.UpdateClusterState(s.clusterRecord().finished(), member.name() + ": " + why)
-            : cleanUp(member, left ? keepsVolume(s, member) : member.seed(), why));
+    boolean retained = left && keepsVolume(s, member);
+    // Without its Pod, nothing would show whose data it has. That Pod goes next, as a stray one.
+    Step step =
+        member.health() instanceof MemberHealth.WrongCluster
+            ? new Step.DeleteStoreMember(
+                member.name(), member.uid(), why + "; its volume holds another cluster and is kept")
+            : cleanUp(member, retained || DataSafety.mayHoldOtherWrites(s, member), why);
+    return endsOperation(s, member)
+        ? Stream.concat(
+            Stream.of(step).filter(Step.DeleteVolume.class::isInstance),
+            Stream.of(
+                new Step.UpdateClusterState(
+                    s.clusterRecord().finished(), member.name() + ": " + why)))
+        : Stream.of(step);
   }
 
   private static boolean cannotJoin(ObservedMember member) {

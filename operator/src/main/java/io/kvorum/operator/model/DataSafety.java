@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import io.kvorum.crds.ChangeType;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -85,6 +86,26 @@ public final class DataSafety {
       return there.terminating();
     }
     return member.pod() instanceof PodState.Present pod && pod.phase() == PodState.Phase.RUNNING;
+  }
+
+  /// Whether the volume of an unlisted member may hold writes that the store lacks. The member list
+  /// does not tell, because it may be that of another store, or of an old copy of this one. So the
+  /// operator must have removed the member itself, or have created a volume that never joined. A
+  /// volume that it found may have failed because of what it holds.
+  public static boolean mayHoldOtherWrites(Situation s, ObservedMember member) {
+    if (!(member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume))
+        || volume.terminating()) {
+      return false;
+    }
+    String recorded = member.record().volumeUid();
+    if (recorded != null && !recorded.equals(volume.uid())) {
+      return true;
+    }
+    if (member.record().memberId() == null) {
+      return member.seed() || volume.found();
+    }
+    boolean replaced = s.wasReplaced(member.name()) || s.isReplacementRequested(member.name());
+    return !s.operationIs(ChangeType.REMOVE_MEMBER, member.name()) && (volume.found() || !replaced);
   }
 
   /// Whether an unrelated claim has the member's name.

@@ -14,11 +14,12 @@ public sealed interface MemberHealth {
       boolean learner,
       SpaceUsage space,
       List<StoreAlarm> alarms,
-      String dataHash)
+      String dataHash,
+      String clusterId)
       implements MemberHealth {
     /// A member that reports no figures and no alarm.
     public Up(String memberId, String leaderId, boolean learner) {
-      this(memberId, leaderId, learner, SpaceUsage.UNKNOWN, List.of(), "");
+      this(memberId, leaderId, learner, SpaceUsage.UNKNOWN, List.of(), "", "");
     }
   }
 

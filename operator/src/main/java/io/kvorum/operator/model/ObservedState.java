@@ -120,5 +120,5 @@ public record ObservedState(
   }
 
   /// A Pod without a StoreMember.
-  public record Stray(String name, String uid, boolean terminating) {}
+  public record Stray(String name, String uid, boolean terminating, MemberHealth health) {}
 }

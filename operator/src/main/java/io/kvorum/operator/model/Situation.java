@@ -31,6 +31,7 @@ public final class Situation {
   private final ObservedState observed;
   private final List<ListedMember> listedMembers;
   private final List<ListedMember> voters;
+  private final ReadResult<List<MemberListEntry>> membership;
   private final boolean listKnown;
 
   /// Computed on first use, because it looks at every node.
@@ -39,7 +40,11 @@ public final class Situation {
   public Situation(DesiredState desired, ObservedState observed) {
     this.desired = desired;
     this.observed = observed;
-    switch (observed.membership()) {
+    membership =
+        MixedStores.describe(observed)
+            .<ReadResult<List<MemberListEntry>>>map(ReadResult.Unknown::new)
+            .orElse(observed.membership());
+    switch (membership) {
       case ReadResult.Known<List<MemberListEntry>>(List<MemberListEntry> list) -> {
         listKnown = true;
         listedMembers = list.stream().map(this::listed).toList();
@@ -75,6 +80,11 @@ public final class Situation {
 
   public Naming naming() {
     return desired.naming();
+  }
+
+  /// The member list. It is unknown while the Pods run several stores.
+  public ReadResult<List<MemberListEntry>> membership() {
+    return membership;
   }
 
   public boolean listKnown() {

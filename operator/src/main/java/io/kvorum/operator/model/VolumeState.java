@@ -11,8 +11,26 @@ public sealed interface VolumeState {
 
   /// The claim exists. `lost` means that its volume is gone. `bytes` is the requested size, and
   /// `capacity` is the actual size, or 0 until the claim is bound. `outdated` means that the spec
-  /// has since asked for another class or a smaller size.
+  /// has since asked for another class or a smaller size. `found` means that the operator did not
+  /// create it for this StoreMember, so it may hold anything.
   record Present(
-      String uid, boolean terminating, boolean lost, long bytes, long capacity, boolean outdated)
-      implements VolumeState {}
+      String uid,
+      boolean terminating,
+      boolean lost,
+      long bytes,
+      long capacity,
+      boolean outdated,
+      boolean found)
+      implements VolumeState {
+    /// A claim that the operator has created.
+    public Present(
+        String uid,
+        boolean terminating,
+        boolean lost,
+        long bytes,
+        long capacity,
+        boolean outdated) {
+      this(uid, terminating, lost, bytes, capacity, outdated, false);
+    }
+  }
 }

@@ -554,7 +554,8 @@ final class BuggyPlanners {
                             up.learner(),
                             up.space(),
                             up.alarms(),
-                            hash))
+                            hash,
+                            up.clusterId()))
                     : m);
   }
 }

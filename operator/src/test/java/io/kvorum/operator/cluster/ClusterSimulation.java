@@ -26,6 +26,7 @@ import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
@@ -54,7 +55,8 @@ import org.jspecify.annotations.Nullable;
 /// Invariants, checked at each effect: one cluster for life; no name announced twice; a membership
 /// change leaves a quorum of healthy voters where there was one; a Pod is taken from a healthy
 /// voter only while the others are a quorum; a volume is deleted only after its member has left the
-/// voters; where a quorum of the copies of the data exists, one exists after any step.
+/// voters, and never with writes that the store lacks; where a quorum of the copies of the data
+/// exists, one exists after any step.
 public final class ClusterSimulation {
 
   static final Duration CONNECTED_AFTER = Duration.ofSeconds(5);
@@ -771,7 +773,7 @@ public final class ClusterSimulation {
     var strays = new ArrayList<ObservedState.Stray>();
     kubernetes.pods.forEach((name, pod) -> {
       if (isLeftOver(name)) {
-        strays.add(new ObservedState.Stray(name, pod.uid, pod.terminating));
+        strays.add(new ObservedState.Stray(name, pod.uid, pod.terminating, health(name)));
       }
     });
     int highest = 0;
@@ -838,7 +840,13 @@ public final class ClusterSimulation {
             volume.capacity,
             volume.ofFormerClass
                 || (volume.askedBytes > desired.volumeBytes()
-                    && volume.capacity > desired.volumeBytes()));
+                    && volume.capacity > desired.volumeBytes()),
+            !volume.createdFor.equals(recordUid(name)));
+  }
+
+  private String recordUid(String name) {
+    Recorded recorded = kubernetes.records.get(name);
+    return recorded == null ? "none" : recorded.uid();
   }
 
   private PodState podState(String name) {
@@ -881,6 +889,12 @@ public final class ClusterSimulation {
       return new MemberHealth.Silent("connection refused");
     }
     String id = volume.identity;
+    if (volume.otherStore != null) {
+      String recorded = kubernetes.clusterRecord.clusterId();
+      return recorded == null || recorded.equals(volume.otherStore)
+          ? new MemberHealth.Up(id, id, false, SpaceUsage.UNKNOWN, List.of(), "", volume.otherStore)
+          : new MemberHealth.WrongCluster(volume.otherStore);
+    }
     boolean learner = store.byId(id).map(FakeStore.Entry::learner).orElse(false);
     String leader = store.leader();
     return new MemberHealth.Up(
@@ -889,7 +903,8 @@ public final class ClusterSimulation {
         learner,
         space.usage(id),
         List.copyOf(store.alarms),
-        store.isCorrupt() ? "hash " + volume.wrongKeys : "");
+        store.isCorrupt() ? "hash " + volume.wrongKeys : "",
+        clusterId());
   }
 
   // ---- what is done
@@ -987,6 +1002,7 @@ public final class ClusterSimulation {
         _ -> {
           var volume = new Volume(kubernetes.newUid(), create.bytes(), create.peerScheme());
           volume.askedBytes = desired.volumeBytes();
+          volume.createdFor = recordUid(name);
           return volume;
         });
   }
@@ -1127,6 +1143,9 @@ public final class ClusterSimulation {
   private void deleteVolume(String name, String uid) {
     Volume volume = recoveries.volume(name);
     if (volume != null && volume.uid.equals(uid)) {
+      assertThat(volume.otherStore)
+          .as("writes that only %s has, whose volume is deleted", name)
+          .isNull();
       String identity = String.valueOf(volume.identity);
       assertThat(store.byId(identity).filter(entry -> !entry.learner()))
           .as("the vote of %s, whose volume is deleted", name)

@@ -120,6 +120,12 @@ final class FakeKubernetes {
     /// It is of a class that the spec no longer names.
     boolean ofFormerClass;
 
+    /// The UID of the StoreMember that it was created for.
+    String createdFor = "";
+
+    /// Set if it holds a store of its own, with writes that [FakeStore] lacks: its cluster ID.
+    @Nullable String otherStore;
+
     /// No node can mount it.
     boolean unmountable;
 

@@ -231,7 +231,9 @@ final class ObserverTest {
                     List.of("c-1/1/7/7", "a-1", "b-1"))));
     assertThat(seen.recovery().highestRevision()).isEqualTo(9);
     assertThat(seen.leftovers().pods())
-        .containsExactly(new ObservedState.Stray("demo-2", "p", false));
+        .containsExactly(
+            new ObservedState.Stray(
+                "demo-2", "p", false, new MemberHealth.Silent("it has no running Pod")));
   }
 
   @Test
@@ -359,7 +361,22 @@ final class ObserverTest {
     server.expect().get().withPath(CLAIM).andReturn(200, volumeOf(Demo.UID)).always();
     assertThat(look().members().getFirst().volume())
         .isEqualTo(
-            new ReadResult.Known<>(new VolumeState.Present("claim", false, false, 1, 0, false)));
+            new ReadResult.Known<>(
+                new VolumeState.Present("claim", false, false, 1, 0, false, true)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"member,false", "earlier,true"})
+  void claim_isFound_unlessItWasCreatedForThisStoreMember(String createdFor, boolean found) {
+    var record = recordOf(Demo.UID);
+    record.getMetadata().setUid("member");
+    PersistentVolumeClaim claim = volumeOf(Demo.UID);
+    claim.getMetadata().getAnnotations().put("kvorum.io/created-for", createdFor);
+    cached.addAll(List.of(record, claim));
+    assertThat(look().members().getFirst().volume())
+        .isEqualTo(
+            new ReadResult.Known<>(
+                new VolumeState.Present("claim", false, false, 1, 0, false, found)));
   }
 
   @Test

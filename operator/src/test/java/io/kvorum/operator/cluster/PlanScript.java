@@ -244,7 +244,10 @@ final class PlanScript {
     String stray = cluster.get("stray");
     String volume = cluster.get("orphan");
     return new ObservedState.Leftovers(
-        stray == null ? List.of() : List.of(new ObservedState.Stray(stray, "u", false)),
+        stray == null
+            ? List.of()
+            : List.of(
+                new ObservedState.Stray(stray, "u", false, new MemberHealth.Silent("refused"))),
         new TreeMap<>(volume == null ? Map.of() : Map.of(volume, Scheme.HTTP)),
         Integer.parseInt(cluster.getOrDefault("highestVolume", "0")),
         new ObservedState.Earlier(
@@ -330,7 +333,8 @@ final class PlanScript {
         Stream.ofNullable(cluster.get("nospace"))
             .map(id -> new StoreAlarm(StoreAlarm.Type.NOSPACE, String.valueOf(id)))
             .toList(),
-        "");
+        "",
+        "c1");
   }
 
   private SpaceUsage space(Map<String, String> line) {

@@ -4,6 +4,7 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Outlook;
@@ -45,6 +46,7 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
         ? Optional.empty()
         : RestoreRules.stall(s)
             .map(Stall::of)
+            .or(() -> mixedStores(s))
             .or(() -> nothingLeft(s))
             .or(() -> dataLost(s))
             .or(() -> ofMembers(s))
@@ -54,6 +56,16 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
 
   private static Stall of(Finding finding) {
     return new Stall(finding.reason(), finding.message(), Optional.empty());
+  }
+
+  private static Optional<Stall> mixedStores(Situation s) {
+    return MixedStores.describe(s.observed())
+        .map(stores ->
+            new Stall(
+                Reason.AMBIGUOUS_CLUSTER,
+                stores
+                    + "; set spec.paused, delete the StoreMembers and Pods that you do not want, remove the label kvorum.io/cluster from their claims, and unset spec.paused",
+                Optional.empty()));
   }
 
   /// The operator never forms a second cluster in place of one that has lost everything.

@@ -107,6 +107,7 @@ final class SpaceProblemsTest {
             false,
             usage,
             alarm ? List.of(new StoreAlarm(StoreAlarm.Type.NOSPACE, "1")) : List.of(),
+            "",
             "");
     StoreCluster cluster = Demo.cluster("");
     cluster.setStatus(before);

@@ -1,0 +1,57 @@
+package io.kvorum.operator.model;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// Finds out whether the cluster's Pods run more than one store, as after old volumes were put back
+/// beside newer ones. No member list then speaks for all of them.
+public final class MixedStores {
+
+  private MixedStores() {}
+
+  /// Names the stores, if there are several. Their cluster IDs differ while none is recorded, or
+  /// one has a leader that the other does not list.
+  public static Optional<String> describe(ObservedState observed) {
+    var answers = new TreeMap<String, MemberHealth.Up>();
+    for (ObservedMember member : observed.members()) {
+      if (member.health() instanceof MemberHealth.Up up) {
+        answers.put(member.name(), up);
+      }
+    }
+    for (ObservedState.Stray pod : observed.leftovers().pods()) {
+      if (pod.health() instanceof MemberHealth.Up up) {
+        answers.put(pod.name(), up);
+      }
+    }
+    return disagreement(answers, "cluster ID", MemberHealth.Up::clusterId)
+        .or(() ->
+            disagreement(answers, "leader", MemberHealth.Up::leaderId)
+                .filter(
+                    _ -> answers.values().stream().anyMatch(up -> leadsUnlisted(observed, up))));
+  }
+
+  private static boolean leadsUnlisted(ObservedState observed, MemberHealth.Up up) {
+    return up.leaderId().equals(up.memberId())
+        && observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var list)
+        && list.stream().noneMatch(entry -> entry.id().equals(up.memberId()));
+  }
+
+  private static Optional<String> disagreement(
+      Map<String, MemberHealth.Up> answers, String what, Function<MemberHealth.Up, String> value) {
+    var groups = new TreeMap<String, List<String>>();
+    answers.forEach(
+        (name, up) -> groups.computeIfAbsent(value.apply(up), _ -> new ArrayList<>()).add(name));
+    groups.remove("");
+    return groups.size() < 2
+        ? Optional.empty()
+        : Optional.of(
+            groups.entrySet().stream()
+                .map(group -> "%s with %s %s".formatted(group.getValue(), what, group.getKey()))
+                .collect(Collectors.joining(" and ", "the Pods run different stores: ", "")));
+  }
+}

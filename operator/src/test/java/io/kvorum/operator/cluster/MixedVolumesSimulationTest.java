@@ -1,0 +1,135 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.cluster.FakeKubernetes.Pod;
+import io.kvorum.operator.cluster.FakeKubernetes.Recorded;
+import io.kvorum.operator.cluster.FakeKubernetes.Volume;
+import io.kvorum.operator.cluster.status.Stall;
+import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.Scheme;
+import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// A backup tool has put volumes of two stores side by side. The operator reads the member list of
+/// one, and the planted volume holds the other.
+final class MixedVolumesSimulationTest {
+
+  private static final String PLANTED = "demo-7";
+
+  private final ClusterSimulation world = new ClusterSimulation(3, false);
+  private final FakeKubernetes kubernetes = world.kubernetes;
+
+  enum ItsStoreMember {
+    INTACT,
+    RESTORED,
+    LOST
+  }
+
+  record Mix(ItsStoreMember storeMember, boolean sameId, boolean stateIsLost, boolean runs) {}
+
+  static Stream<Mix> mixes() {
+    return Stream.of(ItsStoreMember.values())
+        .flatMap(member ->
+            IntStream.range(0, 8)
+                .mapToObj(
+                    bits -> new Mix(member, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0)));
+  }
+
+  @BeforeEach
+  void form() {
+    run();
+    assertThat(world.converged()).isTrue();
+  }
+
+  @ParameterizedTest
+  @MethodSource("mixes")
+  void unlistedVolume_isKept(Mix mix) {
+    plant(mix);
+    if (mix.stateIsLost()) {
+      world.loseState();
+    }
+
+    run();
+
+    if (mix.runs() && (mix.sameId() || mix.stateIsLost())) {
+      Stall stall = Stall.of(world.desired, world.observe()).orElseThrow();
+      assertThat(stall.reason()).isEqualTo(Reason.AMBIGUOUS_CLUSTER);
+      assertThat(stall.why()).contains("[demo-1, demo-2, demo-3]", "[demo-7]");
+      assertThat(kubernetes.clusterRecord.clusterId() == null).isEqualTo(mix.stateIsLost());
+      assertThat(world.runs(PLANTED)).isTrue();
+      // The owner follows the advice.
+      kubernetes.records.remove(PLANTED);
+      kubernetes.pods.remove(PLANTED);
+      kubernetes.volumes.remove(PLANTED);
+      run();
+    }
+    assertThat(world.converged()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void listedMemberOnOtherData_isReplaced_andItsVolumeKept(boolean inItsClaim) {
+    Volume volume =
+        inItsClaim ? Objects.requireNonNull(kubernetes.volumes.get("demo-3")) : newVolume();
+    volume.identity = "planted";
+    volume.otherStore = "other";
+    kubernetes.volumes.put("demo-3", volume);
+    if (!inItsClaim) {
+      kubernetes.pods.remove("demo-3");
+    }
+
+    run();
+
+    assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-4");
+    assertThat(kubernetes.volumes).containsKey("demo-3");
+  }
+
+  private Volume newVolume() {
+    return new Volume(kubernetes.newUid(), FakeKubernetes.VOLUME_BYTES, Scheme.HTTP);
+  }
+
+  private void plant(Mix mix) {
+    Volume volume = newVolume();
+    volume.identity = "planted";
+    volume.otherStore = mix.sameId() ? world.clusterId() : "other";
+    volume.createdFor = "intact";
+    kubernetes.volumes.put(PLANTED, volume);
+    String url = world.url(PLANTED);
+    var voter = new StoreMemberRecord(MemberPhase.VOTER, url, "planted", volume.uid, "", null, "");
+    switch (mix.storeMember()) {
+      case INTACT ->
+          kubernetes.records.put(PLANTED, new Recorded("intact", 7, false, world.now, voter));
+      case RESTORED ->
+          kubernetes.records.put(
+              PLANTED,
+              new Recorded("restored", 7, false, world.now, StoreMemberRecord.announced(url)));
+      case LOST -> {}
+    }
+    if (mix.runs()) {
+      var create =
+          new Step.CreatePod(
+              PLANTED, Step.StartsAs.EXISTING, List.of(), Scheme.HTTP, PodState.Role.VOTER, "");
+      kubernetes.pods.put(PLANTED, new Pod(kubernetes.newUid(), "t1", false, create, world.now));
+      IntStream.range(0, 10).forEach(_ -> world.tick(Duration.ofSeconds(1)));
+    }
+  }
+
+  private void run() {
+    for (int pass = 0; pass < 100; pass++) {
+      world.tick(Duration.ofSeconds(2));
+      world.perform(Planner.next(world.desired, world.observe()).step());
+    }
+  }
+}
