@@ -114,6 +114,10 @@ final class ArchiveCommandsIT {
         Backup.restore(to.member(0), Product.ETCD, to.initialCluster(), bucket.resolve(object));
         requireSame(to, revisions, saved);
       }
+
+      // A quiet store is compacted at its newest revision.
+      from.succeed("compact", "--physical", revisions.getLast().toString());
+      succeed("backup", "verify", "s3://backups/etcd", "--endpoints=" + from.endpoints());
     }
   }
 

@@ -44,6 +44,9 @@ final class ModelStore implements LiveStore {
   boolean isEtcd;
   boolean isCorrupt;
 
+  /// How many of the next hashes are from before the compaction, as etcd caches them.
+  int cachedHashes;
+
   private final InstantSource clock;
 
   ModelStore(InstantSource clock) {
@@ -165,6 +168,9 @@ final class ModelStore implements LiveStore {
   @Override
   public Optional<KvHash> hash(long revision) {
     atCall.run();
+    if (cachedHashes-- > 0) {
+      return Optional.of(new KvHash(state().compactedAt(-1).hash(revision), -1));
+    }
     return revision < compactRevision
         ? Optional.empty()
         : Optional.of(new KvHash(state().hash(revision) + (isCorrupt ? 1 : 0), compactRevision));

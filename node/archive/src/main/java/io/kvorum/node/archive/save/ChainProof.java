@@ -36,12 +36,20 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
       gap = gap.isEmpty() ? current.gap() : gap;
       long revision = current.backup().backup().revision();
       Instant time = writer.now(revision);
-      Optional<LiveStore.KvHash> live = writer.archiver().store().hash(revision);
+      // etcd may return a cached hash from before the compaction that its snapshot has.
+      boolean isSnapshot = current.made() && current.backup().backup().isFull();
+      long compacted = isSnapshot ? current.backup().contents().compactRevision() : 0;
+      Optional<LiveStore.KvHash> live =
+          writer
+              .archiver()
+              .store()
+              .hash(revision)
+              .filter(hash -> Math.max(0, hash.compactRevision()) >= compacted);
       if (live.isPresent()) {
         var warnings = new ArrayList<String>();
         BackupManifest verified =
             prove(current.backup().backup(), time, live.orElseThrow(), warnings);
-        if (current.made() && current.backup().backup().isFull()) {
+        if (isSnapshot) {
           deleteTwin(current.backup().backup(), warnings);
         }
         return new ChainWriter.Saved(verified, true, current.holdFrom(), gap, warnings);

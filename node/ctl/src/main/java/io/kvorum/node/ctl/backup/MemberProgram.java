@@ -3,6 +3,7 @@ package io.kvorum.node.ctl.backup;
 import com.google.gson.JsonObject;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.WorkFolder;
 import io.kvorum.node.archive.save.LiveStore;
 import io.kvorum.node.archive.save.Replayer;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -32,6 +33,7 @@ record MemberProgram(ArchiveRun run) implements Replayer {
       if (e.reason() != Reason.OUT_OF_RANGE || compactRevision <= 0) {
         throw e;
       }
+      WorkFolder.remove(dataDirectory);
       restore(backup, dataDirectory, 0);
     }
   }

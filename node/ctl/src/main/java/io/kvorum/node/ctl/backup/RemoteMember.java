@@ -124,13 +124,12 @@ record RemoteMember(
 
   @Override
   public Optional<KvHash> hash(long revision) {
-    // etcd 3.4 hashes its compact revision only if it is asked for the newest.
-    boolean isNewest = revision() == revision;
-    return hashKv(revision)
-        .or(() ->
-            isNewest
-                ? hashKv(0).filter(answer -> answer.getHeader().getRevision() == revision)
-                : Optional.empty())
+    // etcd hashes its compact revision only if it is asked for the newest. Otherwise 3.4 fails,
+    // and later versions return the hash from before that compaction.
+    Optional<HashKVResponse> newest = revision() == revision ? hashKv(0) : Optional.empty();
+    return newest
+        .filter(answer -> answer.getHeader().getRevision() == revision)
+        .or(() -> hashKv(revision))
         .map(answer ->
             new KvHash(Integer.toUnsignedLong(answer.getHash()), answer.getCompactRevision()));
   }
