@@ -306,8 +306,46 @@ final class AncestryTest {
   }
 
   @ParameterizedTest(name = "etcd: {0}, {1}")
-  @CsvSource({"false,DELTA", "false,FULL", "true,FULL"})
-  void oldVolumes_onWhichTheSameLargeLeaseExpires_areAFork(boolean etcd, Run run) {
+  @CsvSource({"false,DELTA", "true,FULL"})
+  void oldVolumes_withAPutInPlaceOfACompactedDeletion_areAFork(boolean etcd, Run run) {
+    production.store.isEtcd = etcd;
+    production.store.write(List.of("deleted", "leased"), "v", 0);
+    production.store.write(List.of("deleted"), "", 0);
+    production.store.write(List.of("leased"), "", 0);
+    production.store.compactRevision = 7;
+    String saved = production.save(Run.FULL).timeline();
+    production.store.forkAt(5);
+    production.store.compactRevision = -1;
+    production.store.write(List.of("other"), "v", 0);
+    production.store.write(List.of("leased"), "", 0);
+
+    assertThat(production.save(run).timeline()).isNotEqualTo(saved);
+  }
+
+  @Test
+  void hashFromBeforeTheCompaction_isNoMismatch() {
+    production.store.isEtcd = true;
+    production.store.compactRevision = production.store.revision();
+    production.store.cachedHashes = 1;
+
+    assertThat(production.save(Run.VERIFY).backup().proof()).isNotNull();
+  }
+
+  @Test
+  void hold_keepsTheLastPut_beforeManyDeletions() {
+    List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
+    production.holdBytes = 1;
+    production.store.write(leased, "v", 0);
+    production.store.write(leased, "", 0);
+    production.save(Run.DELTA);
+    production.store.compactRevision = 6;
+
+    assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, {1}, compacted at {2}")
+  @CsvSource({"false,DELTA,-1", "false,FULL,-1", "true,FULL,-1", "false,DELTA,7", "true,FULL,7"})
+  void oldVolumes_onWhichTheSameLargeLeaseExpires_areAFork(boolean etcd, Run run, long compacted) {
     List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
     production.store.isEtcd = etcd;
     production.store.write(leased, "v", 0);
@@ -317,8 +355,9 @@ final class AncestryTest {
     production.save(run);
     assertThat(production.save(run).fork()).isEmpty();
     production.store.forkAt(5);
-    production.write();
+    production.store.write(List.of("k"), "", 0);
     production.store.write(leased, "", 0);
+    production.store.compactRevision = compacted;
 
     assertThat(production.save(run).fork()).contains("the newest may be a-1");
   }

@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Backs a running store up into a destination. Each run chooses its timeline, checks the owner,
 /// saves, moves the hold, and applies retention, in that order.
@@ -144,7 +145,9 @@ public record Archiver(
     long readable = held == 0 ? backup.compactRevision() : Math.min(held, backup.compactRevision());
     long first =
         starts.stream()
-            .flatMap(start -> start.contents().lastChanges().stream())
+            .map(BackupManifest::contents)
+            .flatMap(start ->
+                Stream.concat(start.lastChanges().stream(), Stream.ofNullable(start.lastPut())))
             .mapToLong(LastChanges::revision)
             .filter(
                 revision -> revision >= readable && revision > saved.holdFrom() - LastChanges.COUNT)

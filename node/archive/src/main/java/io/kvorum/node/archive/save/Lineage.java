@@ -20,8 +20,8 @@ final class Lineage {
   /// How a history relates to a backup.
   enum Verdict {
     CONTINUES,
-    /// The history ends like the backup, but old volumes may too: earlier changes are compacted, or
-    /// the accounts have changed since.
+    /// The history ends like the backup, but old volumes may too: earlier changes are compacted in
+    /// one of the two, or the accounts have changed since.
     PLAUSIBLE,
     FORKED,
     /// The changes to compare are compacted, or the accounts are in doubt.
@@ -44,6 +44,7 @@ final class Lineage {
   private final long putRevision;
 
   private boolean hasPut;
+  private boolean hasUnsavedChange;
   private boolean differs;
   private boolean hasOtherAccounts;
   private boolean hasLaterAccounts;
@@ -143,11 +144,15 @@ final class Lineage {
     }
     boolean marked =
         revision > firstRevision || (revision == firstRevision && position >= firstPosition);
-    if (marked && revision <= backup.revision() && value.length > 0) {
+    boolean isLaterPut = revision > putRevision && !KeyBucket.isDeletion(key);
+    if ((marked || isLaterPut) && revision <= backup.revision() && value.length > 0) {
       hasChangeAtEnd |= revision == backup.revision();
+      boolean isUnsaved = !unseen.remove(LastChanges.mark(key, value));
+      hasUnsavedChange |= isUnsaved;
       // The backup may lack a compacted change that another member still has.
       differs |=
-          !unseen.remove(LastChanges.mark(key, value))
+          marked
+              && isUnsaved
               && (revision > backup.compactRevision()
                   || unseen.stream()
                       .anyMatch(mark -> mark.startsWith(revision + "/" + position + "/")));
@@ -179,7 +184,10 @@ final class Lineage {
       return Verdict.UNKNOWN;
     }
     boolean hasCompactedMarks =
-        unseen.stream().anyMatch(mark -> LastChanges.revision(mark) < completeFrom);
-    return hasLaterAccounts || hasCompactedMarks ? Verdict.PLAUSIBLE : Verdict.CONTINUES;
+        (putRevision > 0 && !hasPut)
+            || unseen.stream().anyMatch(mark -> LastChanges.revision(mark) < completeFrom);
+    return hasLaterAccounts || hasCompactedMarks || hasUnsavedChange
+        ? Verdict.PLAUSIBLE
+        : Verdict.CONTINUES;
   }
 }

@@ -54,10 +54,15 @@ public record LeasesAndAccounts(List<BackupRow> rows) {
     return HexFormat.of().formatHex(digest.digest());
   }
 
-  /// A hash of the users and roles. It differs between members of etcd 3.4, which each salt the
-  /// passwords themselves.
+  /// A hash of the users, the roles, and whether auth is on. It differs between members of etcd
+  /// 3.4, which each salt the passwords themselves.
   public String accountsSha256() {
     MessageDigest digest = BackupFile.sha256();
+    // Enabling auth does not raise the auth revision.
+    byte[] enabled = bucket(EtcdBuckets.AUTH).get(EtcdBuckets.utf8(EtcdBuckets.AUTH_ENABLED));
+    if (Arrays.equals(enabled, EtcdBuckets.ON)) {
+      digest.update(EtcdBuckets.ON);
+    }
     bucket(EtcdBuckets.AUTH_ROLES).values().forEach(digest::update);
     for (Map.Entry<byte[], byte[]> user : bucket(EtcdBuckets.AUTH_USERS).entrySet()) {
       digest.update(user.getKey());

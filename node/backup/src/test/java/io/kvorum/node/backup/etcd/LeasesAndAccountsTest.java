@@ -15,6 +15,19 @@ final class LeasesAndAccountsTest {
     assertThat(hashWith("revoked")).isNotEqualTo(hashWith("current"));
   }
 
+  @Test
+  void enabledAuth_changesTheHash() {
+    BackupRow enabled =
+        BackupRow.newBuilder()
+            .setBucket(EtcdBuckets.AUTH)
+            .setKey(ByteString.copyFromUtf8(EtcdBuckets.AUTH_ENABLED))
+            .setValue(ByteString.copyFrom(EtcdBuckets.ON))
+            .build();
+
+    assertThat(new LeasesAndAccounts(List.of(enabled)).accountsSha256())
+        .isNotEqualTo(new LeasesAndAccounts(List.of()).accountsSha256());
+  }
+
   private static String hashWith(String password) {
     User user = User.newBuilder().setPassword(ByteString.copyFromUtf8(password)).build();
     var row =
