@@ -116,7 +116,8 @@ final class BootstrapGoldenTest {
                       directory,
                       new Peers(),
                       new UrlComparison(Scene::resolve, Duration.ZERO),
-                      new ClusterInquiry.Timeouts(Duration.ZERO, Duration.ZERO),
+                      // Without a wait, the peer whose thread runs first would decide.
+                      new ClusterInquiry.Timeouts(Duration.ZERO, Duration.ofMinutes(1)),
                       (_, self) -> "found=http://10.9.9.9:2380," + self.value())
                   .decide());
         }
