@@ -104,9 +104,10 @@ spec:
                     default: 0
                     description: Raise it to get new credentials. They have a user
                       of their own, named USERNAME~ROTATION, so that the old ones
-                      can go on working. A certificate is valid for any later StoreUser
-                      with the same username and rotation. To revoke one, raise this
-                      and set overlap to 0s. Never use that rotation again.
+                      can go on working. To revoke the old ones at once, also set
+                      overlap to 0s. With upstream etcd or another CA, a certificate
+                      is valid for any later StoreUser with the same username and
+                      rotation, so never use a rotation again.
                     format: int32
                     maximum: 9.9999999E7
                     minimum: 0.0

@@ -122,7 +122,7 @@ public record StoreUserSpec(
               value = "self >= oldSelf",
               message = "cannot be lowered; that would make old certificates valid again")
           @JsonPropertyDescription(
-              "Raise it to get new credentials. They have a user of their own, named USERNAME~ROTATION, so that the old ones can go on working. A certificate is valid for any later StoreUser with the same username and rotation. To revoke one, raise this and set overlap to 0s. Never use that rotation again.")
+              "Raise it to get new credentials. They have a user of their own, named USERNAME~ROTATION, so that the old ones can go on working. To revoke the old ones at once, also set overlap to 0s. With upstream etcd or another CA, a certificate is valid for any later StoreUser with the same username and rotation, so never use a rotation again.")
           Integer rotation,
       @Default("24h")
           @Pattern(Api.DURATION)
