@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -185,25 +186,39 @@ public final class UserRules {
 
   /// Revokes the certificates of a deleted StoreUser. Its users go too, which ends their watches.
   /// An imported user's certificates stay beside those of the object that takes it over. Only its
-  /// status tells that after a restore, because an earlier object may have revoked them.
+  /// status tells which after a restore, because some may have been revoked since the backup.
   private List<AccountRules.Change> certificates() {
     String own = certificateRole(user);
     List<String> roles = store.certificateRoles(name);
-    StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
-    List<String> imported = status.importedCertificateRoles();
-    boolean takesOver =
-        (imported != null && imported.containsAll(roles))
-            || (store.hasImportedUser(name) && !(seen.closed() && status.secretName() != null));
-    boolean keeps = own != null && (roles.contains(own) || takesOver);
-    var changes = new ArrayList<AccountRules.Change>();
-    if (!keeps && !roles.isEmpty()) {
-      store.family(name).forEach(each -> changes.add(AccountRules.deleteUser(each.getName())));
-      roles.forEach(role -> changes.add(AccountRules.deleteRole(role)));
-    }
+    boolean mayBeRestored = hadSecret() && (seen.closed() || store.family(name).isEmpty());
+    var valid = new LinkedHashSet<String>();
     if (own != null) {
-      changes.addAll(AccountRules.role(store, own, List.of()));
+      valid.add(own);
+      if (mayBeRestored) {
+        // A role that the backup lacks is added. Otherwise the status would forget it.
+        Stream.ofNullable(user.getStatus().importedCertificateRoles())
+            .flatMap(List::stream)
+            .filter(role -> role.startsWith(CertificateRole.PREFIX + name + ":"))
+            .filter(role -> seen.closed() || roles.contains(role))
+            .forEach(valid::add);
+      } else if (roles.contains(own) || store.hasImportedUser(name)) {
+        valid.addAll(roles);
+      }
     }
+    var changes = new ArrayList<AccountRules.Change>();
+    if (!valid.containsAll(roles)) {
+      store.family(name).forEach(each -> changes.add(AccountRules.deleteUser(each.getName())));
+      roles.stream()
+          .filter(role -> !valid.contains(role))
+          .forEach(role -> changes.add(AccountRules.deleteRole(role)));
+    }
+    valid.forEach(role -> changes.addAll(AccountRules.role(store, role, List.of())));
     return changes;
+  }
+
+  /// Unlike [#hadUser], it stays true when the cluster is deleted.
+  private boolean hadSecret() {
+    return user.getStatus() != null && user.getStatus().secretName() != null;
   }
 
   /// Only the status knows of an earlier rotation that was deleted by hand.
@@ -211,7 +226,7 @@ public final class UserRules {
     StoreUserStatus status = Objects.requireNonNullElse(user.getStatus(), StoreUserStatus.EMPTY);
     List<String> previous = status.previousUsernames();
     Instant until = status.previousExpirationTime();
-    return (!hadUser(user) && status.secretName() == null)
+    return (!hadUser(user) && !hadSecret())
         || (previous != null
             && until != null
             && previous.contains(username)
@@ -317,7 +332,9 @@ public final class UserRules {
                       ? "choose another name"
                       : "set spec.existingUser to Adopt to take it over"));
     }
-    if (store.family(name).size() > 1 && !seen.closed() && !overlap(user).isZero()) {
+    if (store.family(name).size() > 1
+        && !(seen.closed() && hadSecret())
+        && !overlap(user).isZero()) {
       return because(
           Reason.USER_EXISTS,
           "the user %s was imported with several rotations; once all clients use %s, set spec.credentials.overlap to 0s to revoke the others"

@@ -336,6 +336,19 @@ final class UserRulesTest {
   }
 
   @Test
+  void importedCertificates_followTheStatus_ifTheBackupIsFromAfterTheTakeOver() {
+    store.addRolesBuilder().setName("kvorum:user:app");
+    store.addRolesBuilder().setName("kvorum:certificate:app:new");
+    store.addRolesBuilder().setName("kvorum:certificate:app:kept");
+
+    assertThat(
+            afterRestore(
+                "importedCertificateRoles: ['kvorum:certificate:app:kept', 'kvorum:certificate:app:later', 'kvorum:user:forged']"))
+        .containsExactly(
+            "role: \"kvorum:certificate:app:old\"", "name: \"kvorum:certificate:app:later\"");
+  }
+
+  @Test
   void importedCertificate_staysValid_ifARestoreHasDroppedItsUser() {
     assertThat(afterRestore("importedCertificateRoles: ['kvorum:certificate:app:old']"))
         .containsExactly("name: \"kvorum:certificate:app:new\"");
@@ -680,6 +693,19 @@ final class UserRulesTest {
         .contains("several rotations");
     assertThat(requests(next("", user("own", "app", named.formatted("0s")))))
         .containsExactly("name: \"app\"");
+  }
+
+  @Test
+  void importedOverlap_outlastsARestore_unlessTheObjectHasEndedIt() {
+    addImported("app", "app~1");
+    addUsers("app");
+    store.setEnabled(true).setDecided(false);
+    StoreUser user =
+        user("own", "app", "credentials: {passwordSecretRef: {name: old}, rotation: 1}");
+
+    assertThat(refusal(next("", user))).contains("several rotations");
+    user.setStatus(YAML.unmarshal("secretName: app", StoreUserStatus.class));
+    assertThat(requests(next("", user))).containsExactly("name: \"app\"");
   }
 
   @Test
