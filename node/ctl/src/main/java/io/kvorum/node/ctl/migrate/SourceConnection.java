@@ -26,6 +26,7 @@ import io.kvorum.node.proto.etcd.AuthUserGetRequest;
 import io.kvorum.node.proto.etcd.AuthUserListRequest;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.DowngradeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
@@ -167,12 +168,42 @@ final class SourceConnection implements Stores.Source {
     List<Member> voters = voters();
     votersListener.accept(voters);
     SourceFacts.Builder facts =
-        SourceFacts.newBuilder().setVersion(status.getVersion()).setVoters(voters.size());
+        SourceFacts.newBuilder().setVersion(oldestVersion()).setVoters(voters.size());
     call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
         .getAlarmsList()
         .forEach(alarm -> facts.addAlarms(alarm.getMemberID()));
     ResponseHeader header = header();
     return facts.setClusterId(header.getClusterId()).setRevision(header.getRevision()).build();
+  }
+
+  /// During an upgrade, other members may be one minor version behind this one.
+  private String oldestVersion() throws StoreFailure {
+    StatusResponse now =
+        call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+    String own = now.getVersion();
+    if (own.startsWith("3.6.") && !now.getStorageVersion().startsWith("3.6.")) {
+      return "3.5.0";
+    }
+    return own.startsWith("3.5.") && !hasClusterVersion35() ? "3.4.0" : own;
+  }
+
+  /// etcd 3.5 has no storage version, but it validates a downgrade against the cluster's version.
+  /// That changes nothing.
+  private boolean hasClusterVersion35() throws StoreFailure {
+    var request =
+        DowngradeRequest.newBuilder()
+            .setAction(DowngradeRequest.DowngradeAction.VALIDATE)
+            .setVersion("3.4")
+            .build();
+    try {
+      var _ = client.call(MaintenanceGrpc.getDowngradeMethod(), request, timeout.get());
+      return true;
+    } catch (CallFailure e) {
+      if (e.type() != ErrorType.OTHER && e.type() != ErrorType.REJECTED) {
+        throw failure(e);
+      }
+      return false;
+    }
   }
 
   /// CORRUPT passes through the log, so every member rejects every later write, also on open
@@ -267,18 +298,11 @@ final class SourceConnection implements Stores.Source {
 
   @Override
   public Stores.AuthVersion authVersion() throws StoreFailure {
-    try {
+    // AuthStatus passes through the log, and crashes each member of 3.4 at every start.
+    if (!oldestVersion().startsWith("3.4.")) {
       AuthStatusResponse auth =
-          checked(
-              client.call(
-                  AuthGrpc.getAuthStatusMethod(),
-                  AuthStatusRequest.getDefaultInstance(),
-                  timeout.get()));
+          call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
       return new Stores.AuthVersion(auth.getEnabled(), auth.getAuthRevision(), true);
-    } catch (CallFailure e) {
-      if (e.type() != ErrorType.UNIMPLEMENTED) {
-        throw failure(e);
-      }
     }
     var listed = new ArrayList<List<Object>>();
     for (String user :

@@ -18,8 +18,11 @@ import io.kvorum.node.ctl.command.ParsedCommand;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.proto.etcd.AlarmResponse;
 import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthRoleListResponse;
+import io.kvorum.node.proto.etcd.AuthUserListResponse;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.DowngradeResponse;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
@@ -56,6 +59,8 @@ final class ImportSourceTest {
   private final List<Server> servers = new CopyOnWriteArrayList<>();
   private final List<Member> members = new CopyOnWriteArrayList<>();
   private final CountDownLatch snapshotBegan = new CountDownLatch(1);
+  private volatile StatusResponse status = StatusResponse.getDefaultInstance();
+  private volatile String downgradeTarget = "";
   private volatile boolean needsLogin;
   private volatile InetAddress resolved = InetAddress.getLoopbackAddress();
 
@@ -70,6 +75,32 @@ final class ImportSourceTest {
     ImportSource source = source(words.split(" ", -1));
     assertThat(source.mayUse(ClientEndpoint.parse("https://b:1").orElseThrow())).isEqualTo(hasTls);
     assertThat(source.mayUse(ClientEndpoint.parse("http://b:1").orElseThrow())).isEqualTo(!hasTls);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "3.6.1, 3.6.0, 3.5, 3.6.1",
+    "3.6.1, 3.5.0, 3.4, 3.5.0",
+    "3.6.1, '', 3.4, 3.5.0",
+    "3.5.1, '', 3.4, 3.5.1",
+    "3.5.1, '', 3.3, 3.4.0"
+  })
+  void version_isThatOfTheOldestMember(String own, String storage, String target, String expected)
+      throws Exception {
+    status = StatusResponse.newBuilder().setVersion(own).setStorageVersion(storage).build();
+    downgradeTarget = target;
+    try (SourceConnection connection = connect(source(addMember()))) {
+      assertThat(connection.facts().getVersion()).isEqualTo(expected);
+    }
+  }
+
+  /// The fake fails on AuthStatus.
+  @Test
+  void sourceWithAMemberOf34_getsNoAuthStatus() throws Exception {
+    status = StatusResponse.newBuilder().setVersion("3.5.1").build();
+    try (SourceConnection connection = connect(source(addMember()))) {
+      assertThat(connection.authVersion().enabled()).isTrue();
+    }
   }
 
   @Test
@@ -230,7 +261,13 @@ final class ImportSourceTest {
             MaintenanceGrpc.getSnapshotMethod(),
             ServerCalls.asyncServerStreamingCall((_, _) -> snapshotBegan.countDown())),
         method(KVGrpc.getRangeMethod(), _ -> !needsLogin, RangeResponse.getDefaultInstance()),
-        method(MaintenanceGrpc.getStatusMethod(), _ -> true, StatusResponse.getDefaultInstance()),
+        method(MaintenanceGrpc.getStatusMethod(), _ -> true, status),
+        method(
+            MaintenanceGrpc.getDowngradeMethod(),
+            request -> request.getVersion().equals(downgradeTarget),
+            DowngradeResponse.getDefaultInstance()),
+        method(AuthGrpc.getUserListMethod(), _ -> true, AuthUserListResponse.getDefaultInstance()),
+        method(AuthGrpc.getRoleListMethod(), _ -> true, AuthRoleListResponse.getDefaultInstance()),
         method(MaintenanceGrpc.getAlarmMethod(), _ -> true, AlarmResponse.getDefaultInstance()),
         method(
             ClusterGrpc.getMemberListMethod(),
@@ -240,7 +277,7 @@ final class ImportSourceTest {
             AuthGrpc.getAuthenticateMethod(),
             login -> {
               needsLogin = false;
-              return login.getPassword().equals("new");
+              return !login.getPassword().equals("old");
             },
             AuthenticateResponse.getDefaultInstance()));
   }
