@@ -1,6 +1,7 @@
 package io.kvorum.operator.standby;
 
 import io.kvorum.crds.BootstrapSpec;
+import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.model.Plane;
@@ -10,35 +11,50 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Whether the source's clients and the members would accept each other's certificates. Those of
 /// `importFrom` stand for the clients'. A missing or damaged certificate is not trusted.
 ///
-/// @param chain what the members present
+/// @param chains what the members present now, and after a rotation
 record ClientTrust(
-    boolean clientsTrustMembers, boolean membersTrustClients, List<X509Certificate> chain) {
+    boolean clientsTrustMembers, boolean membersTrustClients, List<List<X509Certificate>> chains) {
   private static final String KEY_TYPE = "UNKNOWN";
 
-  /// Reads the members' bundle, because it keeps the old certificate while two CAs overlap.
+  /// Reads the members' bundle and the Secret that it is to become. They differ while CAs overlap.
   ///
   /// @param secrets gives the text for a Secret's name and key; empty if there is none
   static ClientTrust read(ClusterSettings settings, BinaryOperator<String> secrets) {
     BootstrapSpec.Import from = settings.importFrom();
-    var bundle = new BootstrapSpec.PemRef(Plane.CLIENT.bundle(settings.naming()), null);
-    List<X509Certificate> chain = parse(secrets, bundle, "tls.crt");
+    List<BootstrapSpec.PemRef> own =
+        Stream.of(Plane.CLIENT.bundle(settings.naming()), source(settings))
+            .map(name -> new BootstrapSpec.PemRef(name, null))
+            .toList();
+    List<List<X509Certificate>> chains =
+        own.stream().map(each -> parse(secrets, each, "tls.crt")).toList();
+    if (from == null) {
+      return new ClientTrust(false, false, chains);
+    }
+    List<X509Certificate> authorities = parse(secrets, from.caSecretRef(), "ca.crt");
+    List<X509Certificate> client = parse(secrets, from.certSecretRef(), "tls.crt");
     return new ClientTrust(
-        from != null && trusts(parse(secrets, from.caSecretRef(), "ca.crt"), chain, false),
-        from != null
-            && trusts(
-                parse(secrets, bundle, "ca.crt"),
-                parse(secrets, from.certSecretRef(), "tls.crt"),
-                true),
-        chain);
+        chains.stream().allMatch(chain -> trusts(authorities, chain, false)),
+        own.stream().allMatch(each -> trusts(parse(secrets, each, "ca.crt"), client, true)),
+        chains);
   }
 
   boolean covers(String host) {
-    return !chain.isEmpty() && Trust.isFor(host, chain.getFirst());
+    return chains.stream()
+        .allMatch(chain -> !chain.isEmpty() && Trust.isFor(host, chain.getFirst()));
+  }
+
+  private static String source(ClusterSettings settings) {
+    TlsSpec.Issuance spec = settings.tls(Plane.CLIENT);
+    return spec.secretRef() != null
+        ? spec.secretRef().name()
+        : Plane.CLIENT.secret(
+            settings.naming(), spec.issuerRef() != null ? "cert-manager" : "members");
   }
 
   private static List<X509Certificate> parse(

@@ -113,7 +113,7 @@ final class PreflightRules {
   /// Runs the check, and says what is left to redirect.
   ///
   /// @param denial why Kubernetes has rejected a dry run of the redirection, if it has
-  /// @param trust null without client TLS or a Service, and once the cut-over has begun
+  /// @param trust null without client TLS or a Service
   ObservedStandby.Source check(
       Target target, @Nullable String denial, @Nullable ClientTrust trust) {
     StatefulSet set = objects.statefulSet();
@@ -141,6 +141,7 @@ final class PreflightRules {
     StoreClusterStatus.StandbyStatus status = target.status();
     if (status != null) {
       checkAuthentication(status.sourceAuthEnabled());
+      checkCommonNames(status.sourceAuthEnabled());
       checkTenants(Objects.requireNonNullElse(status.sourceTenants(), List.of()));
     }
     if (status != null && asked.fence() == StoreOperationSpec.Fence.ALARM) {
@@ -446,11 +447,18 @@ final class PreflightRules {
           CutOverRisk.CLIENT_ENCRYPTION,
           "The members' certificate cannot be verified with importFrom.caSecretRef, so redirected clients would reject it; give spec.tls.client a certificate of their CA and a short caOverlap");
     }
+    Stream<String> addresses =
+        objects.pods().stream()
+            .filter(this::mayBeClient)
+            .flatMap(this::namedHosts)
+            .filter(host -> !objects.isDirect(host, asked.serviceRef()));
     String missing =
         join(
-            Naming.serviceHosts(
-                    name(service), objects.namespace(), settings.policy().clusterDomain())
-                .stream()
+            Stream.concat(
+                    Naming.serviceHosts(
+                        name(service), objects.namespace(), settings.policy().clusterDomain())
+                        .stream(),
+                    addresses)
                 .filter(host -> !trust.covers(host)));
     if (!missing.isEmpty()) {
       risk(
@@ -460,7 +468,7 @@ final class PreflightRules {
                   name(service),
                   missing,
                   settings.tls(Plane.CLIENT).secretRef() == null
-                      ? "spec.tls.client.extraDNSNames"
+                      ? "spec.tls.client.extraDNSNames or extraIPAddresses"
                       : "the certificate in spec.tls.client.secretRef"));
     }
     BootstrapSpec.Import from = settings.importFrom();
@@ -562,6 +570,18 @@ final class PreflightRules {
     }
   }
 
+  /// With only `trusted-ca-file`, etcd requires a certificate, but takes no user from it.
+  private void checkCommonNames(boolean hasAuthentication) {
+    if (hasAuthentication
+        && settings.asksForCertificates(Plane.CLIENT)
+        && endpoints.stream().anyMatch(url -> Scheme.of(url) == Scheme.HTTPS)
+        && hasSetting("ETCD_CLIENT_CERT_AUTH", "(?i)(?![t1]).*")) {
+      risk(
+          CutOverRisk.AUTHENTICATION,
+          "This cluster takes a client certificate's common name as its user, without a password, and the source may not; check who can get such a certificate and set the source's client-cert-auth");
+    }
+  }
+
   /// A snapshot has a tenant's users, but not its limits.
   private void checkTenants(List<String> tenants) {
     var missing = new LinkedHashSet<>(tenants);
@@ -582,14 +602,14 @@ final class PreflightRules {
       warnings.add(
           "Without statefulSetRef, connected clients stay at the fenced source and cannot write; restart them, or stop the source.");
     }
+    if (settings.encrypts(Plane.CLIENT)) {
+      warnings.add(
+          "Clients must trust this cluster's CA, and its certificate must have the name that they use; try a read from the standby.");
+    }
     if (asked.serviceRef() == null) {
       warnings.add(
           "Without serviceRef, no client is redirected; point them at %s."
               .formatted(settings.clientUrl()));
-      if (settings.encrypts(Plane.CLIENT)) {
-        warnings.add(
-            "Clients must trust this cluster's CA, and its certificate must have the name that they use; try a read from the standby.");
-      }
       return;
     }
     String remedy = "; point them at Service " + asked.serviceRef().name();
@@ -641,14 +661,18 @@ final class PreflightRules {
             || !Set.of("Succeeded", "Failed").contains(String.valueOf(pod.getStatus().getPhase())));
   }
 
-  private Optional<String> directHost(Pod client) {
+  private Stream<String> namedHosts(Pod client) {
     return Stream.concat(
             client.getSpec().getContainers().stream(),
             client.getSpec().getInitContainers().stream())
         .flatMap(each -> HOST.matcher(objects.text(client, each)).results())
         // A variable may follow, as in etcd-0.peers.$(NAMESPACE).
         .map(found -> found.group().replaceFirst("\\.$", ""))
-        .distinct()
+        .distinct();
+  }
+
+  private Optional<String> directHost(Pod client) {
+    return namedHosts(client)
         .map(objects::resolve)
         .filter(host ->
             objects.isDirect(host, asked.serviceRef())

@@ -235,7 +235,7 @@ public final class StandbyObserver {
               hasBegun || !caches.mayCreatePods(namespace)
                   ? null
                   : new StandbySteps(client, settings).denial(spec).orElse(null),
-              hasBegun || spec.serviceRef() == null || !settings.encrypts(Plane.CLIENT)
+              spec.serviceRef() == null || !settings.encrypts(Plane.CLIENT)
                   ? null
                   : ClientTrust.read(settings, new Secrets(client, settings)::text)));
     } catch (KubernetesClientException e) {

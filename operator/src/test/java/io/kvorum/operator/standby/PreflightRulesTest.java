@@ -108,12 +108,20 @@ final class PreflightRulesTest {
             "/spec/tls/client = {source: Secret, secretRef: {name: new}}",
             "/config = {ETCD_CERT_FILE: /a, ETCD_KEY_FILE: /b}",
             "/old = {roots: %s, tls.crt: %s}".formatted(authority(old), leaf(old)),
+            "/new = {ca.crt: %s, tls.crt: %s}".formatted(authority(old), leaf(old, hosts)),
             "/demo-client-bundle/ca.crt = " + authority(old),
             shown + leaf(old, hosts) + "\n");
-    assertThat(check(correct)).isEqualTo(check(""));
+    assertThat(source(correct).preflight().rejections()).isEmpty();
+    assertThat(check(correct)).anyMatch(line -> line.contains("the name that they use"));
     Map.of(
             shown + leaf(other, hosts),
             "caSecretRef",
+            "/new/tls.crt = " + leaf(other, hosts),
+            "caSecretRef",
+            "/new/ca.crt = " + authority(other),
+            "certSecretRef",
+            "/service/spec/clusterIP = 10.0.0.7\n/pod/spec/containers = [{args: ['10.0.0.7:2379']}]",
+            "(10.0.0.7)",
             "/old/roots = damaged",
             "caSecretRef",
             shown + leaf(old, "etcd"),
@@ -125,6 +133,21 @@ final class PreflightRulesTest {
                 .singleElement()
                 .asString()
                 .contains(fault, "ClientEncryption"));
+  }
+
+  @Test
+  void commonNameThatWouldBecomeAUser_isRejected() {
+    String edits =
+        """
+        /spec/bootstrap/importFrom/endpoints = ['https://etcd-0.peers:2379']
+        /spec/tls/client = {source: Operator}
+        /status/sourceAuthEnabled = true
+        /etcd/args = [--data-dir=/data/etcd, %s]
+        """;
+    assertThat(check(edits.formatted("--trusted-ca-file=/ca")))
+        .anyMatch(line -> line.matches("rejected.*common name.*Authentication.*"));
+    assertThat(check(edits.formatted("--client-cert-auth")))
+        .noneMatch(line -> line.contains("common name"));
   }
 
   private static String authority(KeyPair ca) throws GeneralSecurityException {
