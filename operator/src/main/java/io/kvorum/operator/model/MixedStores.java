@@ -1,5 +1,6 @@
 package io.kvorum.operator.model;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,7 +13,32 @@ import java.util.stream.Collectors;
 /// beside newer ones. No member list then speaks for all of them.
 public final class MixedStores {
 
+  /// How long an adopted volume may take to show which store it holds.
+  private static final Duration START_LIMIT = Duration.ofMinutes(5);
+
   private MixedStores() {}
+
+  /// Says so if an adopted volume may still start a newer store than the first that has answered.
+  /// Newer members have higher numbers. One that was only removed exits when it starts.
+  static Optional<String> undecided(Naming naming, ObservedState observed) {
+    if (observed.clusterRecord().clusterId() != null
+        || !(observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var list))) {
+      return Optional.empty();
+    }
+    int newest =
+        list.stream().mapToInt(e -> naming.serialOfPeerUrl(e.peerUrl()).orElse(0)).max().orElse(0);
+    return observed.members().stream()
+        .filter(member -> member.serial() > newest && mayStart(member))
+        .filter(member -> observed.now().isBefore(member.createdAt().plus(START_LIMIT)))
+        .findFirst()
+        .map(member -> member.name() + " is starting, and may have a newer one");
+  }
+
+  private static boolean mayStart(ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+        && volume.found()
+        && !(member.pod() instanceof PodState.Present pod && pod.exitCode().isPresent());
+  }
 
   /// Names the stores, if there are several. Their cluster IDs differ while none is recorded, or
   /// one has a leader that the other does not list.

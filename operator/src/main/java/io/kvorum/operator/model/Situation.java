@@ -42,6 +42,7 @@ public final class Situation {
     this.observed = observed;
     membership =
         MixedStores.describe(observed)
+            .or(() -> MixedStores.undecided(desired.naming(), observed))
             .<ReadResult<List<MemberListEntry>>>map(ReadResult.Unknown::new)
             .orElse(observed.membership());
     switch (membership) {
@@ -82,7 +83,7 @@ public final class Situation {
     return desired.naming();
   }
 
-  /// The member list. It is unknown while the Pods run several stores.
+  /// The member list. It is unknown while the Pods run, or may soon run, several stores.
   public ReadResult<List<MemberListEntry>> membership() {
     return membership;
   }

@@ -63,7 +63,8 @@ final class MixedVolumesSimulationTest {
 
     run();
 
-    if (mix.runs() && (mix.sameId() || mix.stateIsLost())) {
+    boolean isAdopted = mix.stateIsLost() && mix.storeMember() == ItsStoreMember.RESTORED;
+    if (isAdopted || (mix.runs() && (mix.sameId() || mix.stateIsLost()))) {
       Stall stall = Stall.of(world.desired, world.observe()).orElseThrow();
       assertThat(stall.reason()).isEqualTo(Reason.AMBIGUOUS_CLUSTER);
       assertThat(stall.why()).contains("[demo-1, demo-2, demo-3]", "[demo-7]");
@@ -94,6 +95,21 @@ final class MixedVolumesSimulationTest {
 
     assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-4");
     assertThat(kubernetes.volumes).containsKey("demo-3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void newerVolume_getsTimeToStart(boolean starts) {
+    plant(new Mix(ItsStoreMember.RESTORED, true, true, false));
+    Objects.requireNonNull(kubernetes.volumes.get(PLANTED)).unmountable = !starts;
+    world.loseState();
+
+    run();
+    assertThat(kubernetes.clusterRecord.clusterId()).isNull();
+    run();
+
+    assertThat(world.runs(PLANTED)).isEqualTo(starts);
+    assertThat(world.converged()).isEqualTo(!starts);
   }
 
   private Volume newVolume() {
