@@ -78,12 +78,12 @@ public final class RepairRules {
   }
 
   /// Expands a volume regardless of health, because a full volume may be the cause. A voter never
-  /// gets a new volume, because it would forget its votes.
+  /// gets a new volume, because it would forget its votes. Nor does a member with no store to join.
   public static Stream<Step> repairVolume(Situation s, ObservedMember member) {
     return switch (member.volume()) {
       case ReadResult.Unknown<VolumeState> _ -> Stream.empty();
       case ReadResult.Known<VolumeState>(VolumeState.Absent()) ->
-          member.record().volumeUid() == null && !member.record().phase().votes() && !s.isUnheard()
+          member.record().volumeUid() == null && !member.record().phase().votes() && s.listKnown()
               ? Stream.of(s.createVolume(member))
               : Stream.empty();
       case ReadResult.Known<VolumeState>(VolumeState.Foreign()) -> Stream.empty();

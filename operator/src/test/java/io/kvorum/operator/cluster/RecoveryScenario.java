@@ -406,6 +406,21 @@ final class RecoveryScenario {
     assertThat(world.clusterId()).isNotEqualTo(former);
   }
 
+  void loseNewVolumeDuringSwitch() {
+    faults.awaitHealthyVoters(faults::isDone);
+    world.askForRestore(world.clusterId());
+    faults.awaitHealthyVoters(_ -> kubernetes.clusterRecord.origin().committedRecovery() != null);
+    RecoveryRecord recovery = Objects.requireNonNull(kubernetes.clusterRecord.origin().recovery());
+    world.recoveries.fencedPods.clear();
+    world.recoveries.fencedVolumes.clear();
+    for (int pass = 0; pass < 30; pass++) {
+      world.perform(Planner.next(world.desired, world.observe()).step());
+    }
+    assertThat(kubernetes.volumes).as("empty volumes that a later cluster would adopt").isEmpty();
+    assertThat(Stall.of(world.desired, world.observe()).orElseThrow().why())
+        .contains("claimName: " + recovery.survivor());
+  }
+
   /// Reads fail for a moment, after a long copy and again while the recovery is undone.
   void recoverWithFailedReads() {
     world.recoveries.jobsAreSlow = true;

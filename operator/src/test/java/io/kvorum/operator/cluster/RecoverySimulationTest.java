@@ -125,6 +125,11 @@ final class RecoverySimulationTest {
   }
 
   @Test
+  void newVolumeLostDuringTheSwitch_isNotCreatedEmpty() {
+    run(RecoveryScenario::loseNewVolumeDuringSwitch);
+  }
+
+  @Test
   void recovery_outlastsFailedReads() {
     run(RecoveryScenario::recoverWithFailedReads);
   }

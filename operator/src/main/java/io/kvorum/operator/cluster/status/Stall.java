@@ -8,8 +8,10 @@ import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Outlook;
+import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.VolumeState;
 import io.kvorum.operator.recovery.RecoveryRequests;
 import io.kvorum.operator.recovery.RestoreRules;
 import java.util.List;
@@ -48,6 +50,7 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
             .map(Stall::of)
             .or(() -> mixedStores(s))
             .or(() -> nothingLeft(s))
+            .or(() -> lostInSwitch(s))
             .or(() -> dataLost(s))
             .or(() -> ofMembers(s))
             .or(() -> ofForeignMembers(s))
@@ -91,6 +94,25 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
                     Reason.VOLUMES_EXIST,
                     "the cluster has no member left, and PersistentVolumeClaims %s lack its labels; if they are its own, copy kvorum.io/cluster and kvorum.io/cluster-uid from its StoreState, or else restore a backup into a new cluster"
                         .formatted(unlabelled))));
+  }
+
+  private static Optional<Stall> lostInSwitch(Situation s) {
+    return Optional.ofNullable(s.origin().lastRecovery())
+        .filter(last ->
+            !s.listKnown()
+                && Optional.ofNullable(s.member(last.member()))
+                    .filter(first ->
+                        first.record().volumeUid() == null
+                            && first.volume()
+                                instanceof ReadResult.Known<VolumeState>(VolumeState.Absent _))
+                    .isPresent()
+                && s.observed().members().size() == 1)
+        .map(last ->
+            new Stall(
+                Reason.DATA_LOST,
+                "PersistentVolumeClaim %s was deleted during the switch; restore in place, from a backup or with claimName: %s"
+                    .formatted(last.member(), last.survivor().isEmpty() ? "NAME" : last.survivor()),
+                Optional.empty()));
   }
 
   private static Optional<Stall> dataLost(Situation s) {
