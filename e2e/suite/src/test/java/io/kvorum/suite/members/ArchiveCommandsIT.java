@@ -121,6 +121,34 @@ final class ArchiveCommandsIT {
     }
   }
 
+  @Test
+  @Tag("nightly")
+  void etcd_isVerified_afterEachBump() throws Exception {
+    String uri = folder.resolve("archive").toString();
+    JsonNode saved;
+    try (var etcd = new MemberCluster(Product.ETCD, dir("from"), 1).start()) {
+      etcd.succeed("put", "first", "1");
+      saved = succeed("backup", uri, "--endpoints=" + etcd.endpoints());
+    }
+    for (String round : List.of("once", "twice")) {
+      try (var etcd = new MemberCluster(Product.ETCD, dir(round), 1)) {
+        Backup.restore(
+            etcd.member(0),
+            Product.ETCD,
+            etcd.initialCluster(),
+            file(saved),
+            "--bump-revision=1000",
+            "--mark-compacted");
+        String endpoints = "--endpoints=" + etcd.start().endpoints();
+        long bumped = succeed("backup", "verify", uri, endpoints).path("revision").asLong();
+        etcd.succeed("put", "later", "1");
+        etcd.succeed("put", "later", "2");
+        etcd.succeed("compact", "--physical", Long.toString(bumped + 1));
+        saved = succeed("backup", "verify", uri, endpoints);
+      }
+    }
+  }
+
   private void restore(String uri, MemberCluster to, String... more) throws IOException {
     MemberProcess member = to.member(0);
     var words = new ArrayList<>(List.of("restore", uri));

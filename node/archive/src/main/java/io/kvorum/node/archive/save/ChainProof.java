@@ -9,6 +9,10 @@ import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.retention.Pruner;
+import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.BackupHash;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -78,7 +82,7 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
     ChainReplay replay = replay();
     ChainReplay.Replayed replayed = replay.restore(newest, live.compactRevision());
     warnings.addAll(replay.warnings());
-    if (replayed.hash().hash() != live.hash()) {
+    if (replayed.hash().hash() != live.hash() && !differsOnlyByBumps(replayed, live)) {
       throw replay.end(newest, mismatch(newest, replayed.hash(), live));
     }
     Path file = replayed.retrieved().file();
@@ -107,6 +111,19 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
             null,
             new BackupManifest.Proof(
                 newest.revision(), now.toString(), replayed.restoreSeconds(), live.hash())));
+  }
+
+  /// etcd hashes the row of a revision bump, which the replay drops. The file must then have etcd's
+  /// hash with that row, and the replay's without it.
+  private static boolean differsOnlyByBumps(ChainReplay.Replayed replayed, LiveStore.KvHash live) {
+    Path path = replayed.retrieved().file();
+    try (BackupFile file = BackupFile.open(path)) {
+      var backup = new BackupHash(BoltFile.open(file), live.compactRevision());
+      return backup.hash(backup.revision()) == live.hash()
+          && backup.hashWithoutBumps(backup.revision()) == replayed.hash().hash();
+    } catch (IOException e) {
+      throw ArchiveException.of(path, e);
+    }
   }
 
   /// Saves a data directory, and restores the file in its place. Retention may delete the proved
