@@ -149,6 +149,29 @@ final class ArchiveCommandsIT {
     }
   }
 
+  @Test
+  @Tag("nightly")
+  void restartOfEverything_keepsTheTimeline() throws Exception {
+    String uri = folder.resolve("archive").toString();
+    try (var store = new MemberCluster(Product.KVORUM, dir("store"), 1).start()) {
+      commonFlags.addAll(List.of("--endpoints=" + store.endpoints(), "--writer=w"));
+      store.succeed("put", "first", "1");
+      store.succeed("user", "add", "alice:wonder");
+      JsonNode first = succeed("backup", uri, "--delta", "--witnesses=a");
+      try (var contents = new StoreContents(store.member(0).endpoint())) {
+        // It compacts, so the first proof needs the hold.
+        var _ = contents.fill();
+      }
+      for (String witness : List.of("b", "c")) {
+        store.member(0).close();
+        store.start().succeed("put", "first", witness);
+        JsonNode next = succeed("backup", uri, "--delta", "--witnesses=" + witness);
+        assertThat(next.path("kind").asText()).as(next.toString()).isEqualTo("Delta");
+        assertThat(next.required("timeline")).isEqualTo(first.required("timeline"));
+      }
+    }
+  }
+
   private void restore(String uri, MemberCluster to, String... more) throws IOException {
     MemberProcess member = to.member(0);
     var words = new ArrayList<>(List.of("restore", uri));

@@ -17,7 +17,6 @@ import io.kvorum.node.archive.restore.Retrieval;
 import io.kvorum.node.archive.retention.RetentionPolicy;
 import io.kvorum.node.archive.save.BackupOutcome;
 import io.kvorum.node.archive.save.BackupRequest;
-import io.kvorum.node.archive.save.SurvivorCopy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -276,33 +275,18 @@ final class AncestryTest {
 
   @ParameterizedTest(name = "old volumes: {0}, {1}")
   @CsvSource({"true,DELTA,a-2", "true,FULL,a-2", "false,DELTA,a-1", "false,FULL,a-1"})
-  void equalLastChange_isNoProof_soTheHoldKeepsAllMarks(boolean old, Run run, String timeline) {
+  void equalLastChange_isNoProof(boolean old, Run run, String timeline) {
     production.holdBytes = 1;
     production.store.write(List.of("k"), "same", 0);
     production.save(Run.DELTA);
     if (old) {
       production.store.forkAt(3);
-      production.write();
+      production.store.write(List.of("other"), "v", 0);
       production.store.write(List.of("k"), "same", 0);
     }
     production.store.compactRevision = 5;
 
     assertThat(production.save(run).timeline()).isEqualTo(timeline);
-  }
-
-  @Test
-  void compactedFullBackup_leavesTheMarksOfTheDeltasHeld() {
-    production.holdBytes = 1;
-    production.write();
-    production.save(Run.DELTA);
-    production.store.compactRevision = production.store.revision();
-    for (Run run : List.of(Run.FULL, Run.VERIFY, Run.DELTA)) {
-      production.save(run);
-    }
-    production.write();
-    production.save(Run.DELTA);
-
-    assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
   }
 
   @ParameterizedTest(name = "etcd: {0}, {1}")
@@ -331,18 +315,6 @@ final class AncestryTest {
     assertThat(production.save(Run.VERIFY).backup().proof()).isNotNull();
   }
 
-  @Test
-  void hold_keepsTheLastPut_beforeManyDeletions() {
-    List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
-    production.holdBytes = 1;
-    production.store.write(leased, "v", 0);
-    production.store.write(leased, "", 0);
-    production.save(Run.DELTA);
-    production.store.compactRevision = 6;
-
-    assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
-  }
-
   @ParameterizedTest(name = "etcd: {0}, {1}, compacted at {2}")
   @CsvSource({"false,DELTA,-1", "false,FULL,-1", "true,FULL,-1", "false,DELTA,7", "true,FULL,7"})
   void oldVolumes_onWhichTheSameLargeLeaseExpires_areAFork(boolean etcd, Run run, long compacted) {
@@ -358,6 +330,29 @@ final class AncestryTest {
     production.store.write(List.of("k"), "", 0);
     production.store.write(leased, "", 0);
     production.store.compactRevision = compacted;
+
+    assertThat(production.save(run).fork()).contains("the newest may be a-1");
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, {1}, overwritten: {2}")
+  @CsvSource({"false,DELTA,false", "true,FULL,false", "false,DELTA,true", "false,FULL,true"})
+  void oldVolumes_thatDeletedAnotherKey_areAFork(boolean etcd, Run run, boolean overwritten) {
+    List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
+    production.store.isEtcd = etcd;
+    production.store.write(List.of("x", "y"), "v", 0);
+    production.store.write(leased, "v", 0);
+    production.write();
+    production.store.write(List.of("x"), "", 0);
+    production.store.write(leased, "", 0);
+    assertThat(production.save(run).fork()).isEmpty();
+    production.store.forkAt(7);
+    production.store.write(List.of("y"), "", 0);
+    production.store.write(leased, "", 0);
+    if (overwritten) {
+      production.store.heldFrom = 4;
+      production.store.write(List.of("x", "y"), "later", 0);
+    }
+    production.store.compactRevision = production.store.revision();
 
     assertThat(production.save(run).fork()).contains("the newest may be a-1");
   }
@@ -453,16 +448,16 @@ final class AncestryTest {
     assertThat(timelines).containsExactly("a-1", "a-1", "a-2", "a-2");
   }
 
-  @ParameterizedTest(name = "etcd: {0}")
-  @ValueSource(booleans = {false, true})
-  void compactedStore_needsNoWitness_ifItHasTheLastChanges(boolean etcd) {
+  @ParameterizedTest(name = "hold: {0}, applied again: {1}")
+  @CsvSource({"1,false", "1,true", "0,false", "0,true"})
+  void compactedStore_needsNoWitness_onlyIfItHasAHold(long holdBytes, boolean appliedAgain) {
+    production.holdBytes = holdBytes;
     writeDistinctKeys();
     production.save(Run.FULL);
-    production.store.isEtcd = etcd;
-    IntStream.range(0, 3).forEach(_ -> production.store.write(List.of("other"), "v", 0));
-    production.store.compactRevision = production.store.revision();
-    assertThat(production.cloned().atHome().save(Run.FULL).fork()).as("adopted").isEmpty();
-    assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-1");
+    writeAndCompact();
+    production.uid = appliedAgain ? "applied again" : production.uid;
+
+    assertThat(production.save(Run.FULL).fork().isEmpty()).isEqualTo(holdBytes > 0);
   }
 
   @ParameterizedTest(name = "{0}, forked: {1}")
@@ -720,8 +715,8 @@ final class AncestryTest {
 
   @ParameterizedTest(name = "compacted: {0}")
   @ValueSource(booleans = {false, true})
-  void soundStore_continuesDataWithoutAManifest(boolean compacted) {
-    production.witnesses = compacted ? List.of("p") : List.of();
+  void witnessedStore_continuesDataWithoutAManifest(boolean compacted) {
+    production.witnesses = List.of("p");
     production.live(1);
     fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/manifests/"));
     production.write();
@@ -915,6 +910,7 @@ final class AncestryTest {
             yield production;
           }
         };
+    cluster.witnesses = List.of("p");
     var left = new AtomicInteger(-1);
     for (int calls = 0; left.get() < 0; calls++) {
       fixture.destination.objects.clear();
@@ -943,7 +939,7 @@ final class AncestryTest {
     Path file = folder.resolve("survivor.db");
     production.store.saveSnapshot(file);
     fixture.timeline = "a-1";
-    var _ = SurvivorCopy.upload(fixture.catalog(), file, "ab", fixture.now);
+    var _ = fixture.saveSurvivor(fixture.catalog(), file, "ab");
   }
 
   /// Fills a backup's marks with changes that a compaction leaves.

@@ -15,6 +15,7 @@ import io.kvorum.node.archive.save.BackupOutcome;
 import io.kvorum.node.archive.save.BackupRequest;
 import io.kvorum.node.archive.save.LiveStore;
 import io.kvorum.node.archive.save.Replayer;
+import io.kvorum.node.archive.save.SurvivorCopy;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -98,6 +99,12 @@ final class ArchiveFixture {
         case DELTA -> archiver.saveChanges(request);
         case VERIFY -> archiver.verify(request, replayer);
       };
+    }
+  }
+
+  String saveSurvivor(Catalog catalog, Path file, String sha256) {
+    try (WorkFolder work = WorkFolder.in(folder)) {
+      return SurvivorCopy.upload(catalog, work, file, sha256, now);
     }
   }
 

@@ -16,7 +16,6 @@ import io.kvorum.node.archive.retention.Pruner;
 import io.kvorum.node.archive.retention.RetentionPolicy;
 import io.kvorum.node.archive.save.BackupOutcome;
 import io.kvorum.node.archive.save.BackupRequest;
-import io.kvorum.node.archive.save.SurvivorCopy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -184,9 +183,6 @@ final class ArchiveTest {
   @Test
   void hold_movesOnlyAfterTheManifest() {
     writeAnd(Run.FULL);
-    for (int marks = 1; marks < 16; marks++) {
-      write();
-    }
     fixture.destination.atCall =
         () -> assertThat(fixture.store.heldFrom).as("while the archive is written").isEqualTo(2);
     writeAnd(Run.DELTA);
@@ -344,8 +340,8 @@ final class ArchiveTest {
     fixture.store.saveSnapshot(file);
     writeAnd(Run.FULL);
 
-    String copy = SurvivorCopy.upload(fixture.catalog(), file, "ab", fixture.now);
-    assertThat(SurvivorCopy.upload(fixture.catalog(), file, "ab", fixture.now)).isEqualTo(copy);
+    String copy = fixture.saveSurvivor(fixture.catalog(), file, "ab");
+    assertThat(fixture.saveSurvivor(fixture.catalog(), file, "ab")).isEqualTo(copy);
     assertThat(newest().state().revision()).isEqualTo(3);
     assertThat(
             fixture

@@ -46,9 +46,7 @@ public record BackupManifest(
   ///   `revision` for a delta that was cut at the size bound.
   /// @param stateSha256 the hash of the leases and accounts
   /// @param authRevision starts at 1, and rises with each change of a user or role
-  /// @param lastChanges marks of the last few changes, by which the same history is recognised
-  /// @param lastPut the mark of the last put. Deletions prove little, since the same leases expire
-  ///   on old volumes.
+  /// @param lastChanges marks of the last few changes, by which most forks are recognised
   public record Contents(
       long afterRevision,
       long revision,
@@ -57,8 +55,7 @@ public record BackupManifest(
       String stateSha256,
       long authRevision,
       String accountsSha256,
-      List<String> lastChanges,
-      @Nullable String lastPut) {
+      List<String> lastChanges) {
 
     /// Whether the leases and accounts are those of `revision`.
     public boolean hasOwnState() {

@@ -9,9 +9,11 @@ import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.delta.DeltaChanges;
 import io.kvorum.node.archive.delta.DeltaReader;
+import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.ComposedBackup;
+import io.kvorum.node.backup.etcd.KeyBucket;
 import io.kvorum.node.backup.etcd.LeasesAndAccounts;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -21,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /// Turns a point of an archive into one checked file in etcd's format.
@@ -144,11 +147,7 @@ public final class Retrieval {
 
   /// Downloads and composes exactly the target, or fails.
   public Retrieved retrieve(ChainTarget target) {
-    BackupChain.Route route;
-    // Each round that fails has found more damage, so the search ends.
-    do {
-      route = target.route(catalog::isIntact).orElseThrow(() -> refusals.of(target));
-    } while (!downloads.fetchAll(route));
+    BackupChain.Route route = fetch(target);
     String avoided =
         refusals.damage(target.plannedRoute().map(BackupChain.Route::all).orElse(List.of()));
     if (!avoided.isEmpty()) {
@@ -170,6 +169,36 @@ public final class Retrieval {
     }
     downloads.clear();
     return new Retrieved(file, route);
+  }
+
+  /// Passes on the key and value of each row of the target's history, oldest first.
+  public void forEachRow(ChainTarget target, BiConsumer<byte[], byte[]> receiver) {
+    try {
+      BackupChain.Route route = fetch(target);
+      List<Path> deltas = route.deltas().stream().map(this::file).toList();
+      try (BackupFile full = BackupFile.open(file(route.base()));
+          BoltEntries base = BoltFile.open(full).entries(KeyBucket.NAME);
+          var later = new DeltaChanges(deltas, route.base().revision(), target.revision())) {
+        for (BoltEntries rows : List.of(base, later)) {
+          while (rows.next()) {
+            receiver.accept(rows.key(), rows.value());
+          }
+        }
+      } catch (IOException e) {
+        throw ArchiveException.of(file(route.base()), e);
+      }
+    } finally {
+      downloads.clear();
+    }
+  }
+
+  private BackupChain.Route fetch(ChainTarget target) {
+    BackupChain.Route route;
+    // Each round that fails has found more damage, so the search ends.
+    do {
+      route = target.route(catalog::isIntact).orElseThrow(() -> refusals.of(target));
+    } while (!downloads.fetchAll(route));
+    return route;
   }
 
   /// Reads a backup only to check it. The catalog learns of any damage.

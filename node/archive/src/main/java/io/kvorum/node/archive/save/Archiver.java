@@ -25,7 +25,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /// Backs a running store up into a destination. Each run chooses its timeline, checks the owner,
 /// saves, moves the hold, and applies retention, in that order.
@@ -103,7 +102,7 @@ public record Archiver(
     var warnings = new ArrayList<>(saved.warnings());
     if (request.holdBytes() > 0 && saved.holdFrom() > 0) {
       try {
-        moveHold(catalog, saved, request.holdBytes());
+        store.hold(folder.hold(), saved.holdFrom(), request.holdBytes());
       } catch (ArchiveException e) {
         warnings.add("compaction will not wait for the next delta: " + e.text());
       }
@@ -132,34 +131,6 @@ public record Archiver(
         warnings);
   }
 
-  /// Holds the last saved changes too, as far as the store has them. The next run compares them.
-  private void moveHold(Catalog catalog, ChainWriter.Saved saved, long maxBytes) {
-    String name = catalog.folder().hold();
-    // The next delta inherits the marks of the last one, which a compacted full backup lacks.
-    List<BackupManifest> starts =
-        ChainHead.of(catalog) instanceof ChainHead.Sound head
-            ? head.starts()
-            : List.of(saved.backup());
-    BackupManifest.Contents backup = saved.backup().contents();
-    long held = store.heldFrom(name);
-    long readable = held == 0 ? backup.compactRevision() : Math.min(held, backup.compactRevision());
-    long first =
-        starts.stream()
-            .map(BackupManifest::contents)
-            .flatMap(start ->
-                Stream.concat(start.lastChanges().stream(), Stream.ofNullable(start.lastPut())))
-            .mapToLong(LastChanges::revision)
-            .filter(
-                revision -> revision >= readable && revision > saved.holdFrom() - LastChanges.COUNT)
-            .reduce(saved.holdFrom(), Math::min);
-    try {
-      store.hold(name, first, maxBytes);
-    } catch (ArchiveException _) {
-      // The store may have compacted them since. The next delta must still find its start.
-      store.hold(name, saved.holdFrom(), maxBytes);
-    }
-  }
-
   private static String advice(List<Timeline> others, Timeline own) {
     return "set --supersede=%s --supersede-by=%s"
         .formatted(
@@ -182,26 +153,32 @@ public record Archiver(
         this, listing.open(own, ancestors), request, ancestry.needsBackup(own, ancestors));
   }
 
-  /// Whether the store is proven to have all writes of a timeline. etcd and a compacted store show
-  /// that only in a snapshot.
+  /// Whether the store has all writes of a timeline. If that has no writer, its marks suffice.
   private boolean continues(ArchiveListing listing, Timeline timeline) {
     Catalog other = listing.catalog(timeline);
     Optional<BackupManifest> newest = other.lastUpload().flatMap(other::manifestOrDraft);
     Lineage.Verdict verdict =
-        newest.map(each -> Lineage.of(store, each.contents())).orElse(Lineage.Verdict.UNKNOWN);
-    Predicate<Lineage.Verdict> suffices =
-        timeline.writer().isEmpty() ? Lineage.Verdict::matches : Lineage.Verdict.CONTINUES::equals;
-    return suffices.test(verdict)
-        || (verdict != Lineage.Verdict.FORKED
-            && newest.map(this::compareSnapshot).filter(suffices).isPresent());
+        newest.map(each -> Lineage.of(store, each.contents())).orElse(Lineage.Verdict.FORKED);
+    if (verdict == Lineage.Verdict.FORKED) {
+      return false;
+    }
+    if (!timeline.writer().isEmpty()) {
+      return testSnapshot(file -> proof(other).continues(file, newest.orElseThrow()));
+    }
+    return verdict == Lineage.Verdict.MATCHES
+        || testSnapshot(file -> FullFile.read(file, newest).lineage() == Lineage.Verdict.MATCHES);
   }
 
-  Lineage.Verdict compareSnapshot(BackupManifest backup) {
+  StateProof proof(Catalog catalog) {
+    return new StateProof(catalog, Optional.of(store), work, progress);
+  }
+
+  boolean testSnapshot(Predicate<Path> test) {
     Path file = work.newPath("compared.db");
     store.saveSnapshot(file);
-    Lineage.Verdict verdict = FullFile.read(file, Optional.of(backup)).lineage();
+    boolean passes = test.test(file);
     WorkFolder.remove(file);
-    return verdict;
+    return passes;
   }
 
   /// A full destination is pruned although the run fails. If retention waited for a success, a

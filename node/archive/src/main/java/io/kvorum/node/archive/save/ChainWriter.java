@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 
 /// Adds full backups and deltas to the newest chain, or starts a new one.
 ///
@@ -59,7 +60,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     return switch (verdict) {
       case FORKED -> throw new Forked();
       case UNSUPPORTED -> "the store cannot send its changes, as with etcd";
-      case UNKNOWN, PLAUSIBLE, CONTINUES ->
+      case UNKNOWN, MATCHES ->
           ("the store has compacted its history since revision %d, or has other users or roles;"
                   + " to keep history, back up more often, or let it hold more (--hold-bytes)")
               .formatted(newest.backup().revision());
@@ -125,7 +126,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     long revision = full.contents().revision();
     // A broken chain holds writes too, and names tell of them without a manifest.
     if (revision < catalog.timeline().revision()
-        || newest.map(each -> isFork(full, each)).orElse(needsProof)) {
+        || newest.map(each -> isFork(file, full, each)).orElse(needsProof)) {
       WorkFolder.remove(file);
       throw new Forked();
     }
@@ -153,33 +154,32 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     }
   }
 
-  /// The file may lack compacted changes that the store still holds. If neither has them, only a
-  /// witness tells the store from old volumes. A timeline without a writer needs none.
-  private boolean isFork(FullFile full, BackupManifest newest) {
-    boolean isOpen =
-        full.lineage() == Lineage.Verdict.UNKNOWN || full.lineage() == Lineage.Verdict.PLAUSIBLE;
-    return switch (isOpen ? lineage(newest) : full.lineage()) {
-      case CONTINUES -> false;
-      case FORKED -> true;
-      case PLAUSIBLE, UNKNOWN, UNSUPPORTED -> !isWitnessed(newest);
-    };
+  /// The file may lack compacted changes that the store still holds.
+  private boolean isFork(Path file, FullFile full, BackupManifest newest) {
+    return full.lineage() == Lineage.Verdict.FORKED
+        || lineage(newest) == Lineage.Verdict.FORKED
+        || !mayContinue(newest, () -> archiver.proof(catalog).continues(file, newest));
   }
 
-  /// A run may wait or be retried for long, and the volumes may be exchanged meanwhile.
-  private boolean isWitnessed(BackupManifest backup) {
+  /// Only a witness or a proof tells the store from old volumes. A timeline without a writer needs
+  /// neither.
+  private boolean mayContinue(BackupManifest backup, BooleanSupplier proof) {
     if (catalog.timeline().writer().isEmpty()) {
       return true;
     }
-    if (request.writer().witnesses().stream().noneMatch(backup.store()::wasSeenBy)) {
-      return false;
+    boolean sharesWitness =
+        request.writer().witnesses().stream().anyMatch(backup.store()::wasSeenBy);
+    Optional<Instant> start = sharesWitness ? archiver.store().startTime() : Optional.empty();
+    if (start.isEmpty()) {
+      return proof.getAsBoolean();
     }
-    Optional<Instant> start = archiver.store().startTime();
-    if (start.filter(request.writer().witnessedAt()::isBefore).isPresent()) {
+    // A run may wait or be retried for long, and the volumes may be exchanged meanwhile.
+    if (start.orElseThrow().isAfter(request.writer().witnessedAt()) && !proof.getAsBoolean()) {
       throw new ArchiveException(
           ArchiveException.Reason.STORE_UNAVAILABLE,
           "the member has restarted since this run was created; start a new one");
     }
-    return start.isPresent();
+    return true;
   }
 
   /// The member's time, so that all times of a chain are the cluster's own. etcd does not tell it.
@@ -205,7 +205,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     if (!catalog.timeline().writer().isEmpty()) {
       Lineage.Verdict verdict =
           catalog.manifestOrDraft(last).map(this::prove).orElse(Lineage.Verdict.UNKNOWN);
-      if (verdict != Lineage.Verdict.CONTINUES) {
+      if (verdict != Lineage.Verdict.MATCHES) {
         return new Extension.Refused(verdict);
       }
     }
@@ -218,13 +218,14 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     return extension;
   }
 
-  /// Settles a plausible history by a witness, or by the compacted changes that a snapshot has.
+  /// Takes a match for a fork, unless a witness or a proof confirms it.
   private Lineage.Verdict prove(BackupManifest backup) {
     Lineage.Verdict verdict = lineage(backup);
-    if (verdict != Lineage.Verdict.PLAUSIBLE) {
-      return verdict;
-    }
-    return isWitnessed(backup) ? Lineage.Verdict.CONTINUES : archiver.compareSnapshot(backup);
+    BooleanSupplier proof =
+        () -> archiver.testSnapshot(file -> archiver.proof(catalog).continues(file, backup));
+    return verdict != Lineage.Verdict.MATCHES || mayContinue(backup, proof)
+        ? verdict
+        : Lineage.Verdict.FORKED;
   }
 
   /// Saves deltas from `start` up to the revision that the store has now.
@@ -234,7 +235,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
     long goal = Long.MAX_VALUE;
     while (last.backup().revision() < goal) {
       Lineage.Verdict verdict = lineage(last, newest);
-      if (!verdict.matches()) {
+      if (verdict != Lineage.Verdict.MATCHES) {
         return new Extension.Refused(verdict);
       }
       Path file = archiver.work().newPath("delta.gz");
@@ -270,14 +271,16 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   /// The store must continue both, since it may have forked between them.
   private Lineage.Verdict lineage(BackupManifest last, BackupManifest newest) {
     Lineage.Verdict verdict = lineage(last);
-    return verdict.matches() && newest.backup().isAfter(last.backup()) ? lineage(newest) : verdict;
+    return verdict == Lineage.Verdict.MATCHES && newest.backup().isAfter(last.backup())
+        ? lineage(newest)
+        : verdict;
   }
 
   private Lineage.Verdict lineage(BackupManifest backup) {
     return Lineage.of(archiver.store(), backup.contents());
   }
 
-  /// Even an idle store saves them, or none could vouch for its next change of accounts.
+  /// Even an idle store saves them, or each of its runs would need a proof.
   private boolean hasOnlyNewWitnesses(BackupManifest newest) {
     List<String> present = request.writer().witnesses();
     return !present.isEmpty() && present.stream().noneMatch(newest.store()::wasSeenBy);

@@ -30,7 +30,7 @@ final class DeltaReceiver {
 
   DeltaReceiver(BackupManifest.Contents before) {
     this.before = before;
-    last = new LastChanges(before.lastChanges(), before.lastPut());
+    last = new LastChanges(before.lastChanges());
     revision = before.revision();
   }
 
@@ -60,8 +60,7 @@ final class DeltaReceiver {
             rows.sha256(),
             rows.authRevision().orElse(1L),
             rows.accountsSha256(),
-            last.marks(),
-            last.lastPut());
+            last.marks());
     return Optional.of(new Received(contents, Instant.ofEpochMilli(end.getUnixMillis())));
   }
 

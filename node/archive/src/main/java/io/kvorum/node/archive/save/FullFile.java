@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /// What one pass over a local full backup finds.
 ///
@@ -23,8 +24,15 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
 
   /// Reads a file, and compares it with an earlier backup if there is one.
   static FullFile read(Path path, Optional<BackupManifest> earlier) {
+    return read(path, earlier, (_, _) -> {});
+  }
+
+  /// Also passes on the key and value of each row of the history.
+  static FullFile read(
+      Path path, Optional<BackupManifest> earlier, BiConsumer<byte[], byte[]> receiver) {
     try (BackupFile file = BackupFile.open(path)) {
-      return read(BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())));
+      return read(
+          BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())), receiver);
     } catch (IOException e) {
       throw ArchiveException.of(path, e);
     } catch (DamagedBackupException | DamagedBoltException e) {
@@ -36,17 +44,19 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
     }
   }
 
-  private static FullFile read(BoltFile file, Optional<Lineage> lineage) {
+  private static FullFile read(
+      BoltFile file, Optional<Lineage> lineage, BiConsumer<byte[], byte[]> receiver) {
     var contents = new BackupContents(file);
     contents.requireKeys();
     long compactRevision = contents.compaction().scheduled();
     long revision = Math.max(1, compactRevision);
-    var last = new LastChanges(List.of(), null);
+    var last = new LastChanges(List.of());
     boolean comparing = lineage.isPresent();
     try (BoltEntries rows = file.entries(KeyBucket.NAME)) {
       while (rows.next()) {
         revision = Math.max(revision, KeyBucket.revision(rows.key()));
         last.add(rows.key(), rows.value());
+        receiver.accept(rows.key(), rows.value());
         comparing = comparing && lineage.orElseThrow().add(rows.key(), rows.value());
       }
     }
@@ -64,8 +74,7 @@ record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
             state.sha256(),
             state.authRevision().orElse(1L),
             state.accountsSha256(),
-            last.marks(),
-            last.lastPut()),
+            last.marks()),
         lineage.map(each -> each.verdict(compactRevision + 1)).orElse(Lineage.Verdict.UNKNOWN));
   }
 }

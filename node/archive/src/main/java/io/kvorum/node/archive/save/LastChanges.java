@@ -8,36 +8,28 @@ import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Remembers the last few changes of a history as marks: `REVISION/POSITION/HASH`.
 final class LastChanges {
 
-  /// Two histories may well end with the same change, such as a heartbeat, but hardly with so many.
-  static final int COUNT = 16;
+  /// Two histories may well end with the same change, such as a heartbeat, but rarely with so many.
+  private static final int COUNT = 16;
 
   private static final int HASH_BYTES = 8;
 
   private final List<String> earlier;
-  private final @Nullable String earlierPut;
 
   /// Rows are hashed only at the end, since a full backup has millions.
   private final Deque<List<byte[]>> rows = new ArrayDeque<>();
 
-  private List<byte[]> put = List.of();
-
-  LastChanges(List<String> earlier, @Nullable String earlierPut) {
+  LastChanges(List<String> earlier) {
     this.earlier = earlier;
-    this.earlierPut = earlierPut;
   }
 
   /// Adds a row. One without a value is no change, but records a skipped revision.
   void add(byte[] key, byte[] value) {
     if (value.length > 0) {
       rows.addLast(List.of(key, value));
-      if (!KeyBucket.isDeletion(key)) {
-        put = rows.getLast();
-      }
       if (rows.size() > COUNT) {
         rows.removeFirst();
       }
@@ -48,10 +40,6 @@ final class LastChanges {
     return Stream.concat(earlier.stream(), rows.stream().map(row -> mark(row.get(0), row.get(1))))
         .skip(Math.max(0, earlier.size() + rows.size() - COUNT))
         .toList();
-  }
-
-  @Nullable String lastPut() {
-    return put.isEmpty() ? earlierPut : mark(put.get(0), put.get(1));
   }
 
   static String mark(byte[] key, byte[] value) {

@@ -1,5 +1,6 @@
 package io.kvorum.node.archive.save;
 
+import io.kvorum.node.archive.WorkFolder;
 import io.kvorum.node.archive.catalog.BackupDraft;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
@@ -20,7 +21,8 @@ public final class SurvivorCopy {
   /// continue it. A survivor may lack saved writes, and must not become the newest state then.
   ///
   /// @return the address of the copy
-  public static String upload(Catalog catalog, Path file, String sha256, Instant time) {
+  public static String upload(
+      Catalog catalog, WorkFolder work, Path file, String sha256, Instant time) {
     ClusterFolder folder = catalog.folder();
     var labels = new BackupManifest.Labels("", "data-directory-" + sha256);
     Optional<BackupManifest> finished = catalog.finished(labels.id());
@@ -28,10 +30,11 @@ public final class SurvivorCopy {
       return folder.uri(finished.orElseThrow().backup().dataObject());
     }
     Optional<BackupManifest> newest = catalog.lastUpload().flatMap(catalog::manifestOrDraft);
-    FullFile full = FullFile.read(file, newest);
+    FullFile full = FullFile.read(file, Optional.empty());
+    var proof = new StateProof(catalog, Optional.empty(), work, _ -> {});
     long chain =
         newest
-            .filter(_ -> full.lineage() == Lineage.Verdict.CONTINUES)
+            .filter(manifest -> proof.continues(file, manifest))
             .map(manifest -> manifest.backup().chain())
             .orElse(BackupName.NO_CHAIN);
     var origin = new BackupManifest.Origin(folder.clusterId(), "", "", 0, List.of(), null);

@@ -18,7 +18,12 @@ public final class KeyBucket {
     return EtcdRows.isDeletion(rowKey);
   }
 
-  /// The position of that change in its revision, from 0.
+  /// The key that a row puts or deletes.
+  public static byte[] changedKey(byte[] rowKey, byte[] value) {
+    return EtcdRows.change(rowKey, value).current().key().array();
+  }
+
+  /// The position of a change in its revision, from 0.
   public static long position(byte[] rowKey) {
     return ByteBuffer.wrap(rowKey).getLong(Long.BYTES + 1);
   }

@@ -310,6 +310,7 @@ sealed interface RestoreSource extends AutoCloseable {
           String uri =
               SurvivorCopy.upload(
                   listing.open(own, own.ancestors()),
+                  run.work(),
                   file,
                   saved.get("sha256").getAsString(),
                   Instant.now());
