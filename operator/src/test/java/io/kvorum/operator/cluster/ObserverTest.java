@@ -15,10 +15,14 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.node.proto.standby.StandbyRecord;
+import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.cluster.status.StepResult;
@@ -32,6 +36,7 @@ import io.kvorum.operator.model.Decision;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedState;
+import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryRecord;
@@ -453,7 +458,6 @@ final class ObserverTest {
         .isEqualTo(StoreMemberRecord.announced("http://a"));
   }
 
-  /// What informers would hold.
   @Test
   void finishedImport_isSearchedForAgentsOnce() {
     has("/api/v1/namespaces/default/pods?labelSelector=kvorum.io%2Fagent-of%3Ddemo", "items: []");
@@ -473,6 +477,44 @@ final class ObserverTest {
     assertThat(server.getRequestCount()).isOne();
   }
 
+  @Test
+  void certificates_areCheckedBehindTheFenceToo() {
+    has("/api/v1/namespaces/default/pods?labelSelector=kvorum.io%2Fagent-of%3Ddemo", "items: []");
+    has("/api/v1/namespaces/default/pods?labelSelector=app%3Detcd", "items: []");
+    has(
+        "/api/v1/namespaces/default/services",
+        "items: [{apiVersion: v1, kind: Service, metadata: {name: etcd}, spec: {selector: {app: etcd}, ports: [{port: 2379}]}}]");
+    ClusterSettings settings =
+        Demo.settings(
+            "tls: {client: {source: Operator}}, bootstrap: {importFrom: {endpoints: ['https://old:2379']}}");
+    StoreOperation operation =
+        Serialization.unmarshal(
+            "metadata: {name: move}\nspec: {cutOver: {fence: Alarm, serviceRef: {name: etcd}}}",
+            StoreOperation.class);
+    var request =
+        new OperationRequest(
+            "move", "uid", OperationType.CUT_OVER, "", OperationRequest.Progress.NONE, null, "");
+    var cluster =
+        new StandbyObserver.Cluster(
+            ClusterRecord.NONE.formed("a1"),
+            List.of(),
+            Map.of(),
+            "",
+            List.of(operation),
+            List.of(request));
+    StandbyState.Builder state = StandbyState.newBuilder();
+    state.getRecordBuilder().setPhase(StandbyRecord.Phase.COPIED).getRequestBuilder().setId("uid");
+    var observer = new StandbyObserver(client, new Caches(), Clock.systemUTC());
+    // The first pass learns that the cut-over has begun.
+    var _ = observer.observe(settings, cluster, () -> Optional.of(state.build()));
+
+    assertThat(observer.observe(settings, cluster, () -> Optional.of(state.build())).cutOvers())
+        .singleElement()
+        .asString()
+        .contains("certificate cannot be verified");
+  }
+
+  /// What informers would hold.
   private final class Caches implements ObjectCache {
 
     @Override
