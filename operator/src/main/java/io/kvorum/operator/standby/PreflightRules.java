@@ -480,6 +480,13 @@ final class PreflightRules {
           CutOverRisk.CLIENT_ENCRYPTION,
           "The members do not trust the certificate in importFrom.certSecretRef, so they would reject redirected clients; put its CA into the ca.crt of spec.tls.client.secretRef");
     }
+    if (settings.asksForCertificates(Plane.CLIENT)
+        && trust.membersTrustClients()
+        && trust.membersTrustOthers()) {
+      risk(
+          CutOverRisk.AUTHENTICATION,
+          "The members also admit clients of a CA that has not issued importFrom.certSecretRef, and the source may not; use one CA for members and clients");
+    }
   }
 
   private void checkClientAuth() {

@@ -133,6 +133,23 @@ final class PreflightRulesTest {
                 .singleElement()
                 .asString()
                 .contains(fault, "ClientEncryption"));
+
+    String both = (authority(old) + authority(other)).replace("\"\"", "");
+    KeyPair middle = CertificateIssuer.newKeys();
+    String ofIntermediate =
+        new CertificateIssuer(new X500Principal("CN=clients"), middle.getPrivate())
+                .leaf(subject("CN=leaf", other), List.of())
+            + issuer(old).authority(subject("CN=clients", middle));
+    for (String edit :
+        List.of(
+            "/new/ca.crt = " + both,
+            "/demo-client-bundle/ca.crt = " + both,
+            "/old/tls.crt = " + YAML.asJson(ofIntermediate))) {
+      assertThat(source(correct + edit).preflight().rejections())
+          .singleElement()
+          .asString()
+          .contains("admit clients of a CA", "Authentication");
+    }
   }
 
   @Test
