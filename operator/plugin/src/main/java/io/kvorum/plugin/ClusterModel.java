@@ -85,6 +85,7 @@ final class ClusterModel {
   private final List<OperationRequest> requests;
   private final List<ObservedStandby.Agent> agents;
   private final List<String> formerServices;
+  private final List<String> retained;
   private final List<ObservedState.ObjectName> mislabelled;
 
   /// The members that respond but cannot see the others' leader.
@@ -114,6 +115,7 @@ final class ClusterModel {
     bootstrapState = there.bootstrapState();
     hasFinalizer = there.hasFinalizer();
     mislabelled = new ArrayList<>(there.mislabelled());
+    retained = new ArrayList<>(start.leftovers().retained());
     strays = new ArrayList<>(start.leftovers().pods());
     requests = new ArrayList<>(start.requests());
     agents = new ArrayList<>(start.standby().agents());
@@ -150,7 +152,11 @@ final class ClusterModel {
             : new ReadResult.Known<>(List.copyOf(list)),
         Objects.requireNonNullElse(clusterRecord.clusterId(), "new"),
         new ObservedState.Leftovers(
-            List.copyOf(strays), left.volumes(), left.highestSerial(), left.earlier()),
+            List.copyOf(strays),
+            left.volumes(),
+            left.highestSerial(),
+            left.earlier(),
+            List.copyOf(retained)),
         start.refused(),
         List.copyOf(requests),
         start.recovery(),
@@ -221,6 +227,8 @@ final class ClusterModel {
       case Step.CreateVolume create -> claim(create.member(), create.bytes(), false);
       case Step.ExpandVolume grow -> claim(grow.member(), grow.bytes(), false);
       case Step.DeleteVolume delete -> claim(delete.member(), 0, true);
+      case Step.ConfirmVolume confirm -> confirm(part(confirm.member()));
+      case Step.RetainVolume retain -> retained.add(retain.member());
       case Step.CreatePod create -> create(create);
       case Step.DeletePod delete -> delete(delete.member());
       case Step.LabelPod label -> label(part(label.member()), label.role());
@@ -291,6 +299,15 @@ final class ClusterModel {
     String uid = Objects.requireNonNullElse(part.record.volumeUid(), member);
     part.volume =
         new ReadResult.Known<>(new VolumeState.Present(uid, deleted, false, bytes, bytes, false));
+  }
+
+  private static void confirm(Part part) {
+    if (part.volume instanceof ReadResult.Known<VolumeState>(VolumeState.Present was)) {
+      part.volume =
+          new ReadResult.Known<>(
+              new VolumeState.Present(
+                  was.uid(), false, false, was.bytes(), was.capacity(), was.outdated()));
+    }
   }
 
   private void create(Step.CreatePod create) {

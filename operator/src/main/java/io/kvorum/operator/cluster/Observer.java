@@ -509,7 +509,14 @@ public final class Observer {
       }
     }
     return new ObservedState.Leftovers(
-        strays, orphans, highest, earlier(settings, volumes.values()));
+        strays,
+        orphans,
+        highest,
+        earlier(settings, volumes.values()),
+        volumes.values().stream()
+            .filter(claim -> PodMapper.annotation(claim, Labels.RETAINED).equals("true"))
+            .map(claim -> claim.getMetadata().getName())
+            .toList());
   }
 
   private ObservedState.Earlier earlier(

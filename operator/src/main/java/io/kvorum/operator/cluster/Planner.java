@@ -56,7 +56,8 @@ public final class Planner {
           RecoveryRules::acknowledge,
           RepairRules::hibernate,
           SuspensionRules::restart,
-          RepairRules::inPlace);
+          RepairRules::inPlace,
+          RecordRules::confirmVolumes);
 
   private static final List<Function<Situation, Stream<Step>>> DURING_RECOVERY =
       List.of(

@@ -151,6 +151,15 @@ public final class StepExecutor {
           delete(client.persistentVolumeClaims().inNamespace(namespace).withName(name), name, uid);
       case Step.CreatePod pod -> createPod(settings, view, pod);
       case Step.DeletePod delete -> delete(namespace, delete);
+      case Step.ConfirmVolume(var name, var uid, var memberUid, var _) ->
+          annotate(
+              namespace,
+              name,
+              uid,
+              "{\"%s\":\"%s\",\"%s\":null}"
+                  .formatted(Labels.CREATED_FOR, memberUid, Labels.RETAINED));
+      case Step.RetainVolume(var name, var uid, var _) ->
+          annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.RETAINED));
       case Step.LabelPod label -> label(namespace, label);
       case Step.CreateJob create -> recovery.create(create, users.get());
       case Step.DeleteJob delete -> recovery.delete(delete);
@@ -348,6 +357,16 @@ public final class StepExecutor {
             .persistentVolumeClaims()
             .inNamespace(namespace)
             .withName(name)
+            .patch(merge(), patch));
+  }
+
+  private StepOutcome annotate(String namespace, String claim, String uid, String annotations) {
+    String patch = "{\"metadata\":{\"uid\":\"%s\",\"annotations\":%s}}".formatted(uid, annotations);
+    return written(
+        client
+            .persistentVolumeClaims()
+            .inNamespace(namespace)
+            .withName(claim)
             .patch(merge(), patch));
   }
 

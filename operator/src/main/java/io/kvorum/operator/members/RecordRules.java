@@ -187,10 +187,53 @@ public final class RecordRules {
     return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
   }
 
+  /// A found volume is this store's once its member has followed the same leader as a quorum.
+  public static Stream<Step> confirmVolumes(Situation s) {
+    return s.listedMembers().stream()
+        .filter(listed -> followsQuorum(s, listed))
+        .flatMap(listed -> Stream.ofNullable(listed.member()))
+        .filter(DataSafety::hasData)
+        .flatMap(member ->
+            member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+                    && volume.found()
+                ? Stream.of(
+                    new Step.ConfirmVolume(
+                        member.name(), volume.uid(), member.uid(), "its volume holds this store"))
+                : Stream.empty());
+  }
+
+  /// Health is not enough: a member that an old copy still lists may lead a newer store.
+  private static boolean followsQuorum(Situation s, ListedMember listed) {
+    return listed.healthy()
+        && listed.health() instanceof MemberHealth.Up own
+        && s.voters().stream()
+                .filter(voter ->
+                    voter.healthy()
+                        && voter.health() instanceof MemberHealth.Up up
+                        && up.leaderId().equals(own.leaderId()))
+                .count()
+            >= Situation.quorum(s.voters().size());
+  }
+
   /// Cleans up removed members, members that never joined, and Pods without a StoreMember.
   public static Stream<Step> cleanUp(Situation s) {
-    Stream<Step> members = s.observed().members().stream().flatMap(member -> cleanUp(s, member));
+    Stream<Step> members =
+        s.observed().members().stream()
+            .flatMap(member -> Stream.concat(retain(s, member), cleanUp(s, member)));
     return s.listKnown() ? Stream.concat(members, strays(s)) : members;
+  }
+
+  /// Without the mark, nothing would later tell a retained volume from one of another store.
+  private static Stream<Step> retain(Situation s, ObservedMember member) {
+    return Stream.ofNullable(volumeUid(member))
+        .filter(_ ->
+            member.record().phase() == MemberPhase.REMOVED
+                && keepsVolume(s, member)
+                && !(member.health() instanceof MemberHealth.WrongCluster)
+                && !DataSafety.mayHoldOtherWrites(s, member)
+                && !s.observed().leftovers().retained().contains(member.name()))
+        .map(uid ->
+            new Step.RetainVolume(member.name(), uid, "spec.storage.retention keeps its volume"));
   }
 
   /// The volume goes before the member's operation ends, which is the evidence for its removal.

@@ -217,7 +217,10 @@ public final class RepairRules {
         listed == null
             ? member.seed() || member.record().phase().votes()
             : !listed.entry().learner();
-    PodState.Role role = votes ? PodState.Role.VOTER : PodState.Role.LEARNER;
+    // An adopted volume may hold another store, so it gets no clients until it is listed.
+    boolean isUnproven =
+        listed == null && s.clusterRecord().bootstrapped() && !member.record().phase().votes();
+    PodState.Role role = votes && !isUnproven ? PodState.Role.VOTER : PodState.Role.LEARNER;
     return new Step.CreatePod(
         member.name(),
         startsAs,

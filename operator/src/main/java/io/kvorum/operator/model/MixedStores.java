@@ -8,36 +8,76 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Finds out whether the cluster's Pods run more than one store, as after old volumes were put back
 /// beside newer ones. No member list then speaks for all of them.
 public final class MixedStores {
 
-  /// How long an adopted volume may take to show which store it holds.
+  /// How long an adopted volume may take to show which store it holds, before the owner is asked.
   private static final Duration START_LIMIT = Duration.ofMinutes(5);
 
   private MixedStores() {}
 
   /// Says so if an adopted volume may still start a newer store than the first that has answered.
-  /// Newer members have higher numbers. One that was only removed exits when it starts.
   static Optional<String> undecided(Naming naming, ObservedState observed) {
+    return awaited(naming, observed)
+        .findFirst()
+        .map(member -> member.name() + " is starting, and may have a newer one");
+  }
+
+  /// Names the awaited volumes that should have started by now.
+  public static Optional<String> overdue(Situation s) {
+    List<String> names =
+        awaited(s.naming(), s.observed())
+            .filter(member -> s.observed().now().isAfter(member.createdAt().plus(START_LIMIT)))
+            .map(ObservedMember::name)
+            .toList();
+    return names.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "the Pods %s do not serve, and may have newer data than the store that answers"
+                .formatted(names));
+  }
+
+  /// Newer members have higher numbers. So have those that a scale-down has left.
+  private static Stream<ObservedMember> awaited(Naming naming, ObservedState observed) {
     if (observed.clusterRecord().clusterId() != null
         || !(observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var list))) {
-      return Optional.empty();
+      return Stream.empty();
     }
     int newest =
         list.stream().mapToInt(e -> naming.serialOfPeerUrl(e.peerUrl()).orElse(0)).max().orElse(0);
     return observed.members().stream()
         .filter(member -> member.serial() > newest && mayStart(member))
-        .filter(member -> observed.now().isBefore(member.createdAt().plus(START_LIMIT)))
-        .findFirst()
-        .map(member -> member.name() + " is starting, and may have a newer one");
+        .filter(member -> !observed.leftovers().retained().contains(member.name()));
   }
 
   private static boolean mayStart(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
         && volume.found()
-        && !(member.pod() instanceof PodState.Present pod && pod.exitCode().isPresent());
+        && !DataSafety.hasLostData(member)
+        && !exitsAsRemoved(member);
+  }
+
+  /// A removed member exits with 0 when it starts. So does any member whose Pod is stopped.
+  private static boolean exitsAsRemoved(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod
+        && pod.exitCode().orElse(1) == 0
+        && !pod.terminating()
+        && pod.phase() != PodState.Phase.FINISHED;
+  }
+
+  /// The claims of no member that may hold writes which the store lacks.
+  public static List<String> keptVolumes(Situation s) {
+    ObservedState.Leftovers leftovers = s.observed().leftovers();
+    return leftovers.volumes().keySet().stream()
+        .filter(_ -> s.listKnown() && s.origin().recovery() == null)
+        .filter(name -> !leftovers.retained().contains(name))
+        .filter(name ->
+            s.listedMembers().stream()
+                .noneMatch(listed -> s.naming().isPeerUrlOf(name, listed.entry().peerUrl())))
+        .toList();
   }
 
   /// Names the stores, if there are several. Their cluster IDs differ while none is recorded, or

@@ -93,11 +93,22 @@ public record ObservedState(
 
   /// Objects with the cluster's name but no StoreMember: Pods, and this cluster's volumes with
   /// their peer URL scheme. `highestSerial` includes the volumes of previous clusters.
+  ///
+  /// @param retained the claims marked by [Step.RetainVolume], even if they have a StoreMember
   public record Leftovers(
-      List<Stray> pods, SortedMap<String, Scheme> volumes, int highestSerial, Earlier earlier) {
+      List<Stray> pods,
+      SortedMap<String, Scheme> volumes,
+      int highestSerial,
+      Earlier earlier,
+      List<String> retained) {
 
     public static final Leftovers NONE =
         new Leftovers(List.of(), Collections.emptySortedMap(), 0, Earlier.NONE);
+
+    public Leftovers(
+        List<Stray> pods, SortedMap<String, Scheme> volumes, int highestSerial, Earlier earlier) {
+      this(pods, volumes, highestSerial, earlier, List.of());
+    }
   }
 
   /// What a previous cluster of the same name left: objects that are still being deleted, orphaned

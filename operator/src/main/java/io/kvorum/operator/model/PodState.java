@@ -46,6 +46,7 @@ public sealed interface PodState {
 
   /// The role in the Pod's label, which decides whether it receives client traffic.
   enum Role {
+    /// Also a member that is not known to vote.
     LEARNER,
     VOTER,
     /// The Pod has the member's volume, but does not run the store.

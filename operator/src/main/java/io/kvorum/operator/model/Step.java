@@ -36,7 +36,7 @@ public sealed interface Step {
       case ApplyBootstrapState _ -> Action.APPLY_BOOTSTRAP_STATE;
       case AddFinalizer _ -> Action.ADD_FINALIZER;
       case RemoveFinalizer _ -> Action.REMOVE_FINALIZER;
-      case RepairMetadata _ -> Action.REPAIR_METADATA;
+      case RepairMetadata _, ConfirmVolume _, RetainVolume _ -> Action.REPAIR_METADATA;
       case SetVolumeOwner _ -> Action.SET_VOLUME_OWNER;
       case AdoptMembers _ -> Action.ADOPT_MEMBERS;
       case UpdateClusterState _ -> Action.UPDATE_CLUSTER_STATE;
@@ -241,6 +241,13 @@ public sealed interface Step {
   }
 
   record LabelPod(String member, String uid, PodState.Role role, String reason) implements Step {}
+
+  /// Notes on a found claim that it holds the data of the StoreMember with `memberUid`.
+  record ConfirmVolume(String member, String uid, String memberUid, String reason)
+      implements Step {}
+
+  /// Notes on a claim that only `spec.storage.retention` keeps it. The store has all its writes.
+  record RetainVolume(String member, String uid, String reason) implements Step {}
 
   /// Creates the Job that fills the member's volume. It copies the volume of `survivor`, as the
   /// StoreOperation `request` says. If both are empty, it follows `spec.bootstrap.restore`.

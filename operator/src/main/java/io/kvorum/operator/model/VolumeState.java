@@ -12,7 +12,8 @@ public sealed interface VolumeState {
   /// The claim exists. `lost` means that its volume is gone. `bytes` is the requested size, and
   /// `capacity` is the actual size, or 0 until the claim is bound. `outdated` means that the spec
   /// has since asked for another class or a smaller size. `found` means that the operator did not
-  /// create it for this StoreMember, so it may hold anything.
+  /// create it for this StoreMember and has not seen that member healthy on it, so it may hold
+  /// anything.
   record Present(
       String uid,
       boolean terminating,

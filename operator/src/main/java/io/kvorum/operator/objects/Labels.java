@@ -62,8 +62,11 @@ public final class Labels {
   /// On a Job: the UID of the object that it was made for.
   public static final String OWNER_UID = "kvorum.io/owner-uid";
 
-  /// On a claim: the UID of the StoreMember that it was created for.
+  /// On a claim: the UID of the StoreMember that it was created for, or was seen healthy on it.
   public static final String CREATED_FOR = "kvorum.io/created-for";
+
+  /// On a claim: `true` if the operator has removed its member, and the store has all its writes.
+  public static final String RETAINED = "kvorum.io/retained";
 
   /// On an adopted object: the UID of the StoreCluster that left it.
   public static final String ADOPTED_FROM = "kvorum.io/adopted-from";

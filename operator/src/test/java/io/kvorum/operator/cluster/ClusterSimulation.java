@@ -41,6 +41,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
@@ -102,6 +103,9 @@ public final class ClusterSimulation {
 
   /// The steps that an admission policy rejects.
   Predicate<Step> forbidden = _ -> false;
+
+  /// It takes effect with the next `follow`.
+  boolean keepsOnScaleDown;
 
   /// Since when a policy rejects Pods with the settings that worked.
   @Nullable Instant rejectsOldSettingsSince;
@@ -217,7 +221,7 @@ public final class ClusterSimulation {
             desired.templates(),
             desired.volumeBytes(),
             desired.quota(),
-            new DesiredState.Retention(false, false, keepOnClusterDelete),
+            new DesiredState.Retention(keepsOnScaleDown, false, keepOnClusterDelete),
             desired.existingVolumes(),
             windows,
             failurePolicy(replaceAfter),
@@ -795,7 +799,11 @@ public final class ClusterSimulation {
             kubernetes.earlier.stream().anyMatch(kubernetes.records::containsKey),
             Stream.of(kubernetes.earlier.stream().filter(this::mayHoldData).toList())
                 .filter(names -> !names.isEmpty())
-                .toList()));
+                .toList()),
+        kubernetes.volumes.entrySet().stream()
+            .filter(each -> each.getValue().retained)
+            .map(each -> each.getKey())
+            .toList());
   }
 
   private boolean isLeftOver(String name) {
@@ -977,6 +985,14 @@ public final class ClusterSimulation {
       case Step.FencePod fence -> recoveries.fence(fence);
       case Step.RetireVolume retire -> recoveries.retire(retire.member(), retire.recovery());
       case Step.DeletePod delete -> deletePod(delete);
+      case Step.ConfirmVolume(var name, var uid, var memberUid, var _) ->
+          ownVolume(name, uid)
+              .ifPresent(volume -> {
+                volume.createdFor = memberUid;
+                volume.retained = false;
+              });
+      case Step.RetainVolume(var name, var uid, var _) ->
+          ownVolume(name, uid).ifPresent(volume -> volume.retained = true);
       case Step.LabelPod(var name, var uid, var role, var _) -> label(name, uid, role);
       case Step.AddLearner(var name, var url, var _) -> addLearner(name, url);
       case Step.Promote(var _, var id, var _) -> store.promote(id, follows(id));
@@ -1199,6 +1215,12 @@ public final class ClusterSimulation {
   private boolean follows(String id) {
     String name = nameOf(id);
     return runs(name) && areLinked(name, nameOf(String.valueOf(store.leader())));
+  }
+
+  private Optional<Volume> ownVolume(String name, String uid) {
+    var volume = Optional.ofNullable(kubernetes.volumes.get(name)).filter(v -> v.uid.equals(uid));
+    assertThat(volume.map(v -> v.otherStore)).as("another store on %s", name).isEmpty();
+    return volume;
   }
 
   private void label(String name, String uid, PodState.Role role) {

@@ -1,9 +1,12 @@
 package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.StorageSpec;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.cluster.FakeKubernetes.Recorded;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
@@ -14,10 +17,12 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -70,6 +75,7 @@ final class MixedVolumesSimulationTest {
       assertThat(stall.why()).contains("[demo-1, demo-2, demo-3]", "[demo-7]");
       assertThat(kubernetes.clusterRecord.clusterId() == null).isEqualTo(mix.stateIsLost());
       assertThat(world.runs(PLANTED)).isTrue();
+      assertThat(inService()).contains("demo-1", "demo-2", "demo-3");
       // The owner follows the advice.
       kubernetes.records.remove(PLANTED);
       kubernetes.pods.remove(PLANTED);
@@ -95,21 +101,97 @@ final class MixedVolumesSimulationTest {
 
     assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-4");
     assertThat(kubernetes.volumes).containsKey("demo-3");
+    assertThat(status().warnings()).anyMatch(each -> each.message().contains("demo-3 are kept"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"starts", "hangs", "crashes"})
+  void newerVolume_keepsClientsOut_untilTheOwnerChooses(String pod) {
+    plant(new Mix(ItsStoreMember.LOST, true, true, false));
+    volume(PLANTED).unmountable = pod.equals("hangs");
+    volume(PLANTED).damaged = pod.equals("crashes");
+    applyAgain();
+
+    for (int pass = 0; pass < 200; pass++) {
+      pass();
+      assertThat(inService()).isEmpty();
+    }
+
+    Stall stall = Stall.of(world.desired, world.observe()).orElseThrow();
+    assertThat(stall.reason()).isEqualTo(Reason.AMBIGUOUS_CLUSTER);
+    assertThat(stall.why()).contains(PLANTED);
+    kubernetes.records.remove(PLANTED);
+    kubernetes.pods.remove(PLANTED);
+    kubernetes.volumes.remove(PLANTED);
+    run();
+    assertThat(inService()).containsExactly("demo-1", "demo-2", "demo-3");
+  }
+
+  @Test
+  void volumesOfAScaleDown_causeNoWaitAndNoWarning() {
+    world.keepsOnScaleDown = true;
+    world.follow(true, List.of());
+    world.scale(1);
+    run();
+    volume("demo-3").unmountable = true;
+
+    applyAgain();
+    run();
+
+    assertThat(kubernetes.clusterRecord.clusterId()).isNotNull();
+    assertThat(inService()).containsExactly("demo-1");
+    assertThat(status().warnings()).isNull();
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void newerVolume_getsTimeToStart(boolean starts) {
-    plant(new Mix(ItsStoreMember.RESTORED, true, true, false));
-    Objects.requireNonNull(kubernetes.volumes.get(PLANTED)).unmountable = !starts;
-    world.loseState();
+  void failedAdoptedVolume_isDeleted_onlyIfSeenHealthy(boolean seenHealthy) {
+    applyAgain();
+    if (seenHealthy) {
+      run();
+    }
+    volume("demo-3").damaged = true;
+    kubernetes.pods.remove("demo-3");
 
     run();
-    assertThat(kubernetes.clusterRecord.clusterId()).isNull();
     run();
 
-    assertThat(world.runs(PLANTED)).isEqualTo(starts);
-    assertThat(world.converged()).isEqualTo(!starts);
+    assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-4");
+    assertThat(kubernetes.volumes.containsKey("demo-3")).isEqualTo(!seenHealthy);
+  }
+
+  @Test
+  void rejectedClaim_namesTheKeptOnes() {
+    plant(new Mix(ItsStoreMember.LOST, true, false, false));
+    world.forbidden = Step.CreateVolume.class::isInstance;
+    world.scale(5);
+
+    assertThatThrownBy(this::run).isInstanceOf(FakeKubernetes.Forbidden.class);
+
+    assertThat(status().conditions())
+        .anyMatch(each -> each.getType().equals("Stalled") && each.getMessage().contains(PLANTED));
+  }
+
+  private void applyAgain() {
+    world.startOver(false);
+    world.decide(StorageSpec.ExistingVolumes.ADOPT);
+  }
+
+  private List<String> inService() {
+    return kubernetes.pods.entrySet().stream()
+        .filter(pod -> pod.getValue().running && pod.getValue().role == PodState.Role.VOTER)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private StoreClusterStatus status() {
+    var checker = new StatusChecker(world, observed -> observed);
+    checker.reportNow();
+    return Objects.requireNonNull(checker.saved());
+  }
+
+  private Volume volume(String name) {
+    return Objects.requireNonNull(kubernetes.volumes.get(name));
   }
 
   private Volume newVolume() {
@@ -144,8 +226,12 @@ final class MixedVolumesSimulationTest {
 
   private void run() {
     for (int pass = 0; pass < 100; pass++) {
-      world.tick(Duration.ofSeconds(2));
-      world.perform(Planner.next(world.desired, world.observe()).step());
+      pass();
     }
+  }
+
+  private void pass() {
+    world.tick(Duration.ofSeconds(2));
+    world.perform(Planner.next(world.desired, world.observe()).step());
   }
 }

@@ -232,7 +232,7 @@ final class StatusChecker {
     require(is("Stalled"), "nobody is called to a dead end");
   }
 
-  private void reportNow() {
+  void reportNow() {
     ObservedState observed = world.observe();
     report(observed, Planner.next(world.desired, observed));
   }

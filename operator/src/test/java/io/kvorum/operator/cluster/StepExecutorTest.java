@@ -111,6 +111,27 @@ public final class StepExecutorTest {
   }
 
   @Test
+  void marks_reachOnlyTheObservedClaim() throws InterruptedException {
+    String claim = CORE + "persistentvolumeclaims/demo-1";
+    var volume = ClusterObjects.volume(SETTINGS, "demo-1", 1, Scheme.HTTP);
+    server.expect().get().withPath(claim).andReturn(200, volume).always();
+    server
+        .expect()
+        .patch()
+        .withPath(claim + "?fieldManager=kvorum-operator")
+        .andReturn(200, volume)
+        .always();
+    String patch = "{\"metadata\":{\"uid\":\"v\",\"annotations\":{%s}}}";
+
+    perform(new Step.RetainVolume("demo-1", "v", ""));
+    assertThat(server.getLastRequest().getUtf8Body())
+        .isEqualTo(patch, "\"kvorum.io/retained\":\"true\"");
+    perform(new Step.ConfirmVolume("demo-1", "v", "m", ""));
+    assertThat(server.getLastRequest().getUtf8Body())
+        .isEqualTo(patch, "\"kvorum.io/created-for\":\"m\",\"kvorum.io/retained\":null");
+  }
+
+  @Test
   void switch_isNotRecorded_ifADryRunIsRejected() throws InterruptedException {
     String members = "/apis/kvorum.io/v1beta1/namespaces/default/storemembers";
     String claim = CORE + "persistentvolumeclaims/demo-1";

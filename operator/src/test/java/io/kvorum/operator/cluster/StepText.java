@@ -45,6 +45,8 @@ final class StepText {
                           .map(","::concat)
                           .collect(Collectors.joining()));
 
+      case Step.ConfirmVolume s -> "ConfirmVolume " + s.member();
+      case Step.RetainVolume s -> "RetainVolume " + s.member();
       case Step.LabelPod s -> "LabelPod " + s.member() + " " + s.role().text();
 
       case Step.CreateFencedVolume s -> subject(s.volume()) + " fenced";

@@ -63,6 +63,7 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
 
   private static Optional<Stall> mixedStores(Situation s) {
     return MixedStores.describe(s.observed())
+        .or(() -> MixedStores.overdue(s))
         .map(stores ->
             new Stall(
                 Reason.AMBIGUOUS_CLUSTER,

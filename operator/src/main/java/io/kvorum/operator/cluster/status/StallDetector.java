@@ -87,7 +87,16 @@ final class StallDetector {
                         first.step() instanceof Step.UpdateCertificates
                             ? Reason.INVALID_CERTIFICATES
                             : Reason.REQUEST_REJECTED,
-                        first.step().text() + ": " + first.why())));
+                        first.step().text() + ": " + first.why() + keptVolumes(first.step()))));
+  }
+
+  /// They may be what fills a quota.
+  private String keptVolumes(Step rejected) {
+    Set<String> kept = observed.leftovers().volumes().keySet();
+    return rejected instanceof Step.CreateVolume && !kept.isEmpty()
+        ? "; PersistentVolumeClaims %s are kept, and no member uses them"
+            .formatted(String.join(", ", kept))
+        : "";
   }
 
   private Optional<Finding> volumesOfAnother() {

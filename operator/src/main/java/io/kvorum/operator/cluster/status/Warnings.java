@@ -8,6 +8,7 @@ import io.kvorum.crds.StorageSpec;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.members.SuspensionRules;
 import io.kvorum.operator.model.MemberHealth;
+import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.standby.StandbyHealthRules;
@@ -29,6 +30,7 @@ final class Warnings {
             StandbyHealthRules.draining(cluster.situation()),
             ignoredBootstrap(cluster),
             unusedVolumes(cluster),
+            keptVolumes(cluster),
             Optional.ofNullable(cluster.result().undeclared()).filter(_ -> wasRestored(cluster)),
             SuspensionRules.refusal(settings.desired(), cluster.observed())
                 .map(
@@ -92,6 +94,16 @@ final class Warnings {
                 Reason.BOOTSTRAP_IGNORED,
                 "spec.bootstrap has no effect on a cluster that exists; use a StoreOperation of type Restore"))
         : Optional.empty();
+  }
+
+  private static Optional<Finding> keptVolumes(ClusterHealth cluster) {
+    return Optional.of(MixedStores.keptVolumes(cluster.situation()))
+        .filter(names -> !names.isEmpty())
+        .map(names ->
+            new Finding(
+                Reason.AMBIGUOUS_CLUSTER,
+                "PersistentVolumeClaims %s are kept because they may hold writes that this store lacks; use a StoreOperation of type Restore with claimName, or delete them"
+                    .formatted(String.join(", ", names))));
   }
 
   /// A backup tool may bring them back after the cluster has started without them.
