@@ -170,7 +170,9 @@ public final class UserReconciler implements Reconciler<StoreUser> {
     }
     Finding obstacle = session.cluster().obstacle().orElse(null);
     if (obstacle != null) {
-      if (!status.isSettled() || (obstacle.reason() == Reason.NO_QUORUM && accounts.isStalled())) {
+      if (!status.isSettled()
+          || session.cluster().isStandby()
+          || (obstacle.reason() == Reason.NO_QUORUM && accounts.isStalled())) {
         status.report(obstacle);
       }
       return true;

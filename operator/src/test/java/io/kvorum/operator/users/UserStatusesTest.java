@@ -176,6 +176,17 @@ final class UserStatusesTest {
   }
 
   @Test
+  void reimport_isReported_andTheUserStaysItsOwn() {
+    pass();
+
+    cluster.publish(new ClusterAccounts.Cluster(Demo.settings(""), "c2", null, true, true, ""));
+    StoreUserStatus status = pass();
+
+    assertThat(ConditionList.holds(status.conditions(), ConditionType.READY)).isFalse();
+    assertThat(status.username()).isEqualTo("app");
+  }
+
+  @Test
   void deletedSecret_neitherEndsNorExtendsAnOverlap() {
     pass();
     apply(1, "24h");
