@@ -66,6 +66,8 @@ public final class ClusterAccounts {
   /// Shorter failures are not reported, so that users stay Ready through an election.
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
+  private static final int MAX_RECENT_LOGINS = 4;
+
   private final KubernetesClient client;
   private final AdminClient stores;
   private final CertificateObserver certificates;
@@ -74,6 +76,10 @@ public final class ClusterAccounts {
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock(true);
   private volatile @Nullable Session session;
   private volatile Instant lastReached;
+
+  /// The operator's own, newest first. Only the password that a restore's Job has read opens the
+  /// restored store, and the Secret may have changed since.
+  private volatile List<AuthenticateRequest> recentLogins = List.of();
 
   // Only the cluster's thread uses these.
   private Set<String> declared = Set.of();
@@ -160,15 +166,32 @@ public final class ClusterAccounts {
 
   /// The passwords with which the operator can log in on a client port.
   public List<AuthenticateRequest> logins(ClusterSettings settings) {
-    return Stream.of(BuiltInUser.OPERATOR, BuiltInUser.ROOT)
-        .flatMap(user ->
-            UserSecret.of(settings, user, true).currentPassword(client).stream()
-                .map(password ->
-                    AuthenticateRequest.newBuilder()
-                        .setName(user.username())
-                        .setPassword(password)
-                        .build()))
+    return Stream.of(
+            login(settings, BuiltInUser.OPERATOR),
+            login(settings, BuiltInUser.ROOT),
+            recentLogins.stream())
+        .flatMap(each -> each)
+        .distinct()
         .toList();
+  }
+
+  private Stream<AuthenticateRequest> login(ClusterSettings settings, BuiltInUser user) {
+    return UserSecret.of(settings, user, true).currentPassword(client).stream()
+        .map(password ->
+            AuthenticateRequest.newBuilder()
+                .setName(user.username())
+                .setPassword(password)
+                .build());
+  }
+
+  private void maybeRememberLogin(ClusterSettings settings) {
+    if (settings.wantsAuth() && !settings.hasAdminPort()) {
+      recentLogins =
+          Stream.concat(login(settings, BuiltInUser.OPERATOR), recentLogins.stream())
+              .distinct()
+              .limit(MAX_RECENT_LOGINS)
+              .toList();
+    }
   }
 
   /// Takes over from an earlier operator, so that a cluster that was Ready stays so.
@@ -247,8 +270,10 @@ public final class ClusterAccounts {
     lastFinished = clock.instant();
     if (current.cluster().obstacle().isPresent()) {
       maybeCreateOwnSecret(settings);
+      maybeRememberLogin(settings);
       return false;
     }
+    maybeRememberLogin(settings);
     try {
       boolean hasWork =
           takeSteps(current, UserRules.declared(cached.stream().filter(UserRules::hadUser)));

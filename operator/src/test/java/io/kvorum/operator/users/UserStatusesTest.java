@@ -186,6 +186,21 @@ final class UserStatusesTest {
     assertThat(status.username()).isEqualTo("app");
   }
 
+  /// A restore's Job may have given the first one to the operator and to root.
+  @Test
+  void operatorsPassword_isStillTried_afterItsSecretWasReplaced() {
+    var settings = Demo.settings("auth: {}, tls: {peer: {source: None}}");
+    cluster.publish(new ClusterAccounts.Cluster(settings, null, null, false, false, "first"));
+    var _ = cluster.sync(List.of());
+    AuthenticateRequest first = cluster.logins(settings).getFirst();
+
+    client.secrets().inNamespace("default").withName("demo-operator").delete();
+    cluster.publish(new ClusterAccounts.Cluster(settings, null, null, false, false, "second"));
+    var _ = cluster.sync(List.of());
+
+    assertThat(cluster.logins(settings)).hasSize(2).doesNotHaveDuplicates().endsWith(first);
+  }
+
   @Test
   void deletedSecret_neitherEndsNorExtendsAnOverlap() {
     pass();
