@@ -15,23 +15,22 @@ import java.security.MessageDigest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
-/// A history in a work file: for each change its revision, and hashes of its key and its row.
+/// A history in work files: for each change its revision, and hashes of its key and its row.
 final class ChangeHashes implements AutoCloseable {
 
-  /// Each pass compares a share of the keys, and needs at most about 30 MB.
-  private static final long CHANGES_PER_PASS = 250_000;
+  /// Keys are compared one share at a time, which needs about 1 MB for each million keys. Each
+  /// share has its own file, so a comparison reads each change once.
+  private static final int SHARES = 256;
 
   private static final int HASH_BYTES = 16;
   private static final int ENTRY_BYTES = Long.BYTES + 2 * HASH_BYTES;
   private static final Hash DELETED = new Hash(0, 0);
 
   private final MessageDigest digest = BackupFile.sha256();
-  private final Path file;
-  private final OutputStream out;
-  private long count;
+  private final Path folder;
+  private final Map<Integer, OutputStream> shares = new HashMap<>();
 
   /// The changes after one revision, up to another.
   record Span(ChangeHashes history, long after, long upTo) {}
@@ -39,12 +38,7 @@ final class ChangeHashes implements AutoCloseable {
   private record Hash(long high, long low) {}
 
   ChangeHashes(WorkFolder work) {
-    file = work.newPath("hashes");
-    try {
-      out = new BufferedOutputStream(Files.newOutputStream(file));
-    } catch (IOException e) {
-      throw ArchiveException.of(file, e);
-    }
+    folder = work.newPath("hashes");
   }
 
   /// Adds the next row. One without a value is no change.
@@ -58,12 +52,22 @@ final class ChangeHashes implements AutoCloseable {
       digest.update(key);
       entry.put(digest.digest(value), 0, HASH_BYTES);
     }
+    int share = Math.floorMod(entry.getLong(Long.BYTES), SHARES);
     try {
+      OutputStream out = shares.get(share);
+      if (out == null) {
+        Files.createDirectories(folder);
+        out = new BufferedOutputStream(Files.newOutputStream(file(share)));
+        shares.put(share, out);
+      }
       out.write(entry.array());
-      count++;
     } catch (IOException e) {
-      throw ArchiveException.of(file, e);
+      throw ArchiveException.of(folder, e);
     }
+  }
+
+  private Path file(int share) {
+    return folder.resolve(Integer.toString(share));
   }
 
   Span span(long after, long upTo) {
@@ -72,31 +76,31 @@ final class ChangeHashes implements AutoCloseable {
 
   /// Whether two series of changes leave the same keys, with the same values, revisions and leases.
   static boolean leaveSameKeys(List<Span> one, List<Span> other) {
-    long changes =
-        Stream.concat(one.stream(), other.stream()).mapToLong(span -> span.history.count).sum();
-    long passes = Math.ceilDiv(changes, CHANGES_PER_PASS);
-    return LongStream.range(0, passes)
-        .allMatch(pass -> keys(one, pass, passes).equals(keys(other, pass, passes)));
+    return IntStream.range(0, SHARES)
+        .allMatch(share -> keys(one, share).equals(keys(other, share)));
   }
 
-  private static Map<Hash, Hash> keys(List<Span> spans, long pass, long passes) {
+  private static Map<Hash, Hash> keys(List<Span> spans, int share) {
     var keys = new HashMap<Hash, Hash>();
     var bytes = new byte[ENTRY_BYTES];
     for (Span span : spans) {
-      try (var in = new BufferedInputStream(Files.newInputStream(span.history.file))) {
-        span.history.out.flush();
+      OutputStream out = span.history.shares.get(share);
+      if (out == null) {
+        continue;
+      }
+      try (var in = new BufferedInputStream(Files.newInputStream(span.history.file(share)))) {
+        out.flush();
         while (in.readNBytes(bytes, 0, ENTRY_BYTES) == ENTRY_BYTES) {
           ByteBuffer entry = ByteBuffer.wrap(bytes);
           long revision = entry.getLong();
           var key = new Hash(entry.getLong(), entry.getLong());
-          boolean isInSpan = revision > span.after && revision <= span.upTo;
-          if (isInSpan && Math.floorMod(key.low, passes) == pass) {
+          if (revision > span.after && revision <= span.upTo) {
             keys.put(key, new Hash(entry.getLong(), entry.getLong()));
             keys.remove(key, DELETED);
           }
         }
       } catch (IOException e) {
-        throw ArchiveException.of(span.history.file, e);
+        throw ArchiveException.of(span.history.folder, e);
       }
     }
     return keys;
@@ -104,10 +108,13 @@ final class ChangeHashes implements AutoCloseable {
 
   @Override
   public void close() {
-    try (out) {
-      Files.delete(file);
+    try {
+      for (OutputStream out : shares.values()) {
+        out.close();
+      }
     } catch (IOException e) {
-      throw ArchiveException.of(file, e);
+      throw ArchiveException.of(folder, e);
     }
+    WorkFolder.remove(folder);
   }
 }

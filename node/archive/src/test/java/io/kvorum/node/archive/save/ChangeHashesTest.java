@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ChangeHashesTest {
-  /// Three spans of so many changes need two passes.
-  private static final int KEYS = 90_000;
+  /// Some shares get several keys, and some none.
+  private static final int KEYS = 300;
 
   @Test
-  void missingKey_isFoundInEitherPass(@TempDir Path folder) {
+  void missingKey_isFoundInAnyShare(@TempDir Path folder) {
     try (WorkFolder work = WorkFolder.in(folder);
         var history = new ChangeHashes(work)) {
       for (int revision = 1; revision <= KEYS; revision++) {
