@@ -571,6 +571,7 @@ final class AncestryTest {
     other.save(Run.FULL);
     production.uid = other.uid;
     production.store.heldFrom = 2;
+    production.store.heldTimeline = 2;
     writeAndCompact();
 
     assertThat(production.save(Run.DELTA).timeline()).isEqualTo(timeline);
@@ -861,6 +862,21 @@ final class AncestryTest {
     stale.ancestors.add("a-1/3/4/4");
     stale.restoreInPlace("b", 2);
     assertThat(stale.save(Run.FULL).fork()).as("after a restore of a-1").isEmpty();
+  }
+
+  @Test
+  void holdOfAnotherTimeline_provesNothing() {
+    Cluster stale = production.cloned().atHome();
+    stale.uid = production.uid;
+    List<String> common = IntStream.range(0, 16).mapToObj(i -> "k" + i).toList();
+    for (Cluster each : List.of(production, stale)) {
+      each.holdBytes = 1;
+      each.write();
+      each.store.write(common, "v", 0);
+      each.save(Run.DELTA);
+    }
+    writeAndCompact();
+    assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-3");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.kvorum.node.archive;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.archive.ModelState.Change;
 import io.kvorum.node.archive.catalog.BackupManifest;
+import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.save.LiveStore;
 import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesResponse;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -39,6 +41,7 @@ final class ModelStore implements LiveStore {
   long compactRevision = -1;
   long authRevision = 1;
   long heldFrom;
+  int heldTimeline = 1;
   String clusterId = CLUSTER_ID;
   Optional<Instant> startTime = Optional.of(Instant.EPOCH);
   boolean isEtcd;
@@ -177,16 +180,17 @@ final class ModelStore implements LiveStore {
   }
 
   @Override
-  public long heldFrom(String archive) {
-    return heldFrom;
+  public Map<Integer, Long> holds(ClusterFolder folder) {
+    return heldFrom == 0 ? Map.of() : Map.of(heldTimeline, heldFrom);
   }
 
   @Override
-  public void hold(String archive, long firstRevision, long maxBytes) {
+  public void hold(ClusterFolder folder, long firstRevision, long maxBytes) {
     atCall.run();
     if (!isReadable(firstRevision)) {
       throw new ArchiveException(ArchiveException.Reason.STORE_REFUSED, "compacted");
     }
     heldFrom = isEtcd ? 0 : firstRevision;
+    heldTimeline = folder.number();
   }
 }

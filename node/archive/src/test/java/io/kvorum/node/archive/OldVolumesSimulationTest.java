@@ -146,6 +146,7 @@ final class OldVolumesSimulationTest {
       copy.history.addAll(from.history);
       copy.compactRevision = from.compactRevision;
       copy.heldFrom = from.heldFrom;
+      copy.heldTimeline = from.heldTimeline;
       copy.users.addAll(from.users);
       copy.authRevision = from.authRevision;
       copy.isEtcd = from.isEtcd;

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// The objects of one [Timeline] in a destination. Names of objects are relative to it.
 public record ClusterFolder(Destination destination, String clusterId, int number) {
@@ -56,9 +57,18 @@ public record ClusterFolder(Destination destination, String clusterId, int numbe
     return destination.uri(name());
   }
 
-  /// The name of the store's hold. It follows the store from one timeline to the next.
-  public String hold() {
-    return destination.uri(clusterId);
+  /// The number of this cluster's timeline that has an address, if any.
+  public Optional<Integer> numberOf(String uri) {
+    return Optional.of(
+            Pattern.compile(Pattern.quote(destination.uri(clusterId)) + "(?:-(\\d{1,6}))?")
+                .matcher(uri))
+        .filter(Matcher::matches)
+        .map(parts -> Integer.parseInt(Objects.requireNonNullElse(parts.group(1), "1")));
+  }
+
+  /// Another timeline of this cluster.
+  public ClusterFolder withNumber(int other) {
+    return new ClusterFolder(destination, clusterId, other);
   }
 
   /// Lists the folder.

@@ -102,7 +102,7 @@ public record Archiver(
     var warnings = new ArrayList<>(saved.warnings());
     if (request.holdBytes() > 0 && saved.holdFrom() > 0) {
       try {
-        store.hold(folder.hold(), saved.holdFrom(), request.holdBytes());
+        store.hold(folder, saved.holdFrom(), request.holdBytes());
       } catch (ArchiveException e) {
         warnings.add("compaction will not wait for the next delta: " + e.text());
       }

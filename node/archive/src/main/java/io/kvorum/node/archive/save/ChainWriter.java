@@ -142,12 +142,12 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   }
 
   /// Places a first hold, since a compaction during a long upload would leave nothing to continue
-  /// from.
+  /// from. It names no timeline, because the store may not continue this one.
   private void maybeHoldMeanwhile() {
     LiveStore store = archiver.store();
-    if (request.holdBytes() > 0 && store.heldFrom(catalog.folder().hold()) == 0) {
+    if (request.holdBytes() > 0 && store.holds(catalog.folder()).isEmpty()) {
       try {
-        store.hold(catalog.folder().hold(), store.revision(), request.holdBytes());
+        store.hold(catalog.folder().withNumber(0), store.revision(), request.holdBytes());
       } catch (ArchiveException _) {
         // The hold after the backup will fail too, and warns.
       }

@@ -1,9 +1,11 @@
 package io.kvorum.node.archive.save;
 
 import io.kvorum.node.archive.catalog.BackupManifest;
+import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -42,9 +44,10 @@ public interface LiveStore {
   /// Hashes the history up to a revision. Empty if the revision is compacted.
   Optional<KvHash> hash(long revision);
 
-  /// The first revision of an archive's hold, or 0 if it has none.
-  long heldFrom(String archive);
+  /// The first revision of each hold for a folder's cluster, by the number of its timeline.
+  Map<Integer, Long> holds(ClusterFolder folder);
 
-  /// Places, moves or releases a hold, as `Archive.Hold` does. It does nothing on etcd.
-  void hold(String archive, long firstRevision, long maxBytes);
+  /// Places, moves or releases a timeline's hold, as `Archive.Hold` does, and releases those of the
+  /// cluster's other timelines. It does nothing on etcd.
+  void hold(ClusterFolder folder, long firstRevision, long maxBytes);
 }

@@ -9,6 +9,7 @@ import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
+import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.restore.ChainTarget;
 import io.kvorum.node.archive.restore.Retrieval;
@@ -42,7 +43,9 @@ record StateProof(
             && leaveSameKeys(List.of(all), List.of(present.span(0, revision)));
       }
       // Later changes may overwrite a difference. But old volumes have an old hold, which shows it.
-      long first = store.map(live -> live.heldFrom(catalog.folder().hold())).orElse(0L);
+      // Only this timeline's hold is known to start before that difference.
+      ClusterFolder folder = catalog.folder();
+      long first = store.map(live -> live.holds(folder).get(folder.number())).orElse(0L);
       long newest = full.contents().revision();
       return first > 0
           && first <= revision

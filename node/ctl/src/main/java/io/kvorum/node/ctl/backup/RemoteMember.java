@@ -7,6 +7,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.catalog.BackupManifest;
+import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.save.LiveStore;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
@@ -30,7 +31,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -149,24 +152,33 @@ record RemoteMember(
   }
 
   @Override
-  public long heldFrom(String archive) {
+  public Map<Integer, Long> holds(ClusterFolder folder) {
     var _ = revision();
+    var holds = new TreeMap<Integer, Long>();
     try {
-      return archiveCall().holds(HoldsRequest.getDefaultInstance()).getHoldsList().stream()
-          .filter(hold -> hold.getArchive().equals(archive))
-          .mapToLong(HoldRequest::getFirstRevision)
-          .findFirst()
-          .orElse(0);
-    } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        return 0;
+      for (HoldRequest hold :
+          archiveCall().holds(HoldsRequest.getDefaultInstance()).getHoldsList()) {
+        folder
+            .numberOf(hold.getArchive())
+            .ifPresent(each -> holds.put(each, hold.getFirstRevision()));
       }
-      throw failure(client, e.getStatus());
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw failure(client, e.getStatus());
+      }
     }
+    return holds;
   }
 
   @Override
-  public void hold(String archive, long firstRevision, long maxBytes) {
+  public void hold(ClusterFolder folder, long firstRevision, long maxBytes) {
+    hold(folder.uri(), firstRevision, maxBytes);
+    holds(folder).keySet().stream()
+        .filter(other -> other != folder.number())
+        .forEach(other -> hold(folder.withNumber(other).uri(), 0, 0));
+  }
+
+  private void hold(String archive, long firstRevision, long maxBytes) {
     var _ = revision();
     var request =
         HoldRequest.newBuilder()

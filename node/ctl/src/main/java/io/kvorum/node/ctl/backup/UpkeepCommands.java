@@ -126,13 +126,13 @@ final class UpkeepCommands {
     try (Destination destination = run.flags().open(run.uri());
         RemoteMember store = FollowerChoice.choose(run.invocation())) {
       var folder = new ClusterFolder(destination, store.origin().clusterID(), 1);
-      boolean held = store.heldFrom(folder.hold()) > 0;
+      boolean held = !store.holds(folder).isEmpty();
       if (held) {
-        store.hold(folder.hold(), 0, 0);
+        store.hold(folder, 0, 0);
       }
       var report = new ArchiveReport();
       report.put("clusterID", folder.clusterId());
-      report.say((held ? "Released the hold of " : "The store has no hold for ") + folder.hold());
+      report.say((held ? "Released the hold of " : "The store has no hold for ") + folder.uri());
       return report;
     }
   }
