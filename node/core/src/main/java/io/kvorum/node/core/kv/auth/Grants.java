@@ -36,7 +36,9 @@ final class Grants {
       List<Permission> permissions, Permission.Type type) {
     var ranges = new ArrayList<KeyRange>();
     for (Permission permission : permissions) {
-      if (permission.type() == type || permission.type() == Permission.Type.READ_WRITE) {
+      // An old etcd stores a permission without a start key, and it allows nothing there.
+      if (permission.isValid()
+          && (permission.type() == type || permission.type() == Permission.Type.READ_WRITE)) {
         ranges.add(permission.range());
       }
     }
