@@ -117,8 +117,18 @@ public final class Situation {
     return desired.replicas() == 0
         && (importStage() != DataOrigin.ImportStage.STANDBY
             || standby().seen() != null
-            || standby().cutOvers().stream().noneMatch(each -> each.request().runs()))
+            || !hasTraceOfCutOver())
         && observed.members().stream().noneMatch(DataSafety::losesVolumeWithPod);
+  }
+
+  /// The operation may have been deleted. The finalizer and the agents stay until the record shows
+  /// no fence. If volumes are deleted with the cluster, the finalizer is always there.
+  private boolean hasTraceOfCutOver() {
+    return standby().cutOvers().stream().anyMatch(each -> each.request().runs())
+        || (origin().recovery() == null
+            && (desired.retention().keepOnClusterDelete()
+                ? observed.supports().hasFinalizer()
+                : !standby().agents().isEmpty()));
   }
 
   /// The target number of members. With `replicas: 0` it is the current number rounded down to an

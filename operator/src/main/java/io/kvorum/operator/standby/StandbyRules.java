@@ -235,7 +235,7 @@ public final class StandbyRules {
   /// cut-over. A record that cannot be read changes nothing.
   public static boolean needsFinalizer(Situation s) {
     return s.importStage() == ImportStage.STANDBY
-        && (!s.standby().cutOvers().isEmpty()
+        && ((!s.standby().cutOvers().isEmpty() && s.desired().replicas() > 0)
             || s.standby()
                 .record()
                 .map(CutOverRules::isUnderWay)

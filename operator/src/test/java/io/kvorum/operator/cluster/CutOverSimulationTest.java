@@ -29,6 +29,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class CutOverSimulationTest {
   private final CutOverSimulation sim = new CutOverSimulation();
@@ -55,6 +57,29 @@ final class CutOverSimulationTest {
     sim.world.scale(0);
     sim.runUntil(sim.world.kubernetes.pods::isEmpty);
     assertThat(sim.fenced).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void hibernation_waitsForTheFenceOfADeletedOperation(boolean keepsVolumes) {
+    sim.world.follow(keepsVolumes, List.of());
+    var _ = cutOverUntil(Phase.FENCED);
+    sim.operations.clear();
+    sim.agents.removeIf(_ -> keepsVolumes);
+    sim.world.kubernetes.pods.keySet().removeAll(List.of("demo-1", "demo-2"));
+    sim.world.scale(0);
+    sim.runUntil(sim.world.kubernetes.pods::isEmpty);
+    assertThat(sim.fenced).isFalse();
+  }
+
+  @Test
+  void hibernatedStandby_staysDown_whenACutOverIsRejected() {
+    sim.world.scale(0);
+    sim.runUntil(sim.world.kubernetes.pods::isEmpty);
+    sim.steps.clear();
+    assertThat(sim.awaitEnd(sim.cutOver(Fence.ALARM, true))).startsWith("Hibernated");
+    sim.run(5);
+    assertThat(sim.steps).noneMatch(Step.CreatePod.class::isInstance);
   }
 
   @Test
