@@ -40,6 +40,15 @@ public final class MixedStores {
                 .formatted(names));
   }
 
+  /// Whether no store is chosen yet, and no Pod is in the client Service.
+  public static boolean keepsClientsOut(Situation s) {
+    return s.isUnheard()
+        && s.observed().leftovers().pods().isEmpty()
+        && s.observed().members().stream()
+            .noneMatch(
+                m -> m.pod() instanceof PodState.Present pod && pod.role() == PodState.Role.VOTER);
+  }
+
   /// Newer members have higher numbers. So have those that a scale-down has left.
   private static Stream<ObservedMember> awaited(Naming naming, ObservedState observed) {
     if (observed.clusterRecord().clusterId() != null

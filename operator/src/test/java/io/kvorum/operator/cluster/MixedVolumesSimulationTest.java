@@ -120,6 +120,8 @@ final class MixedVolumesSimulationTest {
     Stall stall = Stall.of(world.desired, world.observe()).orElseThrow();
     assertThat(stall.reason()).isEqualTo(Reason.AMBIGUOUS_CLUSTER);
     assertThat(stall.why()).contains(PLANTED);
+    assertThat(status().conditions())
+        .anyMatch(each -> each.getType().equals("Available") && each.getStatus().equals("False"));
     kubernetes.records.remove(PLANTED);
     kubernetes.pods.remove(PLANTED);
     kubernetes.volumes.remove(PLANTED);

@@ -11,6 +11,7 @@ import io.kvorum.operator.kubernetes.ConditionList;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Step;
@@ -241,6 +242,13 @@ final class Conditions {
               Reason.FORMING,
               "%d of %d members have joined as voters"
                   .formatted(cluster.healthyVoters(), settings.replicas())));
+    } else if (MixedStores.keepsClientsOut(cluster.situation())) {
+      list.add(
+          ConditionType.AVAILABLE,
+          false,
+          new Finding(
+              Reason.AMBIGUOUS_CLUSTER,
+              "no Pod is in the client Service until the adopted volumes are known to hold one store"));
     } else if (StandbyHealthRules.rejectsReads(cluster.situation())) {
       list.add(
           ConditionType.AVAILABLE,
