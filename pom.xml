@@ -66,6 +66,7 @@
     <junit.version>6.1.3</junit.version>
     <logback.version>1.5.32</logback.version>
     <luaj.version>3.0.1</luaj.version>
+    <mockwebserver.version>7.7.0</mockwebserver.version>
     <netty.version>4.2.17.Final</netty.version>
     <nimbus-jose.version>10.10</nimbus-jose.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -166,6 +167,12 @@
         <scope>import</scope>
       </dependency>
 
+      <!-- Before 7.7 its shutdown has a race, which fails a random test. Drop this when fabric8 is as new. -->
+      <dependency>
+        <groupId>io.fabric8</groupId>
+        <artifactId>mockwebserver</artifactId>
+        <version>${mockwebserver.version}</version>
+      </dependency>
       <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
