@@ -85,7 +85,7 @@ final class ClusterModel {
   private final List<OperationRequest> requests;
   private final List<ObservedStandby.Agent> agents;
   private final List<String> formerServices;
-  private final List<String> retained;
+  private final List<String> redundant;
   private final List<ObservedState.ObjectName> mislabelled;
 
   /// The members that respond but cannot see the others' leader.
@@ -115,7 +115,7 @@ final class ClusterModel {
     bootstrapState = there.bootstrapState();
     hasFinalizer = there.hasFinalizer();
     mislabelled = new ArrayList<>(there.mislabelled());
-    retained = new ArrayList<>(start.leftovers().retained());
+    redundant = new ArrayList<>(start.leftovers().redundant());
     strays = new ArrayList<>(start.leftovers().pods());
     requests = new ArrayList<>(start.requests());
     agents = new ArrayList<>(start.standby().agents());
@@ -156,7 +156,7 @@ final class ClusterModel {
             left.volumes(),
             left.highestSerial(),
             left.earlier(),
-            List.copyOf(retained)),
+            List.copyOf(redundant)),
         start.refused(),
         List.copyOf(requests),
         start.recovery(),
@@ -224,11 +224,11 @@ final class ClusterModel {
       case Step.CreateStoreMember create -> parts.put(create.member(), new Part(announced(create)));
       case Step.UpdateMemberState save -> part(save.member()).record = save.record();
       case Step.DeleteStoreMember delete -> parts.remove(delete.member());
-      case Step.CreateVolume create -> claim(create.member(), create.bytes(), false);
+      case Step.CreateVolume create -> create(create);
       case Step.ExpandVolume grow -> claim(grow.member(), grow.bytes(), false);
       case Step.DeleteVolume delete -> claim(delete.member(), 0, true);
-      case Step.ConfirmVolume confirm -> confirm(part(confirm.member()));
-      case Step.RetainVolume retain -> retained.add(retain.member());
+      case Step.ConfirmVolume confirm -> confirm(confirm.member());
+      case Step.RetainVolume retain -> redundant.add(retain.member());
       case Step.CreatePod create -> create(create);
       case Step.DeletePod delete -> delete(delete.member());
       case Step.LabelPod label -> label(part(label.member()), label.role());
@@ -301,12 +301,21 @@ final class ClusterModel {
         new ReadResult.Known<>(new VolumeState.Present(uid, deleted, false, bytes, bytes, false));
   }
 
-  private static void confirm(Part part) {
+  private void confirm(String member) {
+    redundant.remove(member);
+    Part part = part(member);
     if (part.volume instanceof ReadResult.Known<VolumeState>(VolumeState.Present was)) {
       part.volume =
           new ReadResult.Known<>(
               new VolumeState.Present(
                   was.uid(), false, false, was.bytes(), was.capacity(), was.outdated()));
+    }
+  }
+
+  private void create(Step.CreateVolume create) {
+    claim(create.member(), create.bytes(), false);
+    if (create.redundant()) {
+      redundant.add(create.member());
     }
   }
 

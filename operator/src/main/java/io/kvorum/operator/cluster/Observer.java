@@ -127,6 +127,7 @@ public final class Observer {
     MemberStatusSource.Answers answers = store.ask(settings, clusterRecord, records.values(), pods);
     Map<String, StatusOutcome> statuses = answers.statuses();
     Map<String, PersistentVolumeClaim> volumes = volumes(naming);
+    var claimsRead = new TreeMap<>(volumes);
     Instant now = clock.instant();
     Map<String, NodeView> nodes = NodeMapper.views(caches.nodes(), settings.podSpec(), now);
     var members = new ArrayList<ObservedMember>();
@@ -136,7 +137,7 @@ public final class Observer {
           member(
               record,
               podState(settings, pods.get(name), nodes),
-              volume(settings, record, volumes.get(name)),
+              volume(settings, record, claimsRead),
               MemberCalls.health(clusterRecord, statuses.get(name))));
     }
     List<StoreOperation> operations = caches.list(StoreOperation.class, naming);
@@ -174,7 +175,12 @@ public final class Observer {
             members,
             answers.list(),
             clusterId(statuses),
-            leftovers(settings, records, strays(clusterRecord, records, pods, statuses), volumes),
+            leftovers(
+                settings,
+                records,
+                strays(clusterRecord, records, pods, statuses),
+                volumes,
+                claimsRead.values()),
             new ObservedState.Refused(
                 SpaceRules.quotaRefusal(settings.desired(), members)
                     .or(() ->
@@ -266,7 +272,7 @@ public final class Observer {
     return member(
         record,
         podState(settings, pod.orElse(null), nodes),
-        volume(settings, record, null),
+        volume(settings, record, new TreeMap<>()),
         new MemberHealth.Silent("it was not asked"));
   }
 
@@ -351,19 +357,19 @@ public final class Observer {
   }
 
   /// On a cache miss, reads the claim from the API server. The cache may be stale, and holds only
-  /// claims with the operator's labels.
+  /// claims with the operator's labels. The claim is added to `claims`.
   private ReadResult<VolumeState> volume(
-      ClusterSettings settings, StoreMember record, @Nullable PersistentVolumeClaim cached) {
-    if (cached != null) {
-      return new ReadResult.Known<>(volumeState(settings, record, cached));
-    }
+      ClusterSettings settings, StoreMember record, Map<String, PersistentVolumeClaim> claims) {
     try {
       PersistentVolumeClaim there =
-          client
-              .persistentVolumeClaims()
-              .inNamespace(settings.naming().namespace())
-              .withName(record.getMetadata().getName())
-              .get();
+          claims.computeIfAbsent(
+              record.getMetadata().getName(),
+              name ->
+                  client
+                      .persistentVolumeClaims()
+                      .inNamespace(settings.naming().namespace())
+                      .withName(name)
+                      .get());
       return new ReadResult.Known<>(
           there == null ? new VolumeState.Absent() : volumeState(settings, record, there));
     } catch (KubernetesClientException e) {
@@ -494,7 +500,8 @@ public final class Observer {
       ClusterSettings settings,
       Map<String, StoreMember> records,
       List<ObservedState.Stray> strays,
-      Map<String, PersistentVolumeClaim> volumes) {
+      Map<String, PersistentVolumeClaim> volumes,
+      Collection<PersistentVolumeClaim> claimsRead) {
     var orphans = new TreeMap<String, Scheme>();
     int highest = 0;
     for (var volume : volumes.entrySet()) {
@@ -513,8 +520,8 @@ public final class Observer {
         orphans,
         highest,
         earlier(settings, volumes.values()),
-        volumes.values().stream()
-            .filter(claim -> PodMapper.annotation(claim, Labels.RETAINED).equals("true"))
+        claimsRead.stream()
+            .filter(claim -> PodMapper.annotation(claim, Labels.REDUNDANT).equals("true"))
             .map(claim -> claim.getMetadata().getName())
             .toList());
   }

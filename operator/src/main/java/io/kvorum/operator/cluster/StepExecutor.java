@@ -157,9 +157,9 @@ public final class StepExecutor {
               name,
               uid,
               "{\"%s\":\"%s\",\"%s\":null}"
-                  .formatted(Labels.CREATED_FOR, memberUid, Labels.RETAINED));
+                  .formatted(Labels.CREATED_FOR, memberUid, Labels.REDUNDANT));
       case Step.RetainVolume(var name, var uid, var _) ->
-          annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.RETAINED));
+          annotate(namespace, name, uid, "{\"%s\":\"true\"}".formatted(Labels.REDUNDANT));
       case Step.LabelPod label -> label(namespace, label);
       case Step.CreateJob create -> recovery.create(create, users.get());
       case Step.DeleteJob delete -> recovery.delete(delete);
@@ -297,6 +297,9 @@ public final class StepExecutor {
     StoreMember member = view.records().get(step.member());
     if (member != null) {
       claim.getMetadata().getAnnotations().put(Labels.CREATED_FOR, member.getMetadata().getUid());
+    }
+    if (step.redundant()) {
+      claim.getMetadata().getAnnotations().put(Labels.REDUNDANT, "true");
     }
     return create(settings, claim);
   }

@@ -352,11 +352,18 @@ public final class MembershipRules {
       return new Step.Wait(
           "promoting " + learner.name() + " would leave too few healthy voters for a quorum");
     }
-    return joining(
-        s,
-        learner.name(),
-        "the learner is healthy",
-        new Step.Promote(learner.name(), listed.entry().id(), "the learner is healthy"));
+    // A voter may come to hold the only copy of a write, so its claim must not say otherwise.
+    if (learner.volume() instanceof ReadResult.Unknown<?>) {
+      return new Step.Wait("the PersistentVolumeClaim of " + learner.name() + " cannot be read");
+    }
+    String why = "the learner is healthy";
+    return RecordRules.confirmVolume(s, learner)
+        .orElseGet(() ->
+            joining(
+                s,
+                learner.name(),
+                why,
+                new Step.Promote(learner.name(), listed.entry().id(), why)));
   }
 
   private static Optional<String> reasonToRemoveLearner(

@@ -187,19 +187,22 @@ public final class RecordRules {
     return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
   }
 
-  /// A found volume is this store's once its member has followed the same leader as a quorum.
+  /// A volume is this store's once its member has followed the same leader as a quorum.
   public static Stream<Step> confirmVolumes(Situation s) {
     return s.listedMembers().stream()
         .filter(listed -> followsQuorum(s, listed))
         .flatMap(listed -> Stream.ofNullable(listed.member()))
         .filter(DataSafety::hasData)
-        .flatMap(member ->
-            member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
-                    && volume.found()
-                ? Stream.of(
-                    new Step.ConfirmVolume(
-                        member.name(), volume.uid(), member.uid(), "its volume holds this store"))
-                : Stream.empty());
+        .flatMap(member -> confirmVolume(s, member).stream());
+  }
+
+  static Optional<Step> confirmVolume(Situation s, ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+            && (volume.found() || s.observed().leftovers().redundant().contains(member.name()))
+        ? Optional.of(
+            new Step.ConfirmVolume(
+                member.name(), volume.uid(), member.uid(), "its volume holds this store"))
+        : Optional.empty();
   }
 
   /// Health is not enough: a member that an old copy still lists may lead a newer store.
@@ -231,7 +234,7 @@ public final class RecordRules {
                 && keepsVolume(s, member)
                 && !(member.health() instanceof MemberHealth.WrongCluster)
                 && !DataSafety.mayHoldOtherWrites(s, member)
-                && !s.observed().leftovers().retained().contains(member.name()))
+                && !s.observed().leftovers().redundant().contains(member.name()))
         .map(uid ->
             new Step.RetainVolume(member.name(), uid, "spec.storage.retention keeps its volume"));
   }

@@ -59,7 +59,7 @@ public final class MixedStores {
         list.stream().mapToInt(e -> naming.serialOfPeerUrl(e.peerUrl()).orElse(0)).max().orElse(0);
     return observed.members().stream()
         .filter(member -> member.serial() > newest && mayStart(member))
-        .filter(member -> !observed.leftovers().retained().contains(member.name()));
+        .filter(member -> !observed.leftovers().redundant().contains(member.name()));
   }
 
   private static boolean mayStart(ObservedMember member) {
@@ -82,7 +82,7 @@ public final class MixedStores {
     ObservedState.Leftovers leftovers = s.observed().leftovers();
     return leftovers.volumes().keySet().stream()
         .filter(_ -> s.listKnown() && s.origin().recovery() == null)
-        .filter(name -> !leftovers.retained().contains(name))
+        .filter(name -> !leftovers.redundant().contains(name))
         .filter(name ->
             s.listedMembers().stream()
                 .noneMatch(listed -> s.naming().isPeerUrlOf(name, listed.entry().peerUrl())))

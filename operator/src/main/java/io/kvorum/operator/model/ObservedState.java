@@ -94,13 +94,13 @@ public record ObservedState(
   /// Objects with the cluster's name but no StoreMember: Pods, and this cluster's volumes with
   /// their peer URL scheme. `highestSerial` includes the volumes of previous clusters.
   ///
-  /// @param retained the claims marked by [Step.RetainVolume], even if they have a StoreMember
+  /// @param redundant the claims marked as holding nothing that the store lacks, of members too
   public record Leftovers(
       List<Stray> pods,
       SortedMap<String, Scheme> volumes,
       int highestSerial,
       Earlier earlier,
-      List<String> retained) {
+      List<String> redundant) {
 
     public static final Leftovers NONE =
         new Leftovers(List.of(), Collections.emptySortedMap(), 0, Earlier.NONE);

@@ -574,7 +574,11 @@ public final class Situation {
 
   public Step.CreateVolume createVolume(ObservedMember member) {
     return new Step.CreateVolume(
-        member.name(), newVolumeBytes(), schemeOf(member), "a new member needs a volume");
+        member.name(),
+        newVolumeBytes(),
+        schemeOf(member),
+        !member.seed(),
+        "a new member needs a volume");
   }
 
   /// A new volume receives the others' data, so it is as large as they are, unless the spec has

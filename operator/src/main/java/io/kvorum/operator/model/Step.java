@@ -192,8 +192,10 @@ public sealed interface Step {
 
   record DeleteStoreMember(String member, String uid, String reason) implements Step {}
 
-  /// The claim records the scheme of the member's peer URL, in case the StoreMember is lost.
-  record CreateVolume(String member, long bytes, Scheme peerScheme, String reason)
+  /// The claim records the scheme of the member's peer URL, in case the StoreMember is lost. It is
+  /// `redundant` if the member joins a store, and so gets all its data from there.
+  record CreateVolume(
+      String member, long bytes, Scheme peerScheme, boolean redundant, String reason)
       implements Step {}
 
   record ExpandVolume(String member, long bytes, String reason) implements Step {}
@@ -242,11 +244,11 @@ public sealed interface Step {
 
   record LabelPod(String member, String uid, PodState.Role role, String reason) implements Step {}
 
-  /// Notes on a found claim that it holds the data of the StoreMember with `memberUid`.
+  /// Notes on a claim that it holds the data of the StoreMember `memberUid`, and is not redundant.
   record ConfirmVolume(String member, String uid, String memberUid, String reason)
       implements Step {}
 
-  /// Notes on a claim that only `spec.storage.retention` keeps it. The store has all its writes.
+  /// Marks a claim as redundant that only `spec.storage.retention` keeps.
   record RetainVolume(String member, String uid, String reason) implements Step {}
 
   /// Creates the Job that fills the member's volume. It copies the volume of `survivor`, as the

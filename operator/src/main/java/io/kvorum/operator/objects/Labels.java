@@ -65,8 +65,8 @@ public final class Labels {
   /// On a claim: the UID of the StoreMember that it was created for, or was seen healthy on it.
   public static final String CREATED_FOR = "kvorum.io/created-for";
 
-  /// On a claim: `true` if the operator has removed its member, and the store has all its writes.
-  public static final String RETAINED = "kvorum.io/retained";
+  /// On a claim: `true` if the store has all its writes. Its member has yet to vote, or has left.
+  public static final String REDUNDANT = "kvorum.io/redundant";
 
   /// On an adopted object: the UID of the StoreCluster that left it.
   public static final String ADOPTED_FROM = "kvorum.io/adopted-from";

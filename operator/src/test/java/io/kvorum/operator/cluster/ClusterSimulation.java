@@ -801,7 +801,7 @@ public final class ClusterSimulation {
                 .filter(names -> !names.isEmpty())
                 .toList()),
         kubernetes.volumes.entrySet().stream()
-            .filter(each -> each.getValue().retained)
+            .filter(each -> each.getValue().redundant)
             .map(each -> each.getKey())
             .toList());
   }
@@ -989,13 +989,13 @@ public final class ClusterSimulation {
           ownVolume(name, uid)
               .ifPresent(volume -> {
                 volume.createdFor = memberUid;
-                volume.retained = false;
+                volume.redundant = false;
               });
       case Step.RetainVolume(var name, var uid, var _) ->
-          ownVolume(name, uid).ifPresent(volume -> volume.retained = true);
+          ownVolume(name, uid).ifPresent(volume -> volume.redundant = true);
       case Step.LabelPod(var name, var uid, var role, var _) -> label(name, uid, role);
       case Step.AddLearner(var name, var url, var _) -> addLearner(name, url);
-      case Step.Promote(var _, var id, var _) -> store.promote(id, follows(id));
+      case Step.Promote(var name, var id, var _) -> promote(name, id);
       case Step.MoveLeader(var _, var to, var _) -> moveLeader(to);
       case Step.RemoveMember(var _, var id, var _) ->
           store.remove(id, runningVoters(Duration.ZERO));
@@ -1019,8 +1019,17 @@ public final class ClusterSimulation {
           var volume = new Volume(kubernetes.newUid(), create.bytes(), create.peerScheme());
           volume.askedBytes = desired.volumeBytes();
           volume.createdFor = recordUid(name);
+          volume.redundant = create.redundant();
           return volume;
         });
+  }
+
+  private void promote(String name, String id) {
+    store.promote(id, follows(id));
+    Volume volume = kubernetes.volumes.get(name);
+    assertThat(volume != null && volume.redundant)
+        .as("%s votes on a redundant claim", name)
+        .isFalse();
   }
 
   private void growVolume(String name, long bytes) {

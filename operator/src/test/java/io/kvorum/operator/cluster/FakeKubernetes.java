@@ -123,7 +123,7 @@ final class FakeKubernetes {
     /// The UID of the StoreMember that it was created for.
     String createdFor = "";
 
-    boolean retained;
+    boolean redundant;
 
     /// Set if it holds a store of its own, with writes that [FakeStore] lacks: its cluster ID.
     @Nullable String otherStore;

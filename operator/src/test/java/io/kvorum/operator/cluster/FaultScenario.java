@@ -3,11 +3,9 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.crds.OperationType;
-import io.kvorum.crds.Reason;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.cluster.FakeKubernetes.Volume;
-import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.MemberHealth;
@@ -38,8 +36,6 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// A world in which replies are lost, operators stop before and after their effects, caches are
@@ -372,7 +368,6 @@ final class FaultScenario {
       Step step = planner.apply(world.desired, observed);
       judge(observed, step);
       discardDamaged();
-      discardEmpty(observed);
       last = step;
       boolean refused = !perform(step, world.kubernetes.stateVersion);
       if (settled.test(step)) {
@@ -393,28 +388,6 @@ final class FaultScenario {
       status.judge(observed, step);
     } else {
       world.checkRepairs(observed, step);
-    }
-  }
-
-  /// An adopted volume whose member never joined looks like a newer one that crashes. Called by the
-  /// status, the owner takes it away.
-  private void discardEmpty(ObservedState observed) {
-    if (observed.clusterRecord().clusterId() != null) {
-      return;
-    }
-    String why =
-        Stall.of(world.desired, observed)
-            .filter(stall -> stall.reason() == Reason.AMBIGUOUS_CLUSTER)
-            .map(Stall::why)
-            .orElse("");
-    for (String name :
-        Pattern.compile("demo-\\d+").matcher(why).results().map(MatchResult::group).toList()) {
-      FakeKubernetes.Volume volume = world.kubernetes.volumes.get(name);
-      if (volume != null && volume.identity == null) {
-        world.kubernetes.records.remove(name);
-        world.kubernetes.pods.remove(name);
-        world.kubernetes.volumes.remove(name);
-      }
     }
   }
 

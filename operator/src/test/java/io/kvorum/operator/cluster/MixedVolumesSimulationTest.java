@@ -163,6 +163,33 @@ final class MixedVolumesSimulationTest {
   }
 
   @Test
+  void volumeOfAMemberThatNeverJoined_isNotAwaited() {
+    world.forbidden = Step.AddLearner.class::isInstance;
+    world.scale(5);
+    assertThatThrownBy(this::run).isInstanceOf(FakeKubernetes.Forbidden.class);
+    world.forbidden = _ -> false;
+    world.scale(3);
+
+    applyAgain();
+    run();
+
+    assertThat(inService()).containsExactly("demo-1", "demo-2", "demo-3");
+    assertThat(kubernetes.volumes).containsKey("demo-4");
+    assertThat(status().warnings()).isNull();
+  }
+
+  @Test
+  void learner_isNotPromoted_whileItsClaimIsMarked() {
+    world.forbidden = Step.ConfirmVolume.class::isInstance;
+    world.scale(5);
+
+    assertThatThrownBy(this::run).isInstanceOf(FakeKubernetes.Forbidden.class);
+
+    assertThat(Planner.next(world.desired, world.observe()).step()).isInstanceOf(Step.Wait.class);
+    assertThat(status().conditions()).anyMatch(each -> each.getReason().equals("RequestRejected"));
+  }
+
+  @Test
   void rejectedClaim_namesTheKeptOnes() {
     plant(new Mix(ItsStoreMember.LOST, true, false, false));
     world.forbidden = Step.CreateVolume.class::isInstance;

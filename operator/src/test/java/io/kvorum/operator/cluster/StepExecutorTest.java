@@ -125,10 +125,10 @@ public final class StepExecutorTest {
 
     perform(new Step.RetainVolume("demo-1", "v", ""));
     assertThat(server.getLastRequest().getUtf8Body())
-        .isEqualTo(patch, "\"kvorum.io/retained\":\"true\"");
+        .isEqualTo(patch, "\"kvorum.io/redundant\":\"true\"");
     perform(new Step.ConfirmVolume("demo-1", "v", "m", ""));
     assertThat(server.getLastRequest().getUtf8Body())
-        .isEqualTo(patch, "\"kvorum.io/created-for\":\"m\",\"kvorum.io/retained\":null");
+        .isEqualTo(patch, "\"kvorum.io/created-for\":\"m\",\"kvorum.io/redundant\":null");
   }
 
   @Test
@@ -309,7 +309,7 @@ public final class StepExecutorTest {
         .andReturn(200, Demo.state(ClusterRecord.NONE.formed("c1")))
         .always();
 
-    assertThat(perform(new Step.CreateVolume("demo-2", 100, Scheme.HTTP, "it is new")))
+    assertThat(perform(new Step.CreateVolume("demo-2", 100, Scheme.HTTP, true, "it is new")))
         .isEqualTo(new StepOutcome.NotMade("the StoreState changed in the meantime"));
   }
 

@@ -157,7 +157,8 @@ final class RecoveryStepsTest {
 
   @Test
   void fencedObjects_areOwned_butLackTheClustersLabel() throws InterruptedException {
-    var volume = new Step.CreateFencedVolume(new Step.CreateVolume("demo-4", 1, Scheme.HTTP, ""));
+    var volume =
+        new Step.CreateFencedVolume(new Step.CreateVolume("demo-4", 1, Scheme.HTTP, false, ""));
     for (Step step : List.of(volume, new Step.CreateFencedPod(pod(PodState.Role.VOTER)))) {
       perform("", step);
       HasMetadata created = Serialization.unmarshal(lastBody(), GenericKubernetesResource.class);
