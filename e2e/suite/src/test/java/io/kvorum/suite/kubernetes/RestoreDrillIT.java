@@ -74,7 +74,8 @@ final class RestoreDrillIT {
           .contains("condition met");
       kubernetes.apply(manifest);
       var _ = trial.awaitEndpoint("drill");
-      assertThat(run(blocks.get(1))).contains(production).doesNotContain(drill);
+      // A restored backup is TIMELINE/SEQUENCE/...; the superseded timeline is only named.
+      assertThat(run(blocks.get(1))).contains(production + "/").doesNotContain(drill + "/");
     }
   }
 
