@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A Kvorum gRPC proxy on its own loopback address.
-final class ProxyProcess implements AutoCloseable {
+public final class ProxyProcess implements AutoCloseable {
 
   /// Where it tells in plaintext how it is.
   private static final int METRICS_PORT = 2381;
@@ -22,7 +22,7 @@ final class ProxyProcess implements AutoCloseable {
   /// Flags of its JVM.
   private String javaFlags = "";
 
-  ProxyProcess(Path folder) {
+  public ProxyProcess(Path folder) {
     this.folder = folder;
   }
 
@@ -36,14 +36,14 @@ final class ProxyProcess implements AutoCloseable {
     return address;
   }
 
-  String endpoint() {
+  public String endpoint() {
     return address + ":" + MemberProcess.CLIENT_PORT;
   }
 
   /// Starts it, and waits until members answer through it.
   ///
   /// @param endpoints of the members
-  ProxyProcess start(String endpoints, String... more) {
+  public ProxyProcess start(String endpoints, String... more) {
     launch(endpoints, more);
     awaitHealthy();
     return this;

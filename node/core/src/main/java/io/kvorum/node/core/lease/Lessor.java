@@ -231,18 +231,21 @@ public final class Lessor {
 
   private void begin(long now) {
     unscheduled.clear();
+    // The times are read before the sort, because another thread may apply a checkpoint.
     List<LeaseClock> all =
-        clocks.values().stream().sorted(Comparator.comparingLong(LeaseClock::id)).toList();
+        clocks.values().stream()
+            .sorted(Comparator.comparingLong(LeaseClock::id))
+            .map(clock -> Map.entry(clock.effectiveSeconds(), clock))
+            .sorted(Map.Entry.comparingByKey())
+            .map(Map.Entry::getValue)
+            .toList();
     wheel.clear();
     revoking.clear();
-    long place = 0;
+    long gap = all.size() > SPREAD_ABOVE ? LeaseSettings.NANOS_PER_SECOND / SPREAD_PER_SECOND : 0;
+    long left = -gap;
     for (LeaseClock clock : all) {
-      long spread =
-          all.size() > SPREAD_ABOVE
-              ? place++ * LeaseSettings.NANOS_PER_SECOND / SPREAD_PER_SECOND
-              : 0;
-      clock.begin(
-          now + LeaseSettings.nanos(clock.effectiveSeconds()) + settings.electionNanos() + spread);
+      left = Math.max(LeaseSettings.nanos(clock.effectiveSeconds()), left + gap);
+      clock.begin(now + left + settings.electionNanos());
       schedule(clock, now);
     }
     leadingTerm = electedTerm;
@@ -267,7 +270,9 @@ public final class Lessor {
         && LeaseSettings.nanos(clock.ttlSeconds()) > settings.checkpointNanos()) {
       clock.checkpointAt(now + settings.checkpointNanos());
     }
-    long at = Math.min(clock.deadlineNanos(), clock.nextCheckpointNanos());
+    // A renewal shortens a deadline that a new leader has extended.
+    long renewed = now + Math.max(SLOT_NANOS, LeaseSettings.nanos(clock.ttlSeconds()));
+    long at = Math.min(renewed, Math.min(clock.deadlineNanos(), clock.nextCheckpointNanos()));
     wheel.computeIfAbsent(Math.ceilDiv(at, SLOT_NANOS), _ -> new ArrayList<>()).add(clock);
   }
 
@@ -393,15 +398,20 @@ public final class Lessor {
     if (!isLeading()) {
       return new Renewed.NotLeading();
     }
-    if (unsure || sinceTickNanos > settings.stallNanos()) {
+    if (!isSure(sinceTickNanos)) {
       return new Renewed.Unsure();
     }
     Renewed renewed = renewConfirmed(id, nowNanos);
     return renewed instanceof Renewed.Unknown ? new Renewed.Unsure() : renewed;
   }
 
-  /// Restarts the lease's clock. A quorum must have just confirmed this leader, and everything
-  /// committed by then must be applied.
+  /// Whether there was no pause in which this leader may have been deposed.
+  public boolean isSure(long sinceTickNanos) {
+    return !unsure && sinceTickNanos <= settings.stallNanos();
+  }
+
+  /// Restarts the lease's clock. This leader must be sure, or just confirmed by a quorum. `Unknown`
+  /// holds only after such a confirmation, when everything committed by then is applied.
   public Renewed renewConfirmed(long id, long nowNanos) {
     long term = leadingTerm;
     if (term == 0) {

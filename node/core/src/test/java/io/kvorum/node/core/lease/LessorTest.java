@@ -67,6 +67,34 @@ class LessorTest {
         });
   }
 
+  /// A new leader with 3,000 leases. Only the last one has a TTL of its own.
+  private Lessor leaderOfMany(long ttl, long lastTtl) {
+    for (long id = 1; id <= 3_000; id++) {
+      apply(new Command.LeaseGrant(id, id < 3_000 ? ttl : lastTtl));
+    }
+    try (ReadView view = kv.view()) {
+      var lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
+      lead(lessor, 2);
+      return lessor;
+    }
+  }
+
+  @Test
+  void newLeader_doesNotDelayAShortLease_forManyLongOnes() {
+    Lessor lessor = leaderOfMany(200, 5);
+    now.addAndGet(TimeUnit.SECONDS.toNanos(6));
+    assertThat(due(lessor)).containsExactly(new Command.LeaseRevoke(3_000));
+  }
+
+  @Test
+  void renewal_endsTheDelayThatANewLeaderGave() {
+    Lessor lessor = leaderOfMany(5, 5);
+    assertThat(lessor.left(3_000, now.get())).contains(new Lessor.Left(9, 5));
+    lessor.renewConfirmed(3_000, now.get());
+    now.addAndGet(TimeUnit.SECONDS.toNanos(5));
+    assertThat(due(lessor)).containsExactly(new Command.LeaseRevoke(3_000));
+  }
+
   @Test
   void expiredLease_thatIsGrantedAgainBeforeTheNextTick_isNotRevokedAgain() {
     apply(new Command.LeaseGrant(7, 60));

@@ -97,6 +97,10 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
       maybeRead();
     }
 
+    boolean isBusy() {
+      return open > MAX_OPEN / 2;
+    }
+
     void maybeRead() {
       if (requestHeldBack && !ended && open < MAX_OPEN && call.isReady()) {
         requestHeldBack = false;

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// a renewal that happened after the request.
 ///
 /// Each renewal gets an idle stream, up to a limit. A slow renewal (through a follower, or of a
-/// lease that is just expiring) then does not delay other leases.
+/// lease that is just expiring) then does not delay other leases. Beyond that limit, the queued
+/// renewals share the next stream that is free.
 ///
 /// If a member is lost, another one is asked and the clients' streams stay open. If no response
 /// comes in time, the waiting clients' streams fail, so that they retry.
@@ -31,8 +33,11 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   /// The minimum interval between renewals of a lease: a fraction of the shortest TTL.
   private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /// The limit of renewals in flight. At a millisecond each, it allows about 100,000 per second.
+  /// The limit of streams with renewals in flight.
   private static final int MAX_STREAMS = 128;
+
+  /// The limit of renewals in flight on one stream.
+  private static final int MAX_PER_STREAM = 64;
 
   /// The limit of idle streams. A burst opens more as needed.
   private static final int MAX_IDLE = 32;
@@ -59,7 +64,8 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   /// The unanswered renewals that have no stream yet.
   private final ArrayDeque<Renewal> queue = new ArrayDeque<>();
 
-  private final Map<KeepAliveStream, Renewal> busy = new LinkedHashMap<>();
+  /// Each stream's unanswered renewals, oldest first; never none.
+  private final Map<KeepAliveStream, ArrayDeque<Renewal>> busy = new LinkedHashMap<>();
 
   /// The idle streams, most recently used first, so that surplus ones get closed.
   private final ArrayDeque<KeepAliveStream> idle = new ArrayDeque<>();
@@ -116,12 +122,13 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
 
   void renew(long id, Client client) {
     Lease lease = leases.get(id);
-    if (lease != null) {
+    // Waiting for the interval would keep the other requests of a busy client from being read.
+    if (lease != null && !client.isBusy()) {
       lease.next.add(client);
       return;
     }
     lease = new Lease(id);
-    leases.put(id, lease);
+    leases.putIfAbsent(id, lease);
     lease.next.add(client);
     open(lease);
   }
@@ -138,11 +145,18 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
 
   private void sendQueued() {
     while (!queue.isEmpty() && hasStream()) {
-      Renewal renewal = queue.remove();
-      if (renewal.isWanted()) {
-        send(renewal);
-      } else {
-        close(renewal);
+      int limit = busy.size() + 1 < MAX_STREAMS ? 1 : MAX_PER_STREAM;
+      var renewals = new ArrayDeque<Renewal>();
+      while (renewals.size() < limit && !queue.isEmpty()) {
+        Renewal renewal = queue.remove();
+        if (renewal.isWanted()) {
+          renewals.add(renewal);
+        } else {
+          close(renewal);
+        }
+      }
+      if (!renewals.isEmpty()) {
+        send(renewals);
       }
     }
   }
@@ -151,28 +165,33 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     return !idle.isEmpty() || (!pausing && busy.size() < MAX_STREAMS);
   }
 
-  private void send(Renewal renewal) {
+  private void send(ArrayDeque<Renewal> renewals) {
     KeepAliveStream stream =
         idle.isEmpty() ? new KeepAliveStream(dependencies, identity, this) : idle.removeFirst();
-    busy.put(stream, renewal);
-    renewal.stream = stream;
-    dependencies.metrics().renewalsSent.increment();
-    stream.renew(renewal.lease.id);
+    busy.put(stream, renewals);
+    for (Renewal renewal : renewals) {
+      renewal.stream = stream;
+      dependencies.metrics().renewalsSent.increment();
+      stream.renew(renewal.lease.id);
+    }
   }
 
   @Override
   public void answered(KeepAliveStream stream, long lease, byte[] bytes) {
-    Renewal renewal = busy.get(stream);
-    if (renewal == null || renewal.lease.id != lease) {
+    ArrayDeque<Renewal> renewals = busy.get(stream);
+    if (renewals == null || renewals.element().lease.id != lease) {
       // An unexpected response. The expected one may still come.
       return;
     }
-    busy.remove(stream);
+    Renewal renewal = renewals.remove();
     renewal.asked.forEach(client -> client.answer(bytes));
     close(renewal);
-    idle.addFirst(stream);
-    sendQueued();
-    maybeClose();
+    if (renewals.isEmpty()) {
+      busy.remove(stream);
+      idle.addFirst(stream);
+      sendQueued();
+      maybeClose();
+    }
   }
 
   /// Finishes a renewal, successful or not. The lease stays until the interval ends.
@@ -185,30 +204,36 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private void momentIsOver(Lease lease) {
     lease.next.removeIf(Client::isEnded);
     if (lease.next.isEmpty()) {
-      leases.remove(lease.id);
+      leases.remove(lease.id, lease);
       maybeClose();
     } else {
       open(lease);
     }
   }
 
-  /// Retries on another member if this one was lost. If it rejected the call, the waiting clients
-  /// get its status.
+  /// Retries on another member if this one was lost. If it rejected the call, the clients that wait
+  /// for its oldest renewal get its status.
   @Override
   public void lost(KeepAliveStream stream, Status status, Metadata trailers) {
     idle.remove(stream);
-    Renewal renewal = busy.remove(stream);
-    if (renewal != null) {
-      renewal.stream = null;
+    if (busy.containsKey(stream)) {
+      requeue(stream);
       if (ReconnectPolicy.isOfTheMember(status)) {
-        renewal.loss = status;
-        queue.addFirst(renewal);
+        queue.element().loss = status;
         pause();
       } else {
-        fail(renewal, status, trailers);
+        fail(queue.remove(), status, trailers);
       }
     }
     sendQueued();
+  }
+
+  /// Puts the renewals of a busy stream at the head of the queue, in their order.
+  private void requeue(KeepAliveStream stream) {
+    for (Renewal renewal : Objects.requireNonNull(busy.remove(stream)).reversed()) {
+      renewal.stream = null;
+      queue.addFirst(renewal);
+    }
   }
 
   private void pause() {
@@ -257,11 +282,12 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
 
   /// Fails a renewal that timed out. Its stream is closed too, because the member answers in order.
   private void giveUp(Renewal renewal) {
-    queue.remove(renewal);
-    if (renewal.stream != null) {
-      busy.remove(renewal.stream);
-      renewal.stream.close("it takes too long");
+    KeepAliveStream stream = renewal.stream;
+    if (stream != null) {
+      requeue(stream);
+      stream.close("it takes too long");
     }
+    queue.remove(renewal);
     String why = "no member answered the lease renewal in time";
     Status loss = renewal.loss;
     fail(

@@ -9,8 +9,7 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 
-/// A keep-alive stream to a member. It carries one renewal at a time, because a member serves a
-/// stream's requests in order.
+/// A keep-alive stream to a member. The member answers its requests in order.
 final class KeepAliveStream {
 
   private final ClientCall<RawMessage, RawMessage> call;
@@ -38,7 +37,8 @@ final class KeepAliveStream {
                 ProxiedServices.unread(LeaseGrpc.getLeaseKeepAliveMethod()),
                 CallOptions.DEFAULT.withExecutor(dependencies.hub()));
     call.start(new Answers(), identity.headers());
-    call.request(1);
+    // The member sends one small response for each request.
+    call.request(Integer.MAX_VALUE);
   }
 
   void renew(long lease) {
@@ -67,7 +67,6 @@ final class KeepAliveStream {
         return;
       }
       owner.answered(KeepAliveStream.this, lease, raw.bytes());
-      call.request(1);
     }
 
     @Override

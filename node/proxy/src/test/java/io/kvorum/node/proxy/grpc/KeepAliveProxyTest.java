@@ -78,6 +78,34 @@ final class KeepAliveProxyTest {
   }
 
   @Test
+  void renewalsBeyondTheStreams_shareOne_andARefusalEndsOnlyItsOwnClient() {
+    BlockingQueue<LeaseTalk> held = new LinkedBlockingQueue<>();
+    try (var member =
+            new ScriptedUpstream((talk, lease) -> {
+              if (lease == LEASE) {
+                talk.end(Status.PERMISSION_DENIED);
+              } else if (lease < 1_000) {
+                talk.renewed();
+              } else {
+                held.add(talk);
+              }
+            });
+        var proxy = new ProxyFixture(member)) {
+      ProxyFixture.Renewing client = proxy.new Renewing();
+      LongStream.range(1_000, 1_128).forEach(client::ask);
+      Await.until("all streams are busy", BOUND, () -> held.size() == 128);
+      client.ask(OTHER);
+      ProxyFixture.Renewing refused = proxy.new Renewing().ask(LEASE);
+      LongStream.range(100, 100 + MANY).forEach(client::ask);
+
+      held.remove().renewed();
+
+      assertThat(refused.awaitEnd().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
+      Await.until("the others are renewed", BOUND, () -> client.answers.size() == MANY + 2);
+    }
+  }
+
+  @Test
   void memberThatIsLost_costsNobodyAStream() {
     var tries = new AtomicInteger();
     try (var member =

@@ -31,6 +31,7 @@ public final class LeaseRequests {
   private final Lessor lessor;
   private final RaftStage raftStage;
   private final LeaderCalls leaderCalls;
+  private final RenewalBatches batches;
   private final long timeoutMillis;
 
   public LeaseRequests(
@@ -43,6 +44,8 @@ public final class LeaseRequests {
     this.lessor = lessor;
     this.raftStage = raftStage;
     this.leaderCalls = leaderCalls;
+    this.batches =
+        new RenewalBatches(leaderCalls, () -> backend.leader().memberId(), raftStage.loop());
     this.timeoutMillis = timeoutMillis;
   }
 
@@ -53,7 +56,7 @@ public final class LeaseRequests {
     if (lessor.isStandby()) {
       return CompletableFuture.failedFuture(new CallFailedException(ApiError.STANDBY));
     }
-    return onLeader(() -> renewAsLeader(id), leader -> leaderCalls.renew(leader, id));
+    return onLeader(() -> renewAsLeader(id), _ -> batches.renew(id));
   }
 
   CompletableFuture<TimeToLive> timeToLive(long id) {
@@ -111,6 +114,28 @@ public final class LeaseRequests {
       case STOPPED, NOT_PRIMARY_LESSOR, TOO_MANY_REQUESTS -> true;
       default -> false;
     };
+  }
+
+  /// Serves [LeaderCalls#renewBatch].
+  public CompletableFuture<List<Long>> renewBatchAsLeader(List<Long> ids) {
+    if (!lessor.isLeading()) {
+      return notLeader();
+    }
+    CompletableFuture<Boolean> sure =
+        lessor.isSure(raftStage.nanosSinceTick())
+            ? CompletableFuture.completedFuture(true)
+            : confirmed();
+    return sure.thenApply(_ ->
+        ids.stream().limit(RenewalBatches.MAX_RENEWALS).map(this::renewWithoutWaiting).toList());
+  }
+
+  private long renewWithoutWaiting(long id) {
+    if (lessor.renewConfirmed(id, System.nanoTime()) instanceof Lessor.Renewed.Running running
+        && !running.isCheckpointed()) {
+      backend.counters().leasesRenewed.increment();
+      return running.ttlSeconds();
+    }
+    return 0;
   }
 
   /// Renews a lease on this member as the leader.

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.lease;
 
-import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
@@ -26,7 +25,6 @@ import io.kvorum.node.proto.etcd.LeaseRevokeResponse;
 import io.kvorum.node.proto.etcd.LeaseStatus;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
-import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
@@ -42,7 +40,9 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +57,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final Lessor lessor;
   private final LeaseRequests leaseRequests;
   private final OpenStreams streams;
+  private final AtomicInteger pendingRenewals = new AtomicInteger();
 
   public LeaseService(
       Backend backend,
@@ -280,114 +281,26 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> client) {
-    var stream = new KeepAlives((ServerCallStreamObserver<LeaseKeepAliveResponse>) client);
-    stream.unregister = streams.register(stream::end);
+    ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
+    var stream =
+        new KeepAlives(
+            (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
+            id -> renew(id, credentials),
+            home(),
+            pendingRenewals);
+    stream.start(streams);
     return stream;
   }
 
-  /// One client's keep-alive stream, served one request at a time. The next request is read only
-  /// when the connection has room, so a client that never reads cannot pile up responses.
-  private final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
-    private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
-    private final EventExecutor home = home();
-    private final ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
-    private Runnable unregister = () -> {};
-    private boolean busy;
-    private boolean requestHeldBack;
-    private boolean halfClosed;
-    private boolean ended;
-
-    KeepAlives(ServerCallStreamObserver<LeaseKeepAliveResponse> call) {
-      this.call = call;
-      call.disableAutoRequest();
-      call.setOnReadyHandler(this::onReady);
-      call.setOnCancelHandler(this::leave);
-      call.request(1);
+  /// Renewing a lease keeps its keys alive, so it requires write permission for them.
+  private CompletableFuture<LeaseKeepAliveResponse> renew(
+      long id, ClientIdentity.Credentials credentials) {
+    ApiError refusal = refusal(credentials, (access, view) -> access.writeAll(id, view));
+    if (refusal != null) {
+      return CompletableFuture.failedFuture(new CallFailedException(refusal));
     }
-
-    private void onReady() {
-      if (requestHeldBack) {
-        requestHeldBack = false;
-        call.request(1);
-      }
-    }
-
-    private void leave() {
-      ended = true;
-      unregister.run();
-    }
-
-    @Override
-    public void onNext(LeaseKeepAliveRequest request) {
-      busy = true;
-      // Renewing a lease keeps its keys alive, so it requires write permission for them.
-      ApiError refusal =
-          refusal(credentials, (access, view) -> access.writeAll(request.getID(), view));
-      if (refusal != null) {
-        end(refusal.status());
-        return;
-      }
-      ResponseHeader header = ResponseHeaders.now(backend);
-      var renewal = leaseRequests.renew(request.getID());
-      if (renewal.isDone() && !renewal.isCompletedExceptionally()) {
-        answer(request, header, renewal.join());
-        return;
-      }
-      var _ =
-          renewal.whenCompleteAsync(
-              (seconds, failure) -> {
-                if (failure == null) {
-                  answer(request, header, seconds);
-                } else {
-                  end(CallFailedException.errorOf(failure).status());
-                }
-              },
-              home);
-    }
-
-    private void answer(LeaseKeepAliveRequest request, ResponseHeader header, long seconds) {
-      busy = false;
-      if (ended) {
-        return;
-      }
-      call.onNext(
-          LeaseKeepAliveResponse.newBuilder()
-              .setHeader(header)
-              .setID(request.getID())
-              .setTTL(seconds)
-              .build());
-      if (halfClosed) {
-        complete();
-      } else if (call.isReady()) {
-        call.request(1);
-      } else {
-        requestHeldBack = true;
-      }
-    }
-
-    private void complete() {
-      leave();
-      call.onCompleted();
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      leave();
-    }
-
-    @Override
-    public void onCompleted() {
-      halfClosed = true;
-      if (!busy && !ended) {
-        complete();
-      }
-    }
-
-    void end(Status status) {
-      if (!ended) {
-        leave();
-        call.onError(status.asRuntimeException());
-      }
-    }
+    var response =
+        LeaseKeepAliveResponse.newBuilder().setHeader(ResponseHeaders.now(backend)).setID(id);
+    return leaseRequests.renew(id).thenApply(seconds -> response.setTTL(seconds).build());
   }
 }

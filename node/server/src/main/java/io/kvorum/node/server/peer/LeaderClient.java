@@ -83,6 +83,12 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   }
 
   @Override
+  public CompletableFuture<List<Long>> renewBatch(long leaderId, List<Long> leaseIds) {
+    var request = RenewLeaseRequest.newBuilder().addAllIds(leaseIds).build();
+    return repeatable(leaderId, stub -> stub.renewLease(request), reply -> reply.getTtlsList());
+  }
+
+  @Override
   public CompletableFuture<TimeToLive> timeToLive(long leaderId, long leaseId) {
     var request = TimeToLiveRequest.newBuilder().setId(leaseId).build();
     return repeatable(leaderId, stub -> stub.timeToLive(request), LeaderClient::timeToLive);

@@ -189,6 +189,13 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void renewLease(RenewLeaseRequest request, StreamObserver<RenewLeaseReply> client) {
+    if (request.getIdsCount() > 0) {
+      finish(
+          leases.renewBatchAsLeader(request.getIdsList()),
+          client,
+          ttls -> RenewLeaseReply.newBuilder().addAllTtls(ttls).build());
+      return;
+    }
     finish(
         leases.renewAsLeader(request.getId()),
         client,

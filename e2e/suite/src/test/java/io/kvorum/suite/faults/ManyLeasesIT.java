@@ -1,0 +1,89 @@
+package io.kvorum.suite.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.proto.tenancy.SetTenantRequest;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.node.proto.tenancy.TenantLimits;
+import io.kvorum.suite.history.StoreClient;
+import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.suite.members.ProxyProcess;
+/// etcd's Go client keeps many leases on one stream to a follower. The members are 5 ms apart, and
+/// the leader dies meanwhile. `KeepAlivesTest` is the gate's case.
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Tag("store")
+@Tag("nightly")
+final class ManyLeasesIT {
+  private static final Duration BOUND = Duration.ofMinutes(10);
+
+  @TempDir private Path folder;
+
+  /// A tenant may have 20,000 leases.
+  @ParameterizedTest
+  @CsvSource({"50000, false, ''", "50000, true, ''", "20000, false, tenant"})
+  void noLeaseIsLost(int count, boolean proxied, String user) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var proxy = new ProxyProcess(folder)) {
+      cluster.start();
+      for (int i = 0; i < cluster.size(); i++) {
+        cluster.network().outbound(cluster.member(i).name(), link -> link.delay(5));
+      }
+      MemberProcess leader = cluster.leader();
+      String follower = cluster.follower().endpoint();
+      if (!user.isEmpty()) {
+        addTenant(follower);
+      }
+      String endpoint = proxied ? proxy.start(follower).endpoint() : follower;
+      try (Program client =
+          Program.command(
+                  "goclient", "leases", "-endpoint=" + endpoint, "-count=" + count, "-user=" + user)
+              .start()) {
+        client.awaitLine("granted", BOUND);
+        leader.program().kill();
+        client.awaitLine("left: ", BOUND);
+
+        assertThat(client.output())
+            .as(client.errors())
+            .contains("left: %d, given up: 0".formatted(count));
+      }
+    }
+  }
+
+  private static void addTenant(String endpoint) {
+    etcdctl(
+        endpoint,
+        "user add root:root",
+        "user grant-role root root",
+        "user add tenant:tenant",
+        "role add app",
+        "role grant-permission app readwrite /app/ --prefix",
+        "user grant-role tenant app");
+    try (var client = new StoreClient(endpoint)) {
+      var limits = TenantLimits.newBuilder().setPrefix(ByteString.copyFromUtf8("/app/"));
+      var _ =
+          TenancyGrpc.newBlockingStub(client.channel())
+              .setTenant(SetTenantRequest.newBuilder().setRole("app").setTenant(limits).build());
+    }
+    etcdctl(endpoint, "auth enable");
+  }
+
+  private static void etcdctl(String endpoint, String... commands) {
+    for (String command : commands) {
+      Program.Result result =
+          Program.command("etcdctl", "--endpoints=" + endpoint)
+              .with(command.split(" ", -1))
+              .patient()
+              .run(BOUND);
+      assertThat(result.exitCode()).as(result.errors()).isZero();
+    }
+  }
+}

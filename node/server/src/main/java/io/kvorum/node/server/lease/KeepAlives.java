@@ -1,0 +1,134 @@
+package io.kvorum.node.server.lease;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+/// One client's keep-alive stream. Its renewals are under way together, and are answered in order.
+///
+/// etcd's Go client repeats all unanswered renewals twice a second. A stream that waited for the
+/// leader after each request would fall ever further behind, until the client gave its leases up.
+///
+/// The next request is read only when the connection has room, so a client that never reads cannot
+/// pile up responses. It runs on the call's event loop.
+import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.node.server.api.CallFailedException;
+import io.kvorum.node.server.api.OpenStreams;
+import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
+
+final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
+  /// Allows 20,000 renewals a second if the leader's answer takes 100 ms.
+  static final int MAX_PENDING = 2_048;
+
+  /// Bounds the memory of all streams. Beyond it, each has one renewal under way.
+  static final int MAX_PENDING_OF_ALL = 4 * MAX_PENDING;
+
+  private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
+  private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
+  private final Executor home;
+  private final AtomicInteger pendingOfAll;
+  private final ArrayDeque<CompletableFuture<LeaseKeepAliveResponse>> pending = new ArrayDeque<>();
+  private Runnable unregister = () -> {};
+  private boolean requestHeldBack;
+  private boolean halfClosed;
+  private boolean ended;
+
+  KeepAlives(
+      ServerCallStreamObserver<LeaseKeepAliveResponse> call,
+      LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew,
+      Executor home,
+      AtomicInteger pendingOfAll) {
+    this.call = call;
+    this.renew = renew;
+    this.home = home;
+    this.pendingOfAll = pendingOfAll;
+  }
+
+  void start(OpenStreams streams) {
+    call.disableAutoRequest();
+    call.setOnReadyHandler(this::maybeRead);
+    call.setOnCancelHandler(this::leave);
+    unregister = streams.register(this::end);
+    call.request(1);
+  }
+
+  @Override
+  public void onNext(LeaseKeepAliveRequest request) {
+    CompletableFuture<LeaseKeepAliveResponse> renewal = renew.apply(request.getID());
+    pending.add(renewal);
+    pendingOfAll.incrementAndGet();
+    // A refusal ends the stream, so nothing behind it is renewed.
+    requestHeldBack = !renewal.isCompletedExceptionally();
+    if (pending.size() == 1) {
+      answerFinished();
+    } else {
+      maybeRead();
+    }
+  }
+
+  /// Goes on after the stream has ended, because its renewals count until they finish.
+  private void answerFinished() {
+    while (!pending.isEmpty() && pending.element().isDone()) {
+      answer(pending.element());
+      var _ = pending.remove();
+      pendingOfAll.decrementAndGet();
+    }
+    if (!pending.isEmpty()) {
+      var _ = pending.element().whenComplete((_, _) -> home.execute(this::answerFinished));
+    }
+    maybeComplete();
+    maybeRead();
+  }
+
+  private void answer(CompletableFuture<LeaseKeepAliveResponse> renewal) {
+    if (renewal.isCompletedExceptionally()) {
+      end(CallFailedException.errorOf(renewal.exceptionNow()).status());
+    } else if (!ended) {
+      call.onNext(renewal.join());
+    }
+  }
+
+  private void maybeRead() {
+    boolean hasRoom =
+        pending.isEmpty()
+            || (pending.size() < MAX_PENDING && pendingOfAll.get() < MAX_PENDING_OF_ALL);
+    if (requestHeldBack && hasRoom && !ended && call.isReady()) {
+      requestHeldBack = false;
+      call.request(1);
+    }
+  }
+
+  @Override
+  public void onCompleted() {
+    halfClosed = true;
+    maybeComplete();
+  }
+
+  private void maybeComplete() {
+    if (halfClosed && pending.isEmpty() && !ended) {
+      leave();
+      call.onCompleted();
+    }
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    leave();
+  }
+
+  private void end(Status status) {
+    if (!ended) {
+      leave();
+      call.onError(status.asRuntimeException());
+    }
+  }
+
+  private void leave() {
+    ended = true;
+    unregister.run();
+  }
+}
