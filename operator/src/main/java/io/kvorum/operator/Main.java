@@ -12,6 +12,7 @@ import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.api.monitoring.AggregatedMetrics;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
+import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.operator.backup.BackupClusters;
 import io.kvorum.operator.backup.BackupMetrics;
 import io.kvorum.operator.backup.BackupReconciler;
@@ -66,6 +67,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    BackgroundFailures.exitAfter(failure -> LOG.error("unexpected error", failure));
     disableNegativeDnsCache();
     try {
       OperatorOptions options = OperatorOptions.parse(List.of(arguments), System.getenv());
@@ -167,6 +169,8 @@ public final class Main {
 
   /// A signal is the normal way to stop, so the exit code is 0.
   private static void stop(Operator operator, LeaderElection leadership) {
+    // Work that the stop interrupts must not keep the Lease from being released.
+    Thread.setDefaultUncaughtExceptionHandler(null);
     leadership.stop(operator);
     Runtime.getRuntime().halt(0);
   }

@@ -182,6 +182,24 @@ final class LayersTest {
         .check(ALL);
   }
 
+  /// Any other timer would hide its task's failure.
+  @Test
+  void programs_scheduleOnlyThroughTimers() {
+    assertThat(
+            callers(
+                "operator|plugin|node",
+                Pattern.compile("(java|io\\.netty|io\\.grpc|com\\.google)\\..*#schedule.*")))
+        .containsExactly("Timers");
+  }
+
+  /// These classes wait for what they submit. Others use `execute`, which does not hide a failure.
+  @Test
+  void programs_submitOnlyWhatTheyWaitFor() {
+    assertThat(callers("operator|plugin|node", Pattern.compile("(java|io\\.netty)\\..*#submit")))
+        .isSubsetOf(
+            "EndpointCommands", "ImportSource", "OpenConnections", "RaftStage", "SourceConnection");
+  }
+
   @Test
   void operatorAndArchive_writeOnlyInTheListedClasses() {
     assertThat(callers(WRITE)).containsExactlyInAnyOrderElementsOf(WRITERS);
@@ -199,8 +217,12 @@ final class LayersTest {
 
   /// The outermost classes of the operator and the archive that call or refer to such a method.
   private static List<String> callers(Pattern method) {
+    return callers("operator|node\\.archive", method);
+  }
+
+  private static List<String> callers(String packages, Pattern method) {
     return ALL.stream()
-        .filter(type -> type.getName().matches("io\\.kvorum\\.(operator|node\\.archive)\\..*"))
+        .filter(type -> type.getName().matches("io\\.kvorum\\.(" + packages + ")\\..*"))
         .filter(type ->
             type.getCodeUnitAccessesFromSelf().stream()
                 .map(LayersTest::target)

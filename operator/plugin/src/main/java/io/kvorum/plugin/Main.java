@@ -1,5 +1,6 @@
 package io.kvorum.plugin;
 
+import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.operator.kubernetes.OperatorVersion;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -41,6 +42,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    BackgroundFailures.exitAfter(failure -> failure.printStackTrace(System.err));
     // Turn off library logging: the libraries log the same errors that they throw.
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");

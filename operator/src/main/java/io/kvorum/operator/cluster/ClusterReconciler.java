@@ -15,13 +15,13 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.operator.cluster.status.ErrorStatus;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
 import io.kvorum.operator.kubernetes.EventRecorder;
 import io.kvorum.operator.kubernetes.KubernetesClients;
 import io.kvorum.operator.kubernetes.Stubs;
-import io.kvorum.operator.kubernetes.WriteGuard;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.users.UserReconciler;
@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -115,16 +114,16 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
 
     ResourceID id = ResourceID.fromResource(cluster);
     passes.put(id, System.nanoTime());
-    Future<?> alarm =
-        watchdog.scheduleWithFixedDelay(
-            () -> reportHang(cluster, context), staleNanos, staleNanos, TimeUnit.NANOSECONDS);
+    Timers.Timer alarm =
+        Timers.every(
+            watchdog, staleNanos, TimeUnit.NANOSECONDS, () -> reportHang(cluster, context));
     try {
       return pass(cluster, context);
     } catch (StackOverflowError e) {
       // After an Error the SDK would never call again for this cluster.
       throw new IllegalStateException(e);
     } finally {
-      alarm.cancel(false);
+      alarm.cancel();
       passes.remove(id);
     }
   }
@@ -142,7 +141,8 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
         reportStale(
             cluster, ErrorStatus.failure(new TimeoutException("a pass does not end")), context);
       }
-    } catch (KubernetesClientException | WriteGuard.ClosedException e) {
+    } catch (RuntimeException | StackOverflowError e) {
+      // One cluster's object must not stop the operator.
       LOG.warn(
           "cannot mark the status of {} as stale: {}",
           seen.getMetadata().getName(),

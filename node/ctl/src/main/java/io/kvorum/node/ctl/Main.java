@@ -3,6 +3,7 @@ package io.kvorum.node.ctl;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.ShutdownSignals;
+import io.kvorum.node.net.background.BackgroundFailures;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -27,6 +28,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
+    BackgroundFailures.exitAfter(failure -> failure.printStackTrace(System.err));
     var console =
         new Console(
             new FileInputStream(FileDescriptor.in),

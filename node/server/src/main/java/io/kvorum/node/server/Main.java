@@ -27,16 +27,20 @@ public final class Main {
     maybePoolNoBuffers();
     LogProvider.use();
     Signals.listen(ProcessExit::bySignal);
-    ExitCode code;
+    Thread.setDefaultUncaughtExceptionHandler((_, defect) -> stop(defect));
     try {
-      code = run(ImageEntryPoint.dispatch(List.of(args)));
+      ExitCode code = run(ImageEntryPoint.dispatch(List.of(args)));
+      System.out.flush();
+      ProcessExit.now(code.code());
     } catch (Throwable defect) {
-      // Not rethrown: running threads would keep the process alive and its ports open.
-      Logs.openIfClosed();
-      code = ProcessExit.logReason(StopReasons.ofDefect(defect));
+      // Not rethrown: a member's handler leaves the exit to this thread.
+      stop(defect);
     }
-    System.out.flush();
-    ProcessExit.now(code.code());
+  }
+
+  private static void stop(Throwable defect) {
+    Logs.openIfClosed();
+    ProcessExit.now(ProcessExit.logReason(StopReasons.ofDefect(defect)).code());
   }
 
   /// Disables the DNS cache. A Pod's name may appear just after a failed lookup, and its address

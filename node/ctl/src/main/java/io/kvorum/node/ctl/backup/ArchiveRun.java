@@ -12,6 +12,7 @@ import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.console.ShutdownSignals;
 import io.kvorum.node.ctl.snapshot.OfflineProcess;
+import io.kvorum.node.net.background.Timers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,9 +72,7 @@ final class ArchiveRun implements AutoCloseable {
         throw ArchiveFlags.invalid(
             "%s needs one argument, %s; see --help".formatted(command.path(), command.arguments()));
       }
-      var _ =
-          run.ticker.scheduleWithFixedDelay(
-              run::showProgress, PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
+      Timers.every(run.ticker, PROGRESS_SECONDS, TimeUnit.SECONDS, run::showProgress);
       return work.run(run);
     } catch (DestinationException e) {
       throw ArchiveException.of(e);

@@ -6,6 +6,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proto.etcd.WatchCancelRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
@@ -45,7 +46,7 @@ final class MemberWatchStream {
       ProxyMetrics metrics,
       LongSupplier nanoTime) {
     void later(Runnable task, long delay, TimeUnit unit) {
-      var _ = hub.schedule(task, delay, unit);
+      Timers.after(hub, delay, unit, task);
     }
   }
 

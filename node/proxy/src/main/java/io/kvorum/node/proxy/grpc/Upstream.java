@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.NameResolverRegistry;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.Endpoint;
 import io.kvorum.node.runtime.config.ProxyConfig;
 import io.kvorum.node.runtime.port.EventLoops;
@@ -15,7 +16,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
-import io.netty.util.concurrent.ScheduledFuture;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -48,7 +48,7 @@ final class Upstream implements AutoCloseable {
   private final MemberResolver members;
   private final ManagedChannel channel;
   private final @Nullable SslContext tls;
-  private final ScheduledFuture<?> retrying;
+  private final Timers.Timer retrying;
 
   private Upstream(
       MemberResolver members,
@@ -85,11 +85,8 @@ final class Upstream implements AutoCloseable {
     }
     this.channel = builder.build();
     this.retrying =
-        loops
-            .group()
-            .next()
-            .scheduleWithFixedDelay(
-                channel::resetConnectBackoff, RETRY_SECONDS, RETRY_SECONDS, TimeUnit.SECONDS);
+        Timers.every(
+            loops.group().next(), RETRY_SECONDS, TimeUnit.SECONDS, channel::resetConnectBackoff);
     var _ = channel.getState(true);
   }
 
@@ -135,7 +132,7 @@ final class Upstream implements AutoCloseable {
 
   @Override
   public void close() {
-    retrying.cancel(false);
+    retrying.cancel();
     channel.shutdownNow();
     NameResolverRegistry.getDefaultRegistry().deregister(members);
     try {

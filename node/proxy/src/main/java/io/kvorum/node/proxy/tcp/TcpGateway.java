@@ -2,6 +2,7 @@ package io.kvorum.node.proxy.tcp;
 
 import static io.kvorum.node.runtime.config.StartFailure.configuration;
 
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints.Preferred;
 import io.kvorum.node.runtime.config.Endpoint;
@@ -110,11 +111,7 @@ public final class TcpGateway implements AutoCloseable {
     }
     this.listener = bound.channel();
     long nanos = config.retryDelay().toNanos();
-    var _ =
-        loops
-            .group()
-            .next()
-            .scheduleWithFixedDelay(this::retry, nanos, nanos, TimeUnit.NANOSECONDS);
+    Timers.every(loops.group().next(), nanos, TimeUnit.NANOSECONDS, this::retry);
     LOG.atInfo()
         .addKeyValue("listen-addr", config.listen())
         .addKeyValue("endpoints", endpoints.stream().map(Preferred::endpoint).toList())

@@ -1,6 +1,7 @@
 package io.kvorum.node.runtime.limits;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.logging.RateLimitedLog;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -75,9 +76,8 @@ public final class ClientMemory {
         capacity,
         System::nanoTime,
         check ->
-            GlobalEventExecutor.INSTANCE
-                .schedule(check, CHECK_MILLIS, TimeUnit.MILLISECONDS)
-                .addListener(_ -> {}));
+            Timers.forClient(
+                GlobalEventExecutor.INSTANCE, CHECK_MILLIS, TimeUnit.MILLISECONDS, check));
   }
 
   /// @param later runs the next check of waiting work, after a pause

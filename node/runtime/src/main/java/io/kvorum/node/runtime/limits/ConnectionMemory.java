@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.limits;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.kvorum.node.net.background.Timers;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufHolder;
@@ -10,7 +11,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.AttributeKey;
-import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.Objects;
@@ -178,7 +178,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
       restartStall();
     } else if (!isTicking && stalledTicks < STALL_TICKS) {
       isTicking = true;
-      var _ = schedule(this::tick, TICK_MILLIS);
+      schedule(this::tick, TICK_MILLIS);
     }
   }
 
@@ -247,17 +247,18 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   }
 
   /// Runs a task on the connection's event loop after a delay.
-  Future<?> schedule(Runnable task, long millis) {
-    return (channel == null ? GlobalEventExecutor.INSTANCE : channel.eventLoop())
-        .schedule(task, millis, TimeUnit.MILLISECONDS);
+  Timers.Timer schedule(Runnable task, long millis) {
+    return Timers.forClient(
+        channel == null ? GlobalEventExecutor.INSTANCE : channel.eventLoop(),
+        millis,
+        TimeUnit.MILLISECONDS,
+        task);
   }
 
   /// Runs another attempt at a request that has met a full queue. The more requests the connection
   /// has open, the later that is, so that each connection makes about as many attempts.
   public void retry(Runnable attempt) {
-    execute(() -> {
-      var _ = schedule(attempt, RETRY_MILLIS + kept / KEPT_BYTES_PER_MILLI);
-    });
+    execute(() -> schedule(attempt, RETRY_MILLIS + kept / KEPT_BYTES_PER_MILLI));
   }
 
   // ---- For the account, under its lock

@@ -1,6 +1,6 @@
 package io.kvorum.node.runtime.limits;
 
-import io.netty.util.concurrent.Future;
+import io.kvorum.node.net.background.Timers;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of one request while it arrives, and until it is answered. A small request is only
@@ -15,8 +15,8 @@ public final class Upload {
 
   private final ConnectionMemory connection;
   private @Nullable Reservation reservation;
-  private @Nullable Future<?> expiry;
-  private @Nullable Future<?> pardon;
+  private Timers.@Nullable Timer expiry;
+  private Timers.@Nullable Timer pardon;
   private long length;
   private long kept;
   private long awaited;
@@ -106,7 +106,7 @@ public final class Upload {
     length = 0;
     keep(0);
     if (pardon != null) {
-      pardon.cancel(false);
+      pardon.cancel();
       pardon = null;
       excuse(0);
     }
@@ -117,7 +117,7 @@ public final class Upload {
     }
     if (expiry != null) {
       connection.countArrived(-1);
-      expiry.cancel(false);
+      expiry.cancel();
       expiry = null;
     }
   }

@@ -4,8 +4,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.encoder.Encoder;
+import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import java.io.FileDescriptor;
@@ -43,6 +45,13 @@ public final class Logs {
           // Logs every failed lookup. The caller already logs it once.
           "io.grpc.internal.ManagedChannelImpl");
 
+  /// Netty catches what its tasks and listeners throw, and tells only these loggers.
+  private static final List<String> TASK_FAILURES =
+      List.of(
+          "io.netty.util.concurrent.AbstractEventExecutor",
+          "io.netty.util.concurrent.GlobalEventExecutor",
+          "io.netty.util.concurrent.DefaultPromise");
+
   private static final String JOURNAL = "systemd/journal";
   private static final String JOURNAL_SOCKET = "/run/systemd/journal/socket";
 
@@ -71,6 +80,25 @@ public final class Logs {
     Level level = level(logging.level());
     root.setLevel(level);
     limitLibraryLogs(context, level);
+    reportFatalTaskFailures(context);
+  }
+
+  static void reportFatalTaskFailures(LoggerContext context) {
+    var reporter =
+        new UnsynchronizedAppenderBase<ILoggingEvent>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            if (event.getThrowableProxy() instanceof ThrowableProxy thrown
+                && BackgroundFailures.isFatal(thrown.getThrowable())) {
+              BackgroundFailures.report(thrown.getThrowable());
+            }
+          }
+        };
+    reporter.start();
+    for (String name : TASK_FAILURES) {
+      context.getLogger(name).setLevel(Level.WARN);
+      context.getLogger(name).addAppender(reporter);
+    }
   }
 
   /// Logs to standard error if logging is not configured yet, for failures before the flags are

@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
@@ -97,7 +98,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   void readNextRequest(ChannelHandlerContext ctx) {
     if (!readScheduled) {
       readScheduled = true;
-      var _ = ctx.executor().schedule(() -> ask(ctx), 0, TimeUnit.NANOSECONDS);
+      Timers.forClient(ctx.executor(), 0, TimeUnit.NANOSECONDS, () -> ask(ctx));
     }
   }
 

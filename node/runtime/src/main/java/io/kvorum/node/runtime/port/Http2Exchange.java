@@ -1,6 +1,7 @@
 package io.kvorum.node.runtime.port;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
@@ -19,7 +20,6 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.ScheduledFuture;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +44,7 @@ final class Http2Exchange implements HttpReply {
 
   private @Nullable HttpRequestHandler bodyHandler;
   private @Nullable Supplier<CompletableFuture<HttpAnswer>> page;
-  private @Nullable ScheduledFuture<?> deadline;
+  private Timers.@Nullable Timer deadline;
 
   /// Data frames that the handler has not read yet. The flow-control window bounds them.
   private final ArrayDeque<byte[]> waiting = new ArrayDeque<>();
@@ -220,13 +220,14 @@ final class Http2Exchange implements HttpReply {
     cancelDeadline();
     if (millis > 0 && !ended) {
       deadline =
-          ctx.executor().schedule(() -> reset(Http2Error.CANCEL), millis, TimeUnit.MILLISECONDS);
+          Timers.forClient(
+              ctx.executor(), millis, TimeUnit.MILLISECONDS, () -> reset(Http2Error.CANCEL));
     }
   }
 
   private void cancelDeadline() {
     if (deadline != null) {
-      deadline.cancel(false);
+      deadline.cancel();
       deadline = null;
     }
   }
@@ -334,11 +335,11 @@ final class Http2Exchange implements HttpReply {
     ctx.channel().flush();
     if (!ended) {
       deadline =
-          ctx.executor()
-              .schedule(
-                  () -> reset(Http2Error.NO_ERROR),
-                  ClientTimeouts.USUAL.lingerMillis(),
-                  TimeUnit.MILLISECONDS);
+          Timers.forClient(
+              ctx.executor(),
+              ClientTimeouts.USUAL.lingerMillis(),
+              TimeUnit.MILLISECONDS,
+              () -> reset(Http2Error.NO_ERROR));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.limits.FairQueue;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
@@ -101,7 +102,7 @@ public final class LoopRounds {
     if (!scheduled && queue.size() > 0) {
       scheduled = true;
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
-      var _ = loop.schedule(this::runRound, 0, TimeUnit.NANOSECONDS);
+      Timers.forClient(loop, 0, TimeUnit.NANOSECONDS, this::runRound);
     }
   }
 

@@ -4,6 +4,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.kvorum.node.net.background.Timers;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -27,8 +28,8 @@ final class PlainOrTls extends ByteToMessageDecoder {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    var _ =
-        ctx.executor().schedule(() -> closeIfUndecided(ctx), DECISION_SECONDS, TimeUnit.SECONDS);
+    Timers.forClient(
+        ctx.executor(), DECISION_SECONDS, TimeUnit.SECONDS, () -> closeIfUndecided(ctx));
   }
 
   private static void closeIfUndecided(ChannelHandlerContext ctx) {

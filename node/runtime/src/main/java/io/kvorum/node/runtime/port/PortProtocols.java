@@ -10,6 +10,7 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.tls.ServerTls;
@@ -22,7 +23,6 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.AsciiString;
-import io.netty.util.concurrent.ScheduledFuture;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -128,7 +128,7 @@ final class PortProtocols {
     private final boolean secure;
 
     private @Nullable SslHandler sslHandler;
-    private @Nullable ScheduledFuture<?> deadline;
+    private Timers.@Nullable Timer deadline;
     private boolean counted;
 
     /// Set on close, so that data that is still buffered is ignored.
@@ -147,8 +147,8 @@ final class PortProtocols {
         return;
       }
       deadline =
-          ctx.executor()
-              .schedule(() -> hangUp(ctx), timeouts.decisionMillis(), TimeUnit.MILLISECONDS);
+          Timers.forClient(
+              ctx.executor(), timeouts.decisionMillis(), TimeUnit.MILLISECONDS, () -> hangUp(ctx));
       if (secure && tls != null) {
         sslHandler = handshakes.addBefore(ctx, tls.context());
         sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
@@ -164,7 +164,7 @@ final class PortProtocols {
         undecided.decrementAndGet();
       }
       if (deadline != null) {
-        deadline.cancel(false);
+        deadline.cancel();
       }
     }
 

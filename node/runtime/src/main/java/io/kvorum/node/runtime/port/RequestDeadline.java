@@ -1,8 +1,8 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.net.background.Timers;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestDeadline extends ChannelInboundHandlerAdapter {
 
   private final ClientTimeouts timeouts;
-  private @Nullable ScheduledFuture<?> pending;
+  private Timers.@Nullable Timer pending;
   private boolean receiving;
 
   RequestDeadline(ClientTimeouts timeouts) {
@@ -68,19 +68,20 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
   /// The client has shut down its output. It may have left, so the remaining responses get a fixed
   /// time.
   void inputEnded(ChannelHandlerContext ctx) {
-    ScheduledFuture<?> last =
-        ctx.executor().schedule(() -> hangUp(ctx), timeouts.requestMillis(), TimeUnit.MILLISECONDS);
-    ctx.channel().closeFuture().addListener(_ -> last.cancel(false));
+    Timers.Timer last =
+        Timers.forClient(
+            ctx.executor(), timeouts.requestMillis(), TimeUnit.MILLISECONDS, () -> hangUp(ctx));
+    ctx.channel().closeFuture().addListener(_ -> last.cancel());
   }
 
   private void closeAfter(ChannelHandlerContext ctx, long millis) {
     cancel();
-    pending = ctx.executor().schedule(() -> hangUp(ctx), millis, TimeUnit.MILLISECONDS);
+    pending = Timers.forClient(ctx.executor(), millis, TimeUnit.MILLISECONDS, () -> hangUp(ctx));
   }
 
   private void cancel() {
     if (pending != null) {
-      pending.cancel(false);
+      pending.cancel();
       pending = null;
     }
   }

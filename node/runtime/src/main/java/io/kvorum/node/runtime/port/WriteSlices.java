@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.net.background.Timers;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -52,7 +53,7 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
   /// A plain task would run before the loop polls the other connections; a scheduled one runs
   /// after.
   private void scheduleTurn(ChannelHandlerContext ctx) {
-    var _ = ctx.executor().schedule(() -> takeTurn(ctx), 0, TimeUnit.NANOSECONDS);
+    Timers.forClient(ctx.executor(), 0, TimeUnit.NANOSECONDS, () -> takeTurn(ctx));
   }
 
   private void takeTurn(ChannelHandlerContext ctx) {

@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.Reservation;
 import java.time.Duration;
@@ -171,7 +172,7 @@ public final class Listings implements AutoCloseable {
     if (!paused.isEmpty() && !isExpiryScheduled) {
       isExpiryScheduled = true;
       long left = paused.getFirst().pausedNanos + maxPauseNanos - System.nanoTime();
-      var _ = reader.schedule(this::expire, left, TimeUnit.NANOSECONDS);
+      Timers.after(reader, left, TimeUnit.NANOSECONDS, this::expire);
     }
   }
 

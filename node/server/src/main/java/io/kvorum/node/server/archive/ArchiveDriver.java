@@ -8,6 +8,8 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.net.background.BackgroundFailures;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.status.MemberCounters;
@@ -40,8 +42,7 @@ public final class ArchiveDriver {
   }
 
   public void start(EventLoop loop) {
-    var _ =
-        loop.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, this::look);
   }
 
   /// Logs and counts a hold that this member's compaction has given up. Any thread may call it.
@@ -88,13 +89,13 @@ public final class ArchiveDriver {
         var _ = clocks.unixMillisOf(voter).whenComplete((millis, _) -> poll.add(millis));
       }
     }
-    var _ =
+    BackgroundFailures.watch(
         poll.result()
             .thenAccept(time -> {
               underWay = false;
               time.ifPresent(
                   millis -> propose(new ArchiveCommand.NoteTime(new TimeNote(revision, millis))));
-            });
+            }));
   }
 
   /// A command that fails is due again at a later look.

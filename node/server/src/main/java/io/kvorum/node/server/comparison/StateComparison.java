@@ -7,6 +7,8 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.net.background.BackgroundFailures;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.PendingCall;
@@ -71,8 +73,7 @@ public final class StateComparison {
   }
 
   public void start() {
-    var _ =
-        loop.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, this::look);
   }
 
   /// Whether this member must compare before it serves clients.
@@ -86,7 +87,8 @@ public final class StateComparison {
       serve.run();
       return;
     }
-    var _ = compare().thenAcceptAsync(verdict -> serveAfter(verdict, serve), loop);
+    BackgroundFailures.watch(
+        compare().thenAcceptAsync(verdict -> serveAfter(verdict, serve), loop));
   }
 
   private void serveAfter(HashVerdict verdict, Runnable serve) {
@@ -96,7 +98,7 @@ public final class StateComparison {
     if (verdict instanceof HashVerdict.Agreed || !hasCorruptAlarm(backend.alarms())) {
       serve.run();
     } else {
-      var _ = loop.schedule(() -> beforeServing(serve), LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      Timers.after(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, () -> beforeServing(serve));
     }
   }
 
@@ -123,7 +125,7 @@ public final class StateComparison {
         && hasState()
         && latest.isDone()
         && schedule.isDue(System.nanoTime(), accused, compactRevision(), backend.bytesInUse())) {
-      var _ = compare();
+      BackgroundFailures.watch(compare());
     }
   }
 

@@ -13,6 +13,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
@@ -26,7 +27,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.net.SocketAddress;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -64,7 +64,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   private final JsonFrames frames;
 
   /// Ends the call at the client's deadline.
-  private final @Nullable ScheduledFuture<?> deadline;
+  private final Timers.@Nullable Timer deadline;
 
   private final Context.CancellableContext context;
 
@@ -125,13 +125,15 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     reply.readMore();
   }
 
-  private @Nullable ScheduledFuture<?> deadline(GrpcTimeout timeout) {
+  private Timers.@Nullable Timer deadline(GrpcTimeout timeout) {
     return switch (timeout) {
       case GrpcTimeout.Unlimited _ -> null;
       case GrpcTimeout.Limited(long nanos) ->
-          reply.loop().schedule(() -> expire(TOO_LATE), Math.max(nanos, 0), TimeUnit.NANOSECONDS);
+          Timers.forClient(
+              reply.loop(), Math.max(nanos, 0), TimeUnit.NANOSECONDS, () -> expire(TOO_LATE));
       case GrpcTimeout.Unreadable unreadable ->
-          reply.loop().schedule(() -> expire(unreadable.status()), 0, TimeUnit.NANOSECONDS);
+          Timers.forClient(
+              reply.loop(), 0, TimeUnit.NANOSECONDS, () -> expire(unreadable.status()));
     };
   }
 
@@ -163,7 +165,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     if (delivering) {
       return;
     }
-    if (deadline != null && deadline.getDelay(TimeUnit.NANOSECONDS) <= 0) {
+    if (deadline != null && deadline.isDue()) {
       // The deadline has passed and its task is about to run. Do not start more work.
       return;
     }
@@ -334,7 +336,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   private void cancelDeadline() {
     if (deadline != null) {
-      deadline.cancel(false);
+      deadline.cancel();
     }
   }
 

@@ -7,6 +7,7 @@ import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.RaftStage;
@@ -30,11 +31,7 @@ public final class LeaseDriver {
   }
 
   public void start() {
-    var _ =
-        raftStage
-            .loop()
-            .scheduleWithFixedDelay(
-                this::tick, Lessor.TICK_NANOS, Lessor.TICK_NANOS, TimeUnit.NANOSECONDS);
+    Timers.every(raftStage.loop(), Lessor.TICK_NANOS, TimeUnit.NANOSECONDS, this::tick);
   }
 
   private void tick() {

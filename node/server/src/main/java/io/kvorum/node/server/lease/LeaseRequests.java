@@ -6,6 +6,7 @@ import io.kvorum.node.core.lease.LeaseClock;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
@@ -97,13 +98,11 @@ public final class LeaseRequests {
           } else if (isPermanent(CallFailedException.errorOf(failure))) {
             result.completeExceptionally(failure);
           } else {
-            var _ =
-                raftStage
-                    .loop()
-                    .schedule(
-                        () -> attempt(here, there, deadline, result),
-                        RETRY_MILLIS,
-                        TimeUnit.MILLISECONDS);
+            Timers.after(
+                raftStage.loop(),
+                RETRY_MILLIS,
+                TimeUnit.MILLISECONDS,
+                () -> attempt(here, there, deadline, result));
           }
         });
   }

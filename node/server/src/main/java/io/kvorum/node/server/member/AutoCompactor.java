@@ -3,6 +3,7 @@ package io.kvorum.node.server.member;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.server.stage.PendingCall;
 import io.netty.channel.EventLoop;
@@ -39,7 +40,8 @@ final class AutoCompactor {
       Function<Long, AutoCompaction> rule, MemberBackend backend, EventLoop loop) {
     var compactor = new AutoCompactor(backend, rule.apply(System.nanoTime()));
     long pace = compactor.compaction.pace().toNanos();
-    var _ = loop.scheduleWithFixedDelay(compactor::look, 0, pace, TimeUnit.NANOSECONDS);
+    Timers.after(loop, 0, TimeUnit.NANOSECONDS, compactor::look);
+    Timers.every(loop, pace, TimeUnit.NANOSECONDS, compactor::look);
   }
 
   private void look() {

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.limits.HeapGrowth;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.stage.RaftStage;
@@ -52,9 +53,7 @@ final class LogTrimmer {
   }
 
   void start() {
-    var _ =
-        timer.scheduleWithFixedDelay(
-            this::look, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    Timers.every(timer, INTERVAL_MILLIS, TimeUnit.MILLISECONDS, this::look);
   }
 
   private void look() {

@@ -5,6 +5,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.RoleName;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.ReplicaEvents;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
@@ -134,24 +135,18 @@ public final class RunningMember implements Member {
     var loop = parts.raftStage.loop();
     long progressMillis =
         Math.clamp(config.timing().watchProgressInterval().toMillis() / 10, 10, 10_000);
-    var _ =
-        loop.scheduleWithFixedDelay(
-            parts.hub::notifyProgress, progressMillis, progressMillis, TimeUnit.MILLISECONDS);
-    var _ =
-        loop.scheduleWithFixedDelay(
-            parts.hub::releaseUnusedMemory, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+    Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, parts.hub::notifyProgress);
+    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.hub::releaseUnusedMemory);
     var watch = new LeaderWatch();
-    var _ =
-        loop.scheduleWithFixedDelay(
-            parts.authentication::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.authentication::sweep);
     int tickMillis = config.timing().tickMillis();
-    var _ = loop.scheduleWithFixedDelay(watch::look, tickMillis, tickMillis, TimeUnit.MILLISECONDS);
+    Timers.every(loop, tickMillis, TimeUnit.MILLISECONDS, watch::look);
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);
     new ArchiveDriver(parts.backend, parts.network.leaderClient()).start(loop);
     parts.comparison.start();
     parts.space.start();
     if (config.founding() instanceof Founding.Resume && !parts.comparison.runsBeforeServing()) {
-      var _ = loop.schedule(this::openFront, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS);
+      Timers.after(loop, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS, this::openFront);
     }
   }
 
@@ -236,11 +231,8 @@ public final class RunningMember implements Member {
     @Override
     public void removed() {
       long millis = (long) config.timing().electionTicks() * config.timing().tickMillis();
-      var _ =
-          parts
-              .raftStage
-              .loop()
-              .schedule(RunningMember.this::removed, millis, TimeUnit.MILLISECONDS);
+      Timers.after(
+          parts.raftStage.loop(), millis, TimeUnit.MILLISECONDS, RunningMember.this::removed);
     }
   }
 

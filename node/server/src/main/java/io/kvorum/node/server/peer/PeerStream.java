@@ -5,6 +5,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proto.peer.Letter;
 import io.kvorum.node.proto.peer.Parcel;
 import io.kvorum.node.proto.peer.PeerGrpc;
@@ -121,7 +122,7 @@ final class PeerStream {
     attempt = begun;
     call.start(begun, headers.get());
     call.request(2);
-    var _ = loop.schedule(() -> giveUp(begun), timeoutMillis, TimeUnit.MILLISECONDS);
+    Timers.after(loop, timeoutMillis, TimeUnit.MILLISECONDS, () -> giveUp(begun));
   }
 
   private void giveUp(Attempt begun) {
@@ -235,7 +236,7 @@ final class PeerStream {
       urlIndex = (urlIndex + 1) % urls.size();
       discardChannel();
     }
-    var _ = loop.schedule(this::open, pauseMillis, TimeUnit.MILLISECONDS);
+    Timers.after(loop, pauseMillis, TimeUnit.MILLISECONDS, this::open);
   }
 
   /// One attempt at a stream, and the stream if it succeeds.

@@ -8,6 +8,7 @@ import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.stage.RaftStage;
@@ -71,14 +72,11 @@ public final class PeerTransport implements PeerSender {
 
   /// Starts sending keep-alives. Runs on the Raft loop.
   void start() {
-    var _ =
-        raftStage
-            .loop()
-            .scheduleWithFixedDelay(
-                () -> links.values().forEach(link -> link.watch(System.nanoTime())),
-                SIGN_INTERVAL_MILLIS,
-                SIGN_INTERVAL_MILLIS,
-                TimeUnit.MILLISECONDS);
+    Timers.every(
+        raftStage.loop(),
+        SIGN_INTERVAL_MILLIS,
+        TimeUnit.MILLISECONDS,
+        () -> links.values().forEach(link -> link.watch(System.nanoTime())));
   }
 
   /// Connects to the cluster's members, and disconnects from removed ones.

@@ -6,6 +6,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Admission;
@@ -86,10 +87,9 @@ public final class SpaceGuard implements Admission.Space {
   }
 
   public void start() {
-    timer.execute(() -> reportingFailure(this::recallHistory));
-    var _ =
-        timer.scheduleWithFixedDelay(
-            () -> reportingFailure(this::look), 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::recallHistory));
+    Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::look));
+    Timers.every(timer, INTERVAL_MILLIS, TimeUnit.MILLISECONDS, () -> reportingFailure(this::look));
   }
 
   @Override

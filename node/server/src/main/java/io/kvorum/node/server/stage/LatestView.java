@@ -2,6 +2,7 @@ package io.kvorum.node.server.stage;
 
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.net.background.BackgroundFailures;
 
 /// The newest view of the state, for any number of readers on any thread.
 public final class LatestView {
@@ -36,7 +37,7 @@ public final class LatestView {
       }
       // A view is closed only after it is replaced, except for the last one.
       if (view.equals(current)) {
-        throw new IllegalStateException("the member has stopped");
+        throw new BackgroundFailures.StoppedException("the member has stopped");
       }
     }
   }

@@ -4,8 +4,8 @@ import io.kvorum.node.core.lease.TickGaps;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.net.background.Timers;
 import io.netty.channel.EventLoop;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -37,7 +37,7 @@ public final class RaftStage {
 
   private @Nullable Running running;
   private boolean runScheduled;
-  private @Nullable Future<?> release;
+  private Timers.@Nullable Timer release;
   private final TickGaps gaps = new TickGaps(System.nanoTime());
 
   /// An input for the replica.
@@ -128,18 +128,18 @@ public final class RaftStage {
   /// Schedules the next tick. Missed ticks are skipped, so that a paused member does not find all
   /// its timeouts expired.
   private void scheduleTick() {
-    var _ =
-        loop.schedule(
-            () -> {
-              if (!failed.get()) {
-                scheduleTick();
-                gaps.ticked(System.nanoTime());
-                inputs.add(Replica::tick);
-                run();
-              }
-            },
-            tickMillis,
-            TimeUnit.MILLISECONDS);
+    Timers.after(
+        loop,
+        tickMillis,
+        TimeUnit.MILLISECONDS,
+        () -> {
+          if (!failed.get()) {
+            scheduleTick();
+            gaps.ticked(System.nanoTime());
+            inputs.add(Replica::tick);
+            run();
+          }
+        });
   }
 
   private void run() {
@@ -171,9 +171,10 @@ public final class RaftStage {
 
   private void scheduleRelease(boolean needed) {
     if (needed && release == null) {
-      release = loop.schedule(this::releaseCommits, HOLD_COMMITS_MILLIS, TimeUnit.MILLISECONDS);
+      release =
+          Timers.after(loop, HOLD_COMMITS_MILLIS, TimeUnit.MILLISECONDS, this::releaseCommits);
     } else if (!needed && release != null) {
-      release.cancel(false);
+      release.cancel();
       release = null;
     }
   }
@@ -186,7 +187,7 @@ public final class RaftStage {
 
   /// Stops the stage after this time, as [#close] does.
   public void stopAfter(long millis) {
-    var _ = loop.schedule(this::stop, millis, TimeUnit.MILLISECONDS);
+    Timers.after(loop, millis, TimeUnit.MILLISECONDS, this::stop);
   }
 
   /// Stops the stage and fails all waiting requests. Blocks until that is done.

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.v2;
 
 import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
@@ -75,8 +76,7 @@ public final class V2Api implements HttpPages {
   /// leader must expire the keys that other members wrote.
   public void start(EventExecutor loop) {
     expiry.start(loop);
-    var _ =
-        loop.scheduleWithFixedDelay(stats::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, stats::look);
   }
 
   /// Whether a path belongs to the v2 API.

@@ -3,6 +3,7 @@ package io.kvorum.node.server.v2;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.PendingCall;
 import io.netty.util.concurrent.EventExecutor;
@@ -26,8 +27,7 @@ final class V2Expiry {
   }
 
   void start(EventExecutor loop) {
-    var _ =
-        loop.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, this::look);
   }
 
   private void look() {

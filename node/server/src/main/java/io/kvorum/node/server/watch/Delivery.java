@@ -1,5 +1,6 @@
 package io.kvorum.node.server.watch;
 
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.server.watch.WatchStream.Parcel;
 import io.netty.channel.EventLoop;
@@ -108,7 +109,7 @@ final class Delivery {
   private void goOnLater() {
     if (home instanceof EventLoop loop) {
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
-      var _ = loop.schedule(this::askForTurn, 0, TimeUnit.MILLISECONDS);
+      Timers.forClient(loop, 0, TimeUnit.MILLISECONDS, this::askForTurn);
     } else {
       home.execute(this::takeTurn);
     }
