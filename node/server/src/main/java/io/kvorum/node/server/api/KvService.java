@@ -130,9 +130,7 @@ public final class KvService implements BindableService {
   // ---- Writes
 
   public void put(PutRequest request, StreamObserver<PutResponse> client) {
-    backend.counters().puts.increment();
     Command.Put command = CommandReader.put(request);
-    backend.counters().putBytes.add((long) request.getKey().size() + request.getValue().size());
     propose(
         command,
         new Writing<>(backend, client) {
@@ -147,7 +145,6 @@ public final class KvService implements BindableService {
   }
 
   public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> client) {
-    backend.counters().deletes.increment();
     propose(
         CommandReader.delete(request),
         new Writing<>(backend, client) {

@@ -97,10 +97,16 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   }
 
   @Override
-  protected void succeeded(Answer answer) {
-    if (System.nanoTime() - beganNanos > SLOW_READ_NANOS) {
+  protected void answered(Answer answer) {
+    if (!(answer instanceof Answer.TooManyRequests)
+        && System.nanoTime() - beganNanos > SLOW_READ_NANOS) {
       backend.counters().readsSlow.increment();
     }
+    super.answered(answer);
+  }
+
+  @Override
+  protected void succeeded(Answer answer) {
     serve();
   }
 

@@ -3,6 +3,7 @@ package io.kvorum.node.server.lease;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
@@ -55,12 +56,9 @@ public final class LeaseDriver {
 
   private void propose(Lessor.Tick.Due due) {
     for (Command command : due.commands()) {
-      if (command instanceof Command.LeaseRevoke) {
-        backend.counters().leasesExpired.increment();
-      }
       long id = ids.next();
       byte[] encoded = CommandCodec.encode(id, proposed(command));
-      raftStage.submit(new Request.Proposal(id, encoded, due.term(), new Forgotten()));
+      raftStage.submit(new Request.Proposal(id, encoded, due.term(), new Counted()));
     }
   }
 
@@ -72,9 +70,13 @@ public final class LeaseDriver {
         : command;
   }
 
-  /// Ignores the answer. A failed proposal becomes due again.
-  private static final class Forgotten extends PendingCall {
+  /// Counts an expiry. A failed proposal becomes due again.
+  private final class Counted extends PendingCall {
     @Override
-    protected void answered(Answer answer) {}
+    protected void answered(Answer answer) {
+      if (answer instanceof Answer.Applied(Outcome.LeaseRevoked _)) {
+        backend.counters().leasesExpired.increment();
+      }
+    }
   }
 }

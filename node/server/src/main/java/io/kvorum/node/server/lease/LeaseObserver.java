@@ -8,7 +8,7 @@ import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
 import java.util.concurrent.TimeUnit;
 
-/// Reports granted and revoked leases to the lessor, and counts them.
+/// Reports granted and revoked leases to the lessor, and counts them and the applied writes.
 public final class LeaseObserver implements StateObserver {
   private final Lessor lessor;
   private final MemberCounters counters;
@@ -21,13 +21,19 @@ public final class LeaseObserver implements StateObserver {
   @Override
   public void applied(Applied applied) {
     lessor.applied(applied, System.nanoTime());
+    counters.puts.add(applied.writes().puts());
+    counters.putBytes.add(applied.writes().putBytes());
+    counters.deletes.add(applied.writes().deletes());
     for (Outcome outcome : applied.outcomes()) {
       switch (outcome) {
         case Outcome.LeaseGranted granted -> {
           counters.leasesGranted.increment();
           counters.leaseTtls.took(TimeUnit.SECONDS.toNanos(granted.lease().ttlSeconds()));
         }
-        case Outcome.LeaseRevoked _ -> counters.leasesRevoked.increment();
+        case Outcome.LeaseRevoked revoked -> {
+          counters.leasesRevoked.increment();
+          counters.deletes.add(revoked.keys());
+        }
         default -> {}
       }
     }

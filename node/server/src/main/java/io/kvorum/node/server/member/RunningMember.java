@@ -150,11 +150,23 @@ public final class RunningMember implements Member {
     }
   }
 
-  /// Ends the streams that require a leader after three election timeouts without one.
+  /// Ends the streams that require a leader after three election timeouts without one. Counts
+  /// heartbeats that are more than a tick late, as etcd does.
   private final class LeaderWatch {
     private int leaderlessTicks;
+    private long lastNanos = System.nanoTime();
 
     void look() {
+      long now = System.nanoTime();
+      if (now - lastNanos > TimeUnit.MILLISECONDS.toNanos(2L * config.timing().tickMillis())
+          && parts.backend.leader().memberId() == self.value()) {
+        parts
+            .backend
+            .counters()
+            .heartbeatsFailed
+            .add(Math.max(0, parts.backend.cluster().members().size() - 1));
+      }
+      lastNanos = now;
       leaderlessTicks = parts.backend.leader().memberId() == 0 ? leaderlessTicks + 1 : 0;
       if (leaderlessTicks == 3 * config.timing().electionTicks()) {
         parts.streams.endLeaderless();

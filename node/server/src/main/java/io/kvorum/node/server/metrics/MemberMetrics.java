@@ -294,7 +294,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     total("etcd_server_leader_changes_seen_total", "Changes of leader seen.", c -> c.leaderChanges);
     total(
         "etcd_server_heartbeat_send_failures_total",
-        "Heartbeats that could not be sent.",
+        "Heartbeats that were sent late.",
         c -> c.heartbeatsFailed);
     total(
         "etcd_server_slow_read_indexes_total",
@@ -310,8 +310,8 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "etcd_debugging_lease_renewed_total",
         "Leases renewed by this leader.",
         c -> c.leasesRenewed);
-    total("etcd_mvcc_put_total", "Put requests received.", c -> c.puts);
-    total("etcd_mvcc_delete_total", "Delete requests received.", c -> c.deletes);
+    total("etcd_mvcc_put_total", "Puts applied.", c -> c.puts);
+    total("etcd_mvcc_delete_total", "Deletions applied.", c -> c.deletes);
     total("etcd_mvcc_range_total", "Range requests received.", c -> c.ranges);
     total("etcd_mvcc_txn_total", "Transaction requests received.", c -> c.transactions);
     now("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of puts.", c -> c.putBytes);

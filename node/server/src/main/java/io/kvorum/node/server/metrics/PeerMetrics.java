@@ -65,7 +65,22 @@ final class PeerMetrics {
         .register(registry);
     gauge(
         "etcd_network_active_peers", "Connected members.", peer -> peer.connections.doubleValue());
-    gauge("etcd_network_known_peers", "Known members.", _ -> 1);
+    GaugeWithCallback.builder()
+        .name("etcd_network_known_peers")
+        .help("Known members, including this one.")
+        .labelNames("Local", "Remote")
+        .callback(callback -> {
+          source
+              .get()
+              .map(member -> Long.toHexString(member.currentStatus().memberId()))
+              .ifPresent(own -> callback.call(1, own, own));
+          each((own, id, _) -> {
+            if (!id.equals(own)) {
+              callback.call(1, own, id);
+            }
+          });
+        })
+        .register(registry);
     registry.register((Collector) this::roundTrips);
   }
 

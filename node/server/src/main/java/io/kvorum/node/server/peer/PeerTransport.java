@@ -182,9 +182,6 @@ public final class PeerTransport implements PeerSender {
     PeerLink link = links.get(to);
     if (link == null) {
       counters.peer(to.value()).messagesDropped.increment();
-      if (message instanceof PeerMessage.Consensus(Message.Heartbeat _)) {
-        counters.heartbeatsFailed.increment();
-      }
     } else {
       if (message instanceof PeerMessage.Consensus(Message.Heartbeat(_, _, long round))) {
         link.asked(round, System.nanoTime());

@@ -119,7 +119,7 @@ public final class KvStateMachine {
     if (applier.state().appliedIndex() > state.appliedIndex()) {
       commit(workspace, applier);
     }
-    return new Applied(outcomes, workspace.events(), view());
+    return new Applied(outcomes, workspace.events(), view(), workspace.writeCounts);
   }
 
   /// Like `apply`, but only if that is little work and needs nothing from the disk.
@@ -135,6 +135,6 @@ public final class KvStateMachine {
       workspace.commitAtOnce(applier.state());
       adopt(workspace, applier);
     }
-    return new Applied(outcomes, workspace.events(), view());
+    return new Applied(outcomes, workspace.events(), view(), workspace.writeCounts);
   }
 }

@@ -109,6 +109,8 @@ final class TxnWrite {
   }
 
   Outcome.PutDone put(Command.Put put) {
+    workspace.writeCounts.puts++;
+    workspace.writeCounts.putBytes += (long) put.key().length() + put.value().length();
     maybeCommitPart();
     StoredVersion old = workspace.get(put.key());
     workspace.put(put.key(), old == null ? first(put) : next(put, old));
@@ -136,6 +138,7 @@ final class TxnWrite {
   }
 
   Outcome.Deleted delete(Command.DeleteRange delete) {
+    workspace.writeCounts.deletes++;
     var previous = new ArrayList<KeyValue>();
     long count = 0;
     KeyRange left = delete.range();

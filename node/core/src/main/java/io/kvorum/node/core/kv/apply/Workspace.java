@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Memory stays bounded if the caller commits whenever `isFull` returns true.
 final class Workspace implements Keyspace {
+  final WriteCounts writeCounts = new WriteCounts();
 
   /// The state of one key during the batch.
   private static final class Cell {
