@@ -9,8 +9,6 @@ import io.kvorum.node.proto.tenancy.TenantLimits;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.suite.members.ProxyProcess;
-/// etcd's Go client keeps many leases on one stream to a follower. The members are 5 ms apart, and
-/// the leader dies meanwhile. `KeepAlivesTest` is the gate's case.
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,6 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// etcd's Go client keeps many leases on one stream to a follower. The members are 5 ms apart, and
+/// the leader dies meanwhile. `KeepAlivesTest` is the gate's case.
 @Tag("store")
 @Tag("nightly")
 final class ManyLeasesIT {

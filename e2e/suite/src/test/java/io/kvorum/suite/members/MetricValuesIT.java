@@ -3,9 +3,7 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
-/// etcd and Kvorum live through the same [MetricsStory]. After each step, every metric that the
 // docs
-/// call the same must be in its stated relation to etcd's.
 import com.google.common.collect.Sets;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.ProjectRoot;
@@ -26,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// etcd and Kvorum live through the same [MetricsStory]. After each step, every metric that the
+/// call the same must be in its stated relation to etcd's.
 @Tag("store")
 final class MetricValuesIT {
   private static final Duration BOUND = Duration.ofSeconds(30);

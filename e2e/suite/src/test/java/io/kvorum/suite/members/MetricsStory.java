@@ -2,7 +2,6 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-/// What a cluster lives through in [MetricValuesIT]. `infra0` leads between the steps.
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.AlarmRequest;
@@ -38,6 +37,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+/// What a cluster lives through in [MetricValuesIT]. `infra0` leads between the steps.
 final class MetricsStory implements AutoCloseable {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Pattern SAMPLE = Pattern.compile("(?m)^(\\w\\S*) (\\S+)$");

@@ -6,7 +6,6 @@ import java.util.function.Consumer;
 
 /// A failure that nobody waits for stops the program. It goes the way of a thread's uncaught
 /// exception, for which each program sets a handler at its start.
-
 public final class BackgroundFailures {
   private BackgroundFailures() {}
 

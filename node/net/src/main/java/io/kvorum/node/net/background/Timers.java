@@ -8,7 +8,6 @@ import java.util.concurrent.TimeUnit;
 /// reads, and end a periodic task without a word. Here it [stops the program][BackgroundFailures].
 ///
 /// So a task must catch what it expects, such as an unreadable file or a failed call.
-
 public final class Timers {
   private Timers() {}
 

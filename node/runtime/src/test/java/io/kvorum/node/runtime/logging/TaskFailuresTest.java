@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.LoggerContext;
 import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.node.net.background.Timers;
-/// Which failures on an event loop reach the handler that stops the program.
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
+/// Which failures on an event loop reach the handler that stops the program.
 @Timeout(120)
 final class TaskFailuresTest {
   private final BlockingQueue<Throwable> reported = new LinkedBlockingQueue<>();

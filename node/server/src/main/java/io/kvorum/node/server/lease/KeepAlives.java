@@ -3,13 +3,6 @@ package io.kvorum.node.server.lease;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-/// One client's keep-alive stream. Its renewals are under way together, and are answered in order.
-///
-/// etcd's Go client repeats all unanswered renewals twice a second. A stream that waited for the
-/// leader after each request would fall ever further behind, until the client gave its leases up.
-///
-/// The next request is read only when the connection has room, so a client that never reads cannot
-/// pile up responses. It runs on the call's event loop.
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.server.api.CallFailedException;
@@ -20,6 +13,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 
+/// One client's keep-alive stream. Its renewals are under way together, and are answered in order.
+///
+/// etcd's Go client repeats all unanswered renewals twice a second. A stream that waited for the
+/// leader after each request would fall ever further behind, until the client gave its leases up.
+///
+/// The next request is read only when the connection has room, so a client that never reads cannot
+/// pile up responses. It runs on the call's event loop.
 final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   /// Allows 20,000 renewals a second if the leader's answer takes 100 ms.
   static final int MAX_PENDING = 2_048;

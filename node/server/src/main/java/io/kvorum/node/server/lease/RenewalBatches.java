@@ -4,14 +4,14 @@ import io.kvorum.node.server.stage.Mailbox;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-/// Forwards a follower's renewals to the leader in batches. A call for each would keep the Raft
-/// loops of both busy.
-///
-/// A lease for which the leader has to wait gets a call of its own, so it delays no other.
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
+/// Forwards a follower's renewals to the leader in batches. A call for each would keep the Raft
+/// loops of both busy.
+///
+/// A lease for which the leader has to wait gets a call of its own, so it delays no other.
 final class RenewalBatches {
   /// The leader renews this many in less than a millisecond.
   static final int MAX_RENEWALS = 1_024;

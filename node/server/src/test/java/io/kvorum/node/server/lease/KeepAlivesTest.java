@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-/// Keep-alive streams on a follower. The test is the connection, the event loop and the leader.
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Keep-alive streams on a follower. The test is the connection, the event loop and the leader.
 final class KeepAlivesTest {
   private static final long TTL = 20;
   private static final long EXPIRING = -1;
