@@ -29,7 +29,7 @@ final class ManyLeasesIT {
 
   /// A tenant may have 20,000 leases.
   @ParameterizedTest
-  @CsvSource({"50000, false, ''", "50000, true, ''", "20000, false, tenant"})
+  @CsvSource({"50000, true, ''", "20000, false, tenant", "50000, false, ''"})
   void noLeaseIsLost(int count, boolean proxied, String user) throws IOException {
     try (var cluster = new FaultyCluster(folder, 3);
         var proxy = new ProxyProcess(folder)) {

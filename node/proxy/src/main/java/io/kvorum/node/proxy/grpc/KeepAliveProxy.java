@@ -8,13 +8,20 @@ import io.grpc.Status;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// Serves `LeaseKeepAlive`. Clients with the same credentials that renew the same lease share one
 /// renewal; see [KeepAliveQueue]. It runs on the hub thread.
 final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> {
 
   /// The limit of pending renewals per client. Beyond it, the client's stream is not read.
-  private static final int MAX_OPEN = 1_024;
+  private static final int MAX_OPEN = 4_096;
+
+  /// A client with more pending renewals is busy; see [KeepAliveQueue].
+  private static final int BUSY_ABOVE = 128;
+
+  /// Requests that are read together reach the member in one write.
+  private static final int READ_AT_ONCE = 256;
 
   private final MemberWatchStream.Dependencies dependencies;
   private final Map<CallerCredentials, KeepAliveQueue> lines = new HashMap<>();
@@ -27,11 +34,19 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
   public ServerCall.Listener<RawMessage> startCall(
       ServerCall<RawMessage, RawMessage> call, Metadata headers) {
     var client = new Client(call, CallerCredentials.of(headers));
-    call.request(1);
+    call.request(READ_AT_ONCE);
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(RawMessage request) {
-        dependencies.hub().execute(() -> client.renew(request));
+        try {
+          long lease = LeaseKeepAliveRequest.parseFrom(request.bytes()).getID();
+          dependencies.hub().execute(() -> client.renew(lease));
+        } catch (InvalidProtocolBufferException e) {
+          Status unreadable =
+              Status.INTERNAL.withDescription(
+                  "grpc: failed to unmarshal the received message: " + e.getMessage());
+          dependencies.hub().execute(() -> client.end(unreadable, new Metadata()));
+        }
       }
 
       @Override
@@ -66,45 +81,38 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
     private final ServerCall<RawMessage, RawMessage> call;
     private final CallerCredentials identity;
     private int open;
-    private boolean requestHeldBack;
+    private int requested = READ_AT_ONCE;
     private boolean headersSent;
     private boolean finished;
     private boolean ended;
+
+    /// The stream that took its newest renewal.
+    @Nullable KeepAliveStream stream;
 
     Client(ServerCall<RawMessage, RawMessage> call, CallerCredentials identity) {
       this.call = call;
       this.identity = identity;
     }
 
-    void renew(RawMessage raw) {
+    void renew(long lease) {
       if (ended) {
-        return;
-      }
-      LeaseKeepAliveRequest request;
-      try {
-        request = LeaseKeepAliveRequest.parseFrom(raw.bytes());
-      } catch (InvalidProtocolBufferException e) {
-        end(
-            Status.INTERNAL.withDescription(
-                "grpc: failed to unmarshal the received message: " + e.getMessage()),
-            new Metadata());
         return;
       }
       open++;
       dependencies.metrics().renewalsAsked.increment();
-      line(identity).renew(request.getID(), this);
-      requestHeldBack = true;
+      line(identity).renew(lease, this);
+      requested--;
       maybeRead();
     }
 
     boolean isBusy() {
-      return open > MAX_OPEN / 2;
+      return open > BUSY_ABOVE;
     }
 
     void maybeRead() {
-      if (requestHeldBack && !ended && open < MAX_OPEN && call.isReady()) {
-        requestHeldBack = false;
-        call.request(1);
+      if (requested == 0 && !ended && open < MAX_OPEN && call.isReady()) {
+        requested = READ_AT_ONCE;
+        call.request(READ_AT_ONCE);
       }
     }
 

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each renewal gets an idle stream, up to a limit. A slow renewal (through a follower, or of a
 /// lease that is just expiring) then does not delay other leases. Beyond that limit, the queued
-/// renewals share the next stream that is free.
+/// renewals share the next stream that is free. A busy client's renewals follow each other on one
+/// stream, without the interval, as they would without the proxy.
 ///
 /// If a member is lost, another one is asked and the clients' streams stay open. If no response
 /// comes in time, the waiting clients' streams fail, so that they retry.
@@ -121,26 +122,34 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   }
 
   void renew(long id, Client client) {
+    KeepAliveStream last = client.stream;
+    if (client.isBusy() && last != null && busy.containsKey(last)) {
+      send(last, begin(new Lease(id), List.of(client)));
+      return;
+    }
     Lease lease = leases.get(id);
-    // Waiting for the interval would keep the other requests of a busy client from being read.
-    if (lease != null && !client.isBusy()) {
+    if (lease != null) {
       lease.next.add(client);
       return;
     }
     lease = new Lease(id);
-    leases.putIfAbsent(id, lease);
+    leases.put(id, lease);
     lease.next.add(client);
     open(lease);
   }
 
   private void open(Lease lease) {
-    var renewal = new Renewal(lease, lease.next);
+    queue.add(begin(lease, lease.next));
     lease.next = new ArrayList<>();
+    sendQueued();
+  }
+
+  private Renewal begin(Lease lease, List<Client> asked) {
+    var renewal = new Renewal(lease, asked);
     lease.sentNanos = dependencies.nanoTime().getAsLong();
     open.add(renewal);
-    queue.add(renewal);
-    sendQueued();
     maybeLook();
+    return renewal;
   }
 
   private void sendQueued() {
@@ -156,7 +165,9 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
         }
       }
       if (!renewals.isEmpty()) {
-        send(renewals);
+        KeepAliveStream stream =
+            idle.isEmpty() ? new KeepAliveStream(dependencies, identity, this) : idle.removeFirst();
+        renewals.forEach(renewal -> send(stream, renewal));
       }
     }
   }
@@ -165,25 +176,27 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     return !idle.isEmpty() || (!pausing && busy.size() < MAX_STREAMS);
   }
 
-  private void send(ArrayDeque<Renewal> renewals) {
-    KeepAliveStream stream =
-        idle.isEmpty() ? new KeepAliveStream(dependencies, identity, this) : idle.removeFirst();
-    busy.put(stream, renewals);
-    for (Renewal renewal : renewals) {
-      renewal.stream = stream;
-      dependencies.metrics().renewalsSent.increment();
-      stream.renew(renewal.lease.id);
-    }
+  private void send(KeepAliveStream stream, Renewal renewal) {
+    busy.computeIfAbsent(stream, _ -> new ArrayDeque<>()).add(renewal);
+    renewal.stream = stream;
+    renewal.asked.getFirst().stream = stream;
+    dependencies.metrics().renewalsSent.increment();
+    stream.renew(renewal.lease.id);
   }
 
   @Override
   public void answered(KeepAliveStream stream, long lease, byte[] bytes) {
     ArrayDeque<Renewal> renewals = busy.get(stream);
-    if (renewals == null || renewals.element().lease.id != lease) {
+    // A member answers the oldest. Another proxy may answer any.
+    Renewal renewal =
+        renewals == null
+            ? null
+            : renewals.stream().filter(each -> each.lease.id == lease).findFirst().orElse(null);
+    if (renewals == null || renewal == null) {
       // An unexpected response. The expected one may still come.
       return;
     }
-    Renewal renewal = renewals.remove();
+    renewals.remove(renewal);
     renewal.asked.forEach(client -> client.answer(bytes));
     close(renewal);
     if (renewals.isEmpty()) {
@@ -197,6 +210,10 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   /// Finishes a renewal, successful or not. The lease stays until the interval ends.
   private void close(Renewal renewal) {
     open.remove(renewal);
+    if (!renewal.lease.equals(leases.get(renewal.lease.id))) {
+      maybeClose();
+      return;
+    }
     long pause = renewal.lease.sentNanos + MOMENT_NANOS - dependencies.nanoTime().getAsLong();
     dependencies.later(() -> momentIsOver(renewal.lease), Math.max(0, pause), TimeUnit.NANOSECONDS);
   }
@@ -204,7 +221,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private void momentIsOver(Lease lease) {
     lease.next.removeIf(Client::isEnded);
     if (lease.next.isEmpty()) {
-      leases.remove(lease.id, lease);
+      leases.remove(lease.id);
       maybeClose();
     } else {
       open(lease);
@@ -299,6 +316,10 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   // ---- Closing
 
   private void maybeClose() {
+    // During a burst, a closed stream would be opened again at once.
+    if (!open.isEmpty()) {
+      return;
+    }
     int staying = leases.isEmpty() ? 0 : MAX_IDLE;
     while (idle.size() > staying) {
       idle.removeLast().close("nobody renews any more");

@@ -92,7 +92,7 @@ final class KeepAliveProxyTest {
             });
         var proxy = new ProxyFixture(member)) {
       ProxyFixture.Renewing client = proxy.new Renewing();
-      LongStream.range(1_000, 1_128).forEach(client::ask);
+      LongStream.range(1_000, 1_128).forEach(proxy.new Renewing()::ask);
       Await.until("all streams are busy", BOUND, () -> held.size() == 128);
       client.ask(OTHER);
       ProxyFixture.Renewing refused = proxy.new Renewing().ask(LEASE);
@@ -101,7 +101,17 @@ final class KeepAliveProxyTest {
       held.remove().renewed();
 
       assertThat(refused.awaitEnd().getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
-      Await.until("the others are renewed", BOUND, () -> client.answers.size() == MANY + 2);
+      Await.until("the others are renewed", BOUND, () -> client.answers.size() == MANY + 1);
+    }
+  }
+
+  @Test
+  void busyClient_doesNotWaitForAnswers() {
+    try (var member = new ScriptedUpstream((_, _) -> {});
+        var proxy = new ProxyFixture(member)) {
+      LongStream.range(0, 2_000).forEach(proxy.new Renewing()::ask);
+      Await.until(
+          "all have reached the member", BOUND, () -> member.arrivedRenewals.get() == 2_000);
     }
   }
 

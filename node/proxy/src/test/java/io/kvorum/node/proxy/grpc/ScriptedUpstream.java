@@ -44,6 +44,9 @@ final class ScriptedUpstream implements AutoCloseable {
   /// Renewals that have come to their turn.
   final AtomicInteger renewals = new AtomicInteger();
 
+  /// Includes the renewals that wait for their turn.
+  final AtomicInteger arrivedRenewals = new AtomicInteger();
+
   private final String address = Loopback.next(PORT);
   private final BlockingQueue<WatchTalk> watches = new LinkedBlockingQueue<>();
   private final BlockingQueue<StreamObserver<PutResponse>> puts = new LinkedBlockingQueue<>();
@@ -129,6 +132,7 @@ final class ScriptedUpstream implements AutoCloseable {
 
     @Override
     public synchronized void onNext(LeaseKeepAliveRequest request) {
+      arrivedRenewals.incrementAndGet();
       waiting.add(request.getID());
       if (waiting.size() == 1) {
         turn();
