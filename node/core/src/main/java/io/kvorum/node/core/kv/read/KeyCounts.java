@@ -10,6 +10,8 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.SortedTree;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,11 +24,12 @@ import org.jspecify.annotations.Nullable;
 /// A bucket extends from its boundary to the next one. Immutable: each view has its own counts. A
 /// changed bucket is written as a META row in the same batch, so startup reads buckets and no keys.
 ///
-/// An empty bucket is a gap. Walks skip it, because the store keeps deleted rows for a while and
-/// would have to step over each.
+/// The store keeps deleted rows for a while, and a cursor steps over each. A queue or a lock leaves
+/// thousands around a few keys. So a bucket with many deletions gets an *index*: its keys in
+/// memory. A walk takes them from there. Indexes are not stored, and no answer depends on them.
 ///
-/// Invariant: the first boundary is the empty key, and the counts match LIVE. After each batch a
-/// bucket holds at most `MAX_BUCKET` keys.
+/// Invariant: the first boundary is the empty key, and counts and indexes match LIVE. After each
+/// batch a bucket holds at most `MAX_BUCKET` keys.
 public final class KeyCounts {
 
   /// A walk through a bucket takes a fraction of a millisecond; a million keys are some 1,500
@@ -39,12 +42,24 @@ public final class KeyCounts {
 
   private static final int SMALL_BUCKET = MAX_BUCKET / 4;
 
-  /// Each gap may keep two small buckets apart, so more than this many are forgotten.
-  static final int MAX_GAPS = 256;
+  /// A bucket gets an index after this many deletions, and one more for every two keys. That pays
+  /// for the walk that builds it.
+  private static final int MIN_DELETIONS = 32;
 
-  /// A new key divides the width of its gap by this. So a gap outlasts a few new keys, but many do
-  /// not get a bucket each.
-  private static final int NARROWING = 4;
+  /// Beyond this the indexes are dropped. Buckets that still see deletions soon get theirs back.
+  static final long MAX_INDEX_BYTES = 2 << 20;
+
+  /// @param deletions those since the last attempt to build an index
+  private record Bucket(long count, long deletions) {
+    static final Bucket EMPTY = new Bucket(0, 0);
+
+    Bucket plus(Bucket other) {
+      return new Bucket(count + other.count, deletions + other.deletions);
+    }
+  }
+
+  /// A part of a range, with its keys if they are in memory.
+  record Stretch(KeyRange range, @Nullable List<Bytes> keys) {}
 
   /// Counts the keys in part of a bucket by walking them.
   @FunctionalInterface
@@ -52,23 +67,26 @@ public final class KeyCounts {
     long count(KeyRange range);
   }
 
-  private final SortedTree<Long> buckets;
+  private final SortedTree<Bucket> buckets;
 
-  /// The boundaries of the empty buckets, each with its width: how many buckets have merged into
-  /// it. The widths are not stored.
-  private final SortedTree<Long> gaps;
+  /// By the boundary of their bucket, and weighted by their bytes.
+  private final SortedTree<BucketKeys> indexes;
 
-  private KeyCounts(SortedTree<Long> buckets, SortedTree<Long> gaps) {
+  private KeyCounts(SortedTree<Bucket> buckets, SortedTree<BucketKeys> indexes) {
     this.buckets = buckets;
-    this.gaps = gaps;
+    this.indexes = indexes;
   }
 
   public static KeyCounts read(KvStore.Reader reader) {
-    KeyCounts counts = new KeyCounts(SortedTree.empty(), SortedTree.empty()).with(Rows.NOTHING, 0);
+    KeyCounts counts =
+        new KeyCounts(SortedTree.empty(), SortedTree.empty()).with(Rows.NOTHING, Bucket.EMPTY);
     byte[] from = Rows.meta('n', Rows.NOTHING);
     try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.prefixEnd(from))) {
       while (cursor.next()) {
-        counts = counts.with(Rows.metaName(cursor.key()), new ByteReader(cursor.value()).varint());
+        counts =
+            counts.with(
+                Rows.metaName(cursor.key()),
+                new Bucket(new ByteReader(cursor.value()).varint(), 0));
       }
     }
     return counts;
@@ -83,50 +101,49 @@ public final class KeyCounts {
     if (range.isEmpty()) {
       return 0;
     }
+    Stretch first = firstStretch(range);
+    if (first.keys() != null && first.range().equals(range)) {
+      return first.keys().size();
+    }
     long below = buckets.sumBelow(floor(range.start()));
     Bytes end = range.end();
     return (end == null ? buckets.sum() : buckets.sumBelow(end.array())) - below;
   }
 
-  /// The part of a range from its first bucket with keys up to the next gap; empty if it has none.
-  KeyRange firstStretch(KeyRange range) {
-    if (gaps.sum() == 0) {
-      return range;
-    }
-    byte[] from = range.start().array();
-    while (countOf(floor(Bytes.wrap(from))) == 0) {
-      from = buckets.higherKey(from);
-      if (from == null) {
-        return new KeyRange(range.start(), range.start());
-      }
-    }
-    byte[] gap = gaps.higherKey(from);
-    return new KeyRange(
-        Bytes.wrap(from),
-        gap != null && range.wants(Bytes.wrap(gap)) ? Bytes.wrap(gap) : range.end());
+  /// The start of a range, up to the end of its index or else up to the next index.
+  Stretch firstStretch(KeyRange range) {
+    byte[] boundary = floor(range.start());
+    BucketKeys index = indexes.get(boundary);
+    byte[] end = index == null ? indexes.higherKey(boundary) : buckets.higherKey(boundary);
+    return new Stretch(
+        end != null && range.wants(Bytes.wrap(end))
+            ? new KeyRange(range.start(), Bytes.wrap(end))
+            : range,
+        index == null ? null : index.within(range));
   }
 
-  /// The number of keys in the range.
+  /// The number of keys in the range. It walks no key outside it.
   public long count(KeyRange range, Counter walk) {
-    if (range.isEmpty()) {
-      return 0;
+    byte[] second = buckets.higherKey(range.start().array());
+    if (second == null || !range.wants(Bytes.wrap(second))) {
+      return countInBucket(range, walk);
     }
+    long count =
+        countInBucket(new KeyRange(range.start(), Bytes.wrap(second)), walk)
+            - buckets.sumBelow(second);
     Bytes end = range.end();
     if (end == null) {
-      return buckets.sum() - below(range.start(), walk);
+      return count + buckets.sum();
     }
-    if (Arrays.equals(floor(range.start()), floor(end))) {
-      return walk.count(range);
-    }
-    return below(end, walk) - below(range.start(), walk);
+    byte[] last = floor(end);
+    return count
+        + buckets.sumBelow(last)
+        + countInBucket(new KeyRange(Bytes.wrap(last), end), walk);
   }
 
-  private long below(Bytes key, Counter walk) {
-    byte[] boundary = floor(key);
-    long before = buckets.sumBelow(boundary);
-    return Arrays.equals(boundary, key.array())
-        ? before
-        : before + walk.count(new KeyRange(Bytes.wrap(boundary), key));
+  private long countInBucket(KeyRange part, Counter walk) {
+    List<Bytes> keys = firstStretch(part).keys();
+    return keys != null ? keys.size() : part.isEmpty() ? 0 : walk.count(part);
   }
 
   private byte[] floor(Bytes key) {
@@ -137,24 +154,31 @@ public final class KeyCounts {
     return boundary;
   }
 
+  private Bucket bucket(byte[] boundary) {
+    Bucket bucket = buckets.get(boundary);
+    return bucket == null ? Bucket.EMPTY : bucket;
+  }
+
   private long countOf(byte[] boundary) {
-    Long count = buckets.get(boundary);
-    return count == null ? 0 : count;
+    return bucket(boundary).count();
   }
 
-  private KeyCounts with(byte[] boundary, long count) {
+  private boolean hasIndex(byte[] boundary) {
+    return indexes.get(boundary) != null;
+  }
+
+  private KeyCounts with(byte[] boundary, Bucket bucket) {
+    return new KeyCounts(buckets.put(boundary, bucket, bucket.count()), indexes);
+  }
+
+  private KeyCounts withIndex(byte[] boundary, @Nullable BucketKeys index) {
     return new KeyCounts(
-        buckets.put(boundary, count, count),
-        count == 0 ? gaps.put(boundary, 1L, 1) : gaps.remove(boundary));
-  }
-
-  private long widthOf(byte[] boundary) {
-    Long width = gaps.get(boundary);
-    return width == null ? 0 : width;
+        buckets,
+        index == null ? indexes.remove(boundary) : indexes.put(boundary, index, index.bytes()));
   }
 
   private KeyCounts without(byte[] boundary) {
-    return new KeyCounts(buckets.remove(boundary), gaps.remove(boundary));
+    return new KeyCounts(buckets.remove(boundary), indexes.remove(boundary));
   }
 
   /// The changes of one batch.
@@ -163,7 +187,7 @@ public final class KeyCounts {
     private KeyCounts counts;
 
     /// Changes not yet in `counts`, by boundary. Most batches change a bucket many times.
-    private final TreeMap<byte[], Long> deltas = new TreeMap<>(Arrays::compareUnsigned);
+    private final TreeMap<byte[], Bucket> deltas = new TreeMap<>(Arrays::compareUnsigned);
 
     /// The buckets whose stored rows are out of date.
     private final TreeSet<byte[]> changed = new TreeSet<>(Arrays::compareUnsigned);
@@ -174,50 +198,42 @@ public final class KeyCounts {
 
     public void add(Bytes key, long delta) {
       byte[] boundary = counts.floor(key);
-      long width = counts.widthOf(boundary) / NARROWING;
-      if (width > 0) {
-        // The new key gets a bucket of its own, so that both sides stay gaps.
-        setGap(boundary, width);
-        if (counts.buckets.get(key.next().array()) == null) {
-          setGap(key.next().array(), width);
-        }
-        boundary = key.array();
-        set(boundary, 0);
+      BucketKeys index = counts.indexes.get(boundary);
+      if (index != null) {
+        setIndex(boundary, index.with(key, delta));
       }
-      deltas.merge(boundary, delta, Long::sum);
-    }
-
-    private void setGap(byte[] boundary, long width) {
-      set(boundary, 0);
-      counts = new KeyCounts(counts.buckets, counts.gaps.put(boundary, width, 1));
+      deltas.merge(boundary, new Bucket(delta, delta < 0 && index == null ? 1 : 0), Bucket::plus);
     }
 
     public KeyCounts counts() {
-      for (Map.Entry<byte[], Long> delta : deltas.entrySet()) {
-        byte[] boundary = delta.getKey();
-        long count = counts.countOf(boundary) + delta.getValue();
-        Invariant.check(count >= 0, "no bucket holds less than nothing", count, 0);
-        counts = counts.with(boundary, count);
-        changed.add(boundary);
+      for (Map.Entry<byte[], Bucket> delta : deltas.entrySet()) {
+        Bucket bucket = counts.bucket(delta.getKey()).plus(delta.getValue());
+        Invariant.check(
+            bucket.count() >= 0, "no bucket holds less than nothing", bucket.count(), 0);
+        set(delta.getKey(), bucket);
       }
       deltas.clear();
       return counts;
     }
 
-    /// Splits large buckets, merges small ones, and writes the changed rows.
+    /// Builds indexes, splits large buckets, merges small ones, and writes the changed rows.
     public KeyCounts write(KvStore.Batch batch, Keyspace keys) {
       counts();
-      for (byte[] boundary : changed.toArray(byte[][]::new)) {
-        long count = counts.countOf(boundary);
-        if (count > MAX_BUCKET) {
-          split(boundary, count, keys);
-        } else if (count < SMALL_BUCKET && counts.buckets.get(boundary) != null) {
-          maybeMerge(boundary, counts.buckets.higherKey(boundary));
-          maybeMerge(counts.buckets.lowerKey(boundary), boundary);
+      byte[][] boundaries = changed.toArray(byte[][]::new);
+      for (byte[] boundary : boundaries) {
+        Bucket bucket = counts.bucket(boundary);
+        if (bucket.count() > MAX_BUCKET) {
+          split(boundary, bucket.count(), keys);
+        } else if (bucket.deletions() >= MIN_DELETIONS + bucket.count() / 2) {
+          setIndex(boundary, readIndex(range(boundary, boundary), bucket.count(), keys));
+          set(boundary, new Bucket(bucket.count(), 0));
         }
       }
-      if (counts.gaps.sum() > MAX_GAPS) {
-        forgetGaps();
+      for (byte[] boundary : boundaries) {
+        if (counts.countOf(boundary) < SMALL_BUCKET && counts.buckets.get(boundary) != null) {
+          maybeMerge(boundary, counts.buckets.higherKey(boundary), keys);
+          maybeMerge(counts.buckets.lowerKey(boundary), boundary, keys);
+        }
       }
       for (byte[] boundary : changed) {
         byte[] row = Rows.meta('n', boundary);
@@ -236,10 +252,10 @@ public final class KeyCounts {
       byte[] part = boundary;
       long inPart = 0;
       long seen = 0;
-      try (KeyWalk walk = keys.walk(bucket(boundary))) {
+      try (KeyWalk walk = keys.walk(range(boundary, boundary))) {
         while (walk.next()) {
           if (inPart == HALF_BUCKET && count - seen >= SMALL_BUCKET) {
-            set(part, inPart);
+            set(part, new Bucket(inPart, 0));
             part = walk.key().array();
             inPart = 0;
           }
@@ -247,48 +263,48 @@ public final class KeyCounts {
           seen++;
         }
       }
-      set(part, inPart);
+      set(part, new Bucket(inPart, 0));
+      setIndex(boundary, null);
       Invariant.check(seen == count, "a bucket's count is that of its keys", seen, count);
     }
 
-    private KeyRange bucket(byte[] boundary) {
-      byte[] end = counts.buckets.higherKey(boundary);
-      return new KeyRange(Bytes.wrap(boundary), end == null ? null : Bytes.wrap(end));
+    /// The range of adjacent buckets.
+    private KeyRange range(byte[] first, byte[] last) {
+      byte[] end = counts.buckets.higherKey(last);
+      return new KeyRange(Bytes.wrap(first), end == null ? null : Bytes.wrap(end));
     }
 
-    /// A gap merges only with another gap.
-    private void maybeMerge(byte @Nullable [] left, byte @Nullable [] right) {
-      if (left != null
-          && right != null
-          && (counts.countOf(left) == 0) == (counts.countOf(right) == 0)
-          && counts.countOf(left) + counts.countOf(right) <= HALF_BUCKET) {
-        merge(left, right);
+    private void maybeMerge(byte @Nullable [] left, byte @Nullable [] right, Keyspace keys) {
+      if (left == null || right == null) {
+        return;
       }
-    }
-
-    private void forgetGaps() {
-      for (SortedTree.Walk<Long> gap = counts.gaps.walk(); gap.next(); ) {
-        byte[] previous = counts.buckets.lowerKey(gap.key());
-        if (previous != null) {
-          merge(previous, gap.key());
-          maybeMerge(previous, counts.buckets.higherKey(previous));
+      Bucket both = counts.bucket(left).plus(counts.bucket(right));
+      if (both.count() <= HALF_BUCKET) {
+        if (counts.hasIndex(left) || counts.hasIndex(right)) {
+          setIndex(left, readIndex(range(left, right), both.count(), keys));
         }
+        set(left, both);
+        counts = counts.without(right);
+        changed.add(right);
       }
     }
 
-    private void merge(byte[] left, byte[] right) {
-      long count = counts.countOf(left) + counts.countOf(right);
-      if (count == 0) {
-        setGap(left, counts.widthOf(left) + counts.widthOf(right));
-      } else {
-        set(left, count);
-      }
-      counts = counts.without(right);
-      changed.add(right);
+    private static @Nullable BucketKeys readIndex(KeyRange range, long count, Keyspace keys) {
+      BucketKeys index = count == 0 ? BucketKeys.NONE : BucketKeys.read(keys, range);
+      long seen = index == null ? count : index.keys().size();
+      Invariant.check(seen == count, "a bucket's count is that of its keys", seen, count);
+      return index;
     }
 
-    private void set(byte[] boundary, long count) {
-      counts = counts.with(boundary, count);
+    private void setIndex(byte[] boundary, @Nullable BucketKeys index) {
+      if (counts.indexes.sum() > MAX_INDEX_BYTES) {
+        counts = new KeyCounts(counts.buckets, SortedTree.empty());
+      }
+      counts = counts.withIndex(boundary, index);
+    }
+
+    private void set(byte[] boundary, Bucket bucket) {
+      counts = counts.with(boundary, bucket);
       changed.add(boundary);
     }
   }
@@ -307,12 +323,7 @@ public final class KeyCounts {
 
   /// The size of the biggest bucket; for tests.
   long biggest() {
-    long biggest = 0;
-    SortedTree.Walk<Long> walk = buckets.walk();
-    while (walk.next()) {
-      biggest = Math.max(biggest, walk.value());
-    }
-    return biggest;
+    return Collections.max(rows().values());
   }
 
   @Override
@@ -327,9 +338,9 @@ public final class KeyCounts {
 
   private SortedMap<Bytes, Long> rows() {
     var rows = new TreeMap<Bytes, Long>();
-    SortedTree.Walk<Long> walk = buckets.walk();
+    SortedTree.Walk<Bucket> walk = buckets.walk();
     while (walk.next()) {
-      rows.put(Bytes.wrap(walk.key()), walk.value());
+      rows.put(Bytes.wrap(walk.key()), walk.value().count());
     }
     return rows;
   }

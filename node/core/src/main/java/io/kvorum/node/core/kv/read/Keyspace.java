@@ -10,6 +10,11 @@ public interface Keyspace {
 
   @Nullable StoredVersion get(Bytes key);
 
+  /// Like [#get], but it may lack a large value.
+  default @Nullable StoredVersion head(Bytes key) {
+    return get(key);
+  }
+
   /// Iterates over the range in ascending order. The caller must close the walk.
   KeyWalk walk(KeyRange range);
 

@@ -8,7 +8,9 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import io.kvorum.node.core.kv.store.Trail;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The keys that existed at an earlier revision. The version of a key is its current one, or in the
@@ -79,7 +81,7 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
     if (current - revision > steps) {
       return KeyWalk.count(this, range);
     }
-    try (HistoryWalk change = HistoryWalk.from(present.reader(), revision + 1, 0)) {
+    try (HistoryWalk change = changesSince()) {
       while (steps >= 0 && change.next() && change.main() <= current) {
         steps -= change.steps();
         if ((change.isDeletion() || change.replaced() == null) && range.wants(change.key())) {
@@ -90,19 +92,54 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
     return steps >= 0 ? count : KeyWalk.count(this, range);
   }
 
+  private HistoryWalk changesSince() {
+    return new HistoryWalk(
+        present.reader().cursor(Space.HISTORY, Rows.historyKey(revision + 1, 0), null), _ -> true);
+  }
+
+  /// The keys with a trail that was closed after the revision; null if that takes more steps.
+  private @Nullable NavigableSet<Bytes> closedSince(long maxSteps) {
+    var keys = new TreeSet<Bytes>();
+    long steps = 0;
+    try (HistoryWalk change = changesSince()) {
+      while (steps <= maxSteps && change.next()) {
+        steps += change.steps();
+        if (change.movesTrail()) {
+          keys.add(change.key());
+        }
+      }
+    }
+    return steps <= maxSteps ? keys : null;
+  }
+
   /// Merges the live keys with those that have closed trails; both come in key order.
+  ///
+  /// A queue leaves the trails of many keys that were gone before the revision. A walk that has
+  /// passed more of those than there are revisions since asks the history which trails matter.
   private final class PastWalk implements KeyWalk {
     /// Rows to step over one by one before it pays to seek.
     private static final int STEPS_BEFORE_SEEK = 4;
+
+    private static final int MIN_MISSES = 16;
+
+    /// Bounds the memory of `wanted`.
+    private static final int MAX_HISTORY_STEPS = 2_000;
 
     private final KeyWalk live;
     private final KvStore.Cursor trails;
     private boolean begun;
 
+    /// How many of the passed keys did not exist at the revision.
+    private long misses;
+
+    /// The keys whose trails matter, once they are known.
+    private @Nullable NavigableSet<Bytes> wanted;
+
     /// The current key of each cursor; null once it is exhausted.
     private @Nullable Bytes liveKey;
 
     private @Nullable Bytes trailKey;
+    private long trailMain;
     private Bytes key = Bytes.EMPTY;
     private @Nullable StoredVersion newest;
     private @Nullable ChangePosition found;
@@ -124,7 +161,7 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
       if (!begun) {
         begun = true;
         liveKey = live.next() ? live.key() : null;
-        trailKey = trails.next() ? Rows.userKey(trails.key()) : null;
+        readTrail(trails.next());
       }
       found = null;
       while (found == null && (liveKey != null || trailKey != null)) {
@@ -142,21 +179,40 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
         if (found == null && skipTrailsUpTo(revision)) {
           found = inTrail(trails);
         }
-        var _ = skipTrailsUpTo(Long.MAX_VALUE - 1);
+        if (found == null
+            && ++misses == MIN_MISSES + current - revision
+            && misses < MAX_HISTORY_STEPS) {
+          wanted = closedSince(MAX_HISTORY_STEPS);
+        }
+        if (wanted == null) {
+          var _ = skipTrailsUpTo(Long.MAX_VALUE - 1);
+        } else if (trailKey != null) {
+          Bytes next = wanted.higher(key);
+          if (!trailKey.equals(next)) {
+            readTrail(next != null && trails.seek(Rows.versionKey(next, revision + 1, 0)));
+          }
+        }
       }
       return found != null;
     }
 
+    private void readTrail(boolean isOnRow) {
+      trailKey = null;
+      if (isOnRow) {
+        byte[] row = trails.key();
+        trailKey = Rows.userKey(row);
+        trailMain = Rows.versionMain(row);
+      }
+    }
+
     /// Returns whether the key has a later trail.
     private boolean skipTrailsUpTo(long main) {
-      for (int steps = 0;
-          Objects.equals(key, trailKey) && Rows.versionMain(trails.key()) <= main;
-          steps++) {
+      for (int steps = 0; Objects.equals(key, trailKey) && trailMain <= main; steps++) {
         boolean more =
             steps < STEPS_BEFORE_SEEK
                 ? trails.next()
                 : trails.seek(Rows.versionKey(key, main + 1, 0));
-        trailKey = more ? Rows.userKey(trails.key()) : null;
+        readTrail(more);
       }
       return Objects.equals(key, trailKey);
     }

@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
@@ -7,7 +8,8 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.Arrays;
-import java.util.Objects;
+import java.util.Collections;
+import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /// The keys that exist at the current revision.
@@ -19,8 +21,8 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
     return head == null ? null : HistoryRow.withValue(reader, head);
   }
 
-  /// Like [#get], but it may lack a large value.
-  @Nullable StoredVersion head(Bytes key) {
+  @Override
+  public @Nullable StoredVersion head(Bytes key) {
     byte[] row = reader.get(Space.LIVE, key.array());
     return row == null ? null : Rows.live(row);
   }
@@ -41,10 +43,14 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
 
     private final byte[] buffer = new byte[BUFFER_BYTES];
 
-    /// What follows the stretch that the cursor reads; null if nothing does.
+    /// What follows the current stretch; null if nothing does.
     private @Nullable KeyRange rest;
 
+    /// Null in a stretch whose keys are in memory.
     private KvStore.@Nullable Cursor open;
+
+    private Iterator<Bytes> indexed = Collections.emptyIterator();
+    private Bytes indexedKey = Bytes.EMPTY;
 
     LiveWalk(KeyRange range) {
       rest = range;
@@ -54,20 +60,31 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
     public boolean next() {
       while (open == null || !open.next()) {
         close();
-        KeyRange stretch = rest == null ? null : counts.firstStretch(rest);
-        if (rest == null || stretch == null || stretch.isEmpty()) {
+        if (indexed.hasNext()) {
+          indexedKey = indexed.next();
+          return true;
+        }
+        if (rest == null || rest.isEmpty()) {
           return false;
         }
-        Bytes end = stretch.end();
+        KeyCounts.Stretch stretch = counts.firstStretch(rest);
+        Bytes end = stretch.range().end();
+        if (stretch.keys() == null) {
+          open = reader.cursor(Space.LIVE, rest.start().array(), end == null ? null : end.array());
+        } else {
+          indexed = stretch.keys().iterator();
+        }
         rest = end == null ? null : new KeyRange(end, rest.end());
-        open = reader.cursor(Space.LIVE, stretch.start().array(), end == null ? null : end.array());
       }
       return true;
     }
 
     @Override
     public Bytes key() {
-      KvStore.Cursor cursor = Objects.requireNonNull(open);
+      KvStore.Cursor cursor = open;
+      if (cursor == null) {
+        return indexedKey;
+      }
       int length = cursor.key(buffer, 0);
       return Bytes.wrap(length > buffer.length ? cursor.key() : Arrays.copyOf(buffer, length));
     }
@@ -79,7 +96,14 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
 
     @Override
     public StoredVersion head() {
-      KvStore.Cursor cursor = Objects.requireNonNull(open);
+      KvStore.Cursor cursor = open;
+      if (cursor == null) {
+        StoredVersion head = PresentKeys.this.head(indexedKey);
+        if (head == null) {
+          throw Invariant.unreachable("a key of an index exists");
+        }
+        return head;
+      }
       int length = cursor.value(buffer, 0);
       return length > buffer.length ? Rows.live(cursor.value()) : Rows.live(buffer, length);
     }

@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -76,7 +77,8 @@ public final class RangeRead {
   }
 
   private @Nullable RangeResult single() {
-    StoredVersion stored = keys.get(query.key());
+    StoredVersion stored =
+        query.countOnly() || query.keysOnly() ? keys.head(query.key()) : keys.get(query.key());
     if (stored == null) {
       return new RangeResult(List.of(), false, 0);
     }
@@ -131,10 +133,11 @@ public final class RangeRead {
     return known >= 0 ? known : keys.count(query.range());
   }
 
-  /// Walks the whole range, because the first keys in sort order are known only at the end.
+  /// Walks the whole range, because the first keys in sort order are known only at the end. Only
+  /// their large values are read.
   private @Nullable RangeResult whole() {
     var first = new FirstKeys(query);
-    boolean needsValues = !query.keysOnly() || query.target() == RangeQuery.SortTarget.VALUE;
+    boolean needsValues = query.target() == RangeQuery.SortTarget.VALUE;
     long count = 0;
     long passed = 0;
     try (KeyWalk walk = keys.walk(query.range())) {
@@ -150,7 +153,16 @@ public final class RangeRead {
       }
     }
     boolean more = query.limit() > 0 && passed > query.limit();
-    first.inOrder().forEach(kv -> sink.accept(shape(kv)));
+    for (KeyValue head : first.inOrder()) {
+      KeyValue kv = head;
+      if (!query.keysOnly() && head.value().isEmpty()) {
+        kv = Objects.requireNonNull(keys.get(head.key())).of(head.key());
+        if (!room.maybeTake(kv.value().length())) {
+          return null;
+        }
+      }
+      sink.accept(shape(kv));
+    }
     return new RangeResult(List.of(), more, count);
   }
 

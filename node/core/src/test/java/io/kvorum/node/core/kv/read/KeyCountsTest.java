@@ -16,6 +16,7 @@ import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -109,29 +110,8 @@ final class KeyCountsTest {
   }
 
   @Test
-  void walk_opensNoCursorOverKeysThatWereDeletedTogether() {
-    var pair = new Pair();
-    pair.apply(puts(0, KEYS)).close();
-    pair.apply(List.of(new Command.DeleteRange(key(10), key(KEYS - 10), false))).close();
-    try (ReadView view = pair.apply(puts(KEYS / 2, KEYS / 2 + 1))) {
-      KeyCounts counts = view.present().counts();
-      KeyRange first = counts.firstStretch(KeyRange.ALL);
-      KeyRange second =
-          counts.firstStretch(new KeyRange(Objects.requireNonNull(first.end()), null));
-
-      KeyRange third =
-          counts.firstStretch(new KeyRange(Objects.requireNonNull(second.end()), null));
-
-      assertThat(first.end()).isLessThan(key(KeyCounts.MAX_BUCKET));
-      assertThat(second).isEqualTo(KeyRange.single(key(KEYS / 2)));
-      assertThat(third.start()).isGreaterThan(key(KEYS - KeyCounts.MAX_BUCKET));
-      assertThat(KeyWalk.count(view.present(), KeyRange.ALL)).isEqualTo(21);
-    }
-  }
-
-  @Test
   @Tag("slow")
-  void keysThatReturnToGaps_areFoundAndCounted() {
+  void keysThatReturnToEmptyBuckets_areFoundAndCounted() {
     Seeds.forEach(
         3,
         random -> {
@@ -166,26 +146,66 @@ final class KeyCountsTest {
   }
 
   @Test
-  @Tag("slow")
-  void survivorsOfManyDeletions_doNotKeepABucketEach() {
+  void indexes_takeBoundedMemory() {
     var pair = new Pair();
-    int rounds = KeyCounts.MAX_GAPS + 20;
-    int each = KeyCounts.MAX_BUCKET + 1;
-    for (int first = 0; first < rounds * each; first += each) {
-      pair.apply(puts(first, first + each)).close();
-      pair.apply(List.of(new Command.DeleteRange(key(first), key(first + each - 1), false)))
-          .close();
-    }
-    try (ReadView view = pair.kv.view()) {
-      int stretches = 0;
-      for (Bytes from = Bytes.EMPTY; from != null; stretches++) {
-        KeyRange stretch = view.present().counts().firstStretch(new KeyRange(from, null));
-        from = stretch.isEmpty() ? null : stretch.end();
+    List<Bytes> keys =
+        IntStream.range(0, KEYS)
+            .mapToObj(i -> Bytes.utf8((100_000 + i) + "x".repeat(400)))
+            .toList();
+    pair.apply(keys.stream().<Command>map(key -> Command.Put.of(key, Bytes.EMPTY)).toList())
+        .close();
+    try (ReadView view =
+        pair.apply(
+            IntStream.range(0, KEYS / 2)
+                .<Command>mapToObj(
+                    i -> new Command.DeleteRange(keys.get(2 * i), Bytes.EMPTY, false))
+                .toList())) {
+      long bytes = 0;
+      for (Bytes from = Bytes.EMPTY; from != null; ) {
+        KeyCounts.Stretch stretch = view.present().counts().firstStretch(new KeyRange(from, null));
+        bytes +=
+            stretch.keys() == null ? 0 : stretch.keys().stream().mapToLong(Bytes::length).sum();
+        from = stretch.range().end();
       }
-      assertThat(stretches).isBetween(2, KeyCounts.MAX_GAPS);
-      assertThat(view.present().counts().agreesWith(view.reader())).isTrue();
-      assertThat(KeyWalk.count(view.present(), KeyRange.ALL)).isEqualTo(rounds);
+      assertThat(bytes).isBetween(1L, KeyCounts.MAX_INDEX_BYTES);
+      assertThat(KeyWalk.count(view.present(), KeyRange.ALL)).isEqualTo(KEYS / 2);
     }
+  }
+
+  @Test
+  void keysThatComeAndGo_areFoundAtEachRevision_alsoWithinABatch() {
+    Seeds.forEach(
+        3,
+        random -> {
+          var pair = new Pair();
+          var expected = new TreeMap<Long, List<Bytes>>();
+          for (int batch = 0; batch < BATCHES; batch++) {
+            var commands = new ArrayList<Command>();
+            for (int i = random.nextInt(1, 20); i > 0; i--) {
+              int first = random.nextInt(300);
+              commands.addAll(puts(first, first + 1));
+              pair.keys.add(key(first));
+              int from = random.nextInt(300);
+              commands.add(new Command.DeleteRange(key(from), key(from + 20), false));
+              pair.keys.subSet(key(from), key(from + 20)).clear();
+            }
+            try (ReadView view = pair.apply(commands)) {
+              expected.put(view.revision(), List.copyOf(pair.keys));
+              var range = new KeyRange(key(random.nextInt(100)), key(random.nextInt(200, 300)));
+              expected
+                  .tailMap(view.revision() - 150)
+                  .forEach((revision, keys) -> {
+                    var query =
+                        RangeQuery.of(range.start(), Objects.requireNonNull(range.end()))
+                            .withRevision(revision);
+                    assertThat(
+                            ((Outcome.Ranged) view.range(query, new PageCounts())).result().kvs())
+                        .extracting(KeyValue::key)
+                        .isEqualTo(keys.stream().filter(range::wants).toList());
+                  });
+            }
+          }
+        });
   }
 
   private static List<Command> puts(int from, int to) {
