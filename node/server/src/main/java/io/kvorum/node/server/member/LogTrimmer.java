@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /// Keeps the log short. It tells Raft up to which entry the state is durable, and flushes the state
-/// when the log has grown long. It also gives memory back: it flushes a small store that is written
-/// slowly, and drives [HeapGrowth].
+/// when the log has grown long, or dead rows slow the reads. It also gives memory back: it flushes
+/// a small store that is written slowly, and drives [HeapGrowth].
 final class LogTrimmer {
   private static final long INTERVAL_MILLIS = 1_000;
 
@@ -71,6 +71,7 @@ final class LogTrimmer {
       }
       if (applied - persisted > MAX_UNFLUSHED_ENTRIES
           || Math.min(excess, applied) > persisted
+          || stateHolder.isSlowedByDeadRows()
           || (intervalsSinceFlush >= EARLY_FLUSH_INTERVALS && stateHolder.isWorthFlushing())) {
         intervalsSinceFlush = 0;
         stateHolder.requestFlush();

@@ -108,6 +108,11 @@ public final class StateHolder {
     current.store().requestFlush();
   }
 
+  /// See [RocksStore#isSlowedByDeadRows].
+  public synchronized boolean isSlowedByDeadRows() {
+    return current.store().isSlowedByDeadRows();
+  }
+
   /// Whether an early flush of the open state pays, see [RocksStore#isWorthFlushing].
   public synchronized boolean isWorthFlushing() {
     return current.store().isWorthFlushing();

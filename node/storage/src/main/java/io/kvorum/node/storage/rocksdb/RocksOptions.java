@@ -39,6 +39,19 @@ final class RocksOptions implements AutoCloseable {
   /// The size of the filter for unflushed keys, as a share of their memory.
   private static final double MEMTABLE_BLOOM_SHARE = 0.01;
 
+  /// A block ends before the row that would overfill it, even if it is this many percent empty.
+  /// Otherwise a small row shares its block with a large one, and each read of it loads both. 100
+  /// would turn the rule off.
+  private static final int MAX_UNUSED_BLOCK_PERCENT = 99;
+
+  /// Holds a few of Kubernetes' objects, which compress better together.
+  private static final int HISTORY_BLOCK_BYTES = 8 << 10;
+
+  /// A shard of the cache holds several of the largest values, or each would evict all else.
+  private static final long MIN_SHARD_BYTES = 8 << 20;
+
+  private static final int MAX_SHARDS = 64;
+
   private static final int BACKGROUND_JOBS = 2;
 
   /// The sizes of files and levels are meant for a disk of this size or more. On a smaller one they
@@ -79,7 +92,9 @@ final class RocksOptions implements AutoCloseable {
   final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
   RocksOptions(StoreSettings settings, AbstractEventListener listener) {
-    cache = own(new LRUCache(settings.blockCacheBytes(), -1, false, INDEX_SHARE_OF_CACHE));
+    int shards = Math.clamp(settings.blockCacheBytes() / MIN_SHARD_BYTES, 1, MAX_SHARDS);
+    int shardBits = Integer.numberOfTrailingZeros(Integer.highestOneBit(shards));
+    cache = own(new LRUCache(settings.blockCacheBytes(), shardBits, false, INDEX_SHARE_OF_CACHE));
     files = own(fileManager());
     db =
         own(new DBOptions())
@@ -108,7 +123,11 @@ final class RocksOptions implements AutoCloseable {
       if (space == Space.HISTORY) {
         // Only rows that exist are looked up, and the files hardly overlap.
         var table = (BlockBasedTableConfig) family.tableFormatConfig();
-        family.setTableFormatConfig(table.setFilterPolicy(null).setPartitionFilters(false));
+        family.setTableFormatConfig(
+            table
+                .setFilterPolicy(null)
+                .setPartitionFilters(false)
+                .setBlockSize(HISTORY_BLOCK_BYTES));
       }
       if (space == Space.LIVE) {
         // Every put looks for the key's previous version, which is often in a file or nowhere.
@@ -165,6 +184,7 @@ final class RocksOptions implements AutoCloseable {
     var table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
+            .setBlockSizeDeviation(MAX_UNUSED_BLOCK_PERCENT)
             // A whole index can be larger than a shard of the cache. Each read would then load it.
             .setIndexType(IndexType.kTwoLevelIndexSearch)
             .setPartitionFilters(true)
@@ -207,8 +227,6 @@ final class RocksOptions implements AutoCloseable {
     // Evicts the blocks of deleted files from the cache; otherwise writes alone would fill it. A
     // higher number makes RocksDB search longer for such blocks.
     named.setProperty("uncache_aggressiveness", "300");
-    // A read that passes this many deleted rows in memory has them flushed, and so merged away.
-    named.setProperty("memtable_op_scan_flush_trigger", "50000");
     named.setProperty("bottommost_file_compaction_delay", Integer.toString(rewriteDelaySeconds));
     return own(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(named));
   }

@@ -220,6 +220,7 @@ final class RocksReader implements KvStore.Snapshot {
     /// The steps since the last seek.
     private long steps;
 
+    private long allSteps;
     private boolean started;
 
     /// Advancing a native iterator past its end crashes the process.
@@ -256,6 +257,7 @@ final class RocksReader implements KvStore.Snapshot {
           throw Invariant.unreachable("a snapshot keeps its rows");
         }
       }
+      allSteps++;
       iterator.next();
       return isOnRow();
     }
@@ -324,6 +326,7 @@ final class RocksReader implements KvStore.Snapshot {
       if (bound != null) {
         bound.close();
       }
+      reading.store.countSkippedRows(allSteps);
       reading.leave();
     }
   }

@@ -28,6 +28,7 @@ import org.rocksdb.CompactionReason;
 import org.rocksdb.FlushJobInfo;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
+import org.rocksdb.PerfContext;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -72,6 +73,18 @@ public final class RocksStore implements KvStore {
   /// A flush is later merged with the existing files. So an early flush must be at least this
   /// fraction of their size.
   private static final int EARLY_FLUSH_SHARE = 8;
+
+  /// Skipping this many rows takes about as long as the flush of a small store.
+  private static final long SKIPS_PER_FLUSH = 200_000;
+
+  /// Merging this many bytes takes about as long as skipping a row.
+  private static final int MERGED_BYTES_PER_SKIP = 16;
+
+  /// A flush is merged with the first level, which is no larger than this.
+  private static final long MAX_MERGED_BYTES = 256 << 20;
+
+  private static final ThreadLocal<AtomicLong> COUNTED_SKIPS =
+      ThreadLocal.withInitial(AtomicLong::new);
 
   /// The version of the row layout, see `Rows` in the core.
   private static final byte FORMAT = 2;
@@ -276,6 +289,7 @@ public final class RocksStore implements KvStore {
 
   /// Starts a background flush, so that the Raft log can be compacted soon.
   public void requestFlush() {
+    events.skippedRows.set(0);
     flush(false);
   }
 
@@ -285,6 +299,23 @@ public final class RocksStore implements KvStore {
     long unflushed = events.unflushedBytes();
     return unflushed >= MIN_EARLY_FLUSH_BYTES
         && unflushed >= (bytesOnDisk() - unflushed) / EARLY_FLUSH_SHARE;
+  }
+
+  /// Whether cursors have lost more time to deleted and overwritten rows than a flush would take.
+  /// It drops such rows, or has them merged away.
+  public boolean isSlowedByDeadRows() {
+    return events.skippedRows.get()
+        > SKIPS_PER_FLUSH + Math.min(bytesOnDisk(), MAX_MERGED_BYTES) / MERGED_BYTES_PER_SKIP;
+  }
+
+  /// Takes over what RocksDB has counted on this thread. It counts each step as a skip too.
+  void countSkippedRows(long steps) {
+    // A virtual thread has no counters of its own.
+    if (!Thread.currentThread().isVirtual()) {
+      PerfContext work = db.getPerfContext();
+      long skips = work.getInternalDeleteSkippedCount() + work.getInternalKeySkippedCount();
+      events.skippedRows.addAndGet(skips - COUNTED_SKIPS.get().getAndSet(skips) - steps);
+    }
   }
 
   private void flush(boolean wait) {
@@ -528,6 +559,7 @@ public final class RocksStore implements KvStore {
     private final AtomicBoolean filesChanged = new AtomicBoolean(true);
     private volatile long fileBytes;
     private final AtomicLong merges = new AtomicLong();
+    private final AtomicLong skippedRows = new AtomicLong();
 
     private final LongConsumer beforeWriting;
 
@@ -572,6 +604,7 @@ public final class RocksStore implements KvStore {
     @Override
     public void onFlushCompleted(RocksDB db, FlushJobInfo info) {
       flushed = writtenAtFlush;
+      skippedRows.set(0);
       filesChanged.set(true);
     }
 
