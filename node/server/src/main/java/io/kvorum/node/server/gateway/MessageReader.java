@@ -249,8 +249,8 @@ final class MessageReader {
     String text = json.currentToken().isNumeric() ? json.getText() : string(field);
     try {
       BigDecimal number = new BigDecimal(text.length() > MAX_NUMBER_LENGTH ? "" : text);
-      // Too large for 64 bits, and expanding the exponent would cost memory.
-      if (number.precision() - (long) number.scale() > MAX_NUMBER_LENGTH) {
+      // Too large for 64 bits, or a fraction. Expanding such an exponent can take minutes.
+      if (Math.abs((long) number.scale()) > MAX_NUMBER_LENGTH) {
         throw invalid(field);
       }
       return number.toBigIntegerExact();
