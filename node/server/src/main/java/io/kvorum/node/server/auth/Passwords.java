@@ -146,9 +146,14 @@ final class Passwords implements AutoCloseable {
   }
 
   boolean matches(String password, String hash) {
-    return verifier.verify(
-            password.getBytes(StandardCharsets.UTF_8), hash.getBytes(StandardCharsets.US_ASCII))
-        .verified;
+    try {
+      return verifier.verify(
+              password.getBytes(StandardCharsets.UTF_8), hash.getBytes(StandardCharsets.US_ASCII))
+          .verified;
+    } catch (IllegalArgumentException _) {
+      // The hash is malformed. A client or a backup can supply any text as one.
+      return false;
+    }
   }
 
   void matchDummyHash(String password) {
