@@ -11,7 +11,8 @@ public final class GoDuration {
   private static final Pattern PART =
       Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h)");
 
-  private static final Pattern WHOLE = Pattern.compile("[+-]?(0|(" + PART.pattern() + ")+)");
+  /// Possessive, or each part would take stack frames.
+  private static final Pattern WHOLE = Pattern.compile("[+-]?(0|(" + PART.pattern() + ")++)");
 
   private GoDuration() {}
 

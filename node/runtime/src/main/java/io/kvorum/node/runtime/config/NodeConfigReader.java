@@ -61,7 +61,7 @@ public final class NodeConfigReader {
       return new Request.Print(HelpText.text());
     }
     FlagValue version = line.given().get(MemberFlags.VERSION.name());
-    if (version != null && MemberFlags.VERSION.parse(version.text())) {
+    if (version != null && ResolvedFlags.parse(MemberFlags.VERSION, version)) {
       return new Request.Print(Version.text());
     }
     ResolvedFlags settings = ResolvedFlags.gather(line.given(), environment);

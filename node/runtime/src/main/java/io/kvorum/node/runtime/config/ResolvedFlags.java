@@ -285,7 +285,7 @@ final class ResolvedFlags {
     FeatureGates.refusals(gates).forEach(line -> notices.add(ConfigNotice.warning(line)));
   }
 
-  private static <T> T parse(Flag<T> flag, FlagValue text) {
+  static <T> T parse(Flag<T> flag, FlagValue text) {
     try {
       return flag.parse(text.text());
     } catch (IllegalArgumentException e) {

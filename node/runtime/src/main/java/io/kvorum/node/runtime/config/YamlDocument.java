@@ -1,6 +1,7 @@
 package io.kvorum.node.runtime.config;
 
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +29,9 @@ import org.yaml.snakeyaml.resolver.Resolver;
 /// @param hasMore whether anything follows the document
 record YamlDocument(@Nullable Node root, boolean hasMore) {
 
+  /// Far more than any configuration has, with all aliases expanded.
+  private static final int MAX_NODES = 20_000;
+
   static YamlDocument parse(String original) {
     var options = new LoaderOptions();
     options.setMaxAliasesForCollections(Integer.MAX_VALUE);
@@ -37,7 +41,7 @@ record YamlDocument(@Nullable Node root, boolean hasMore) {
       var parser = new ParserImpl(new StreamReader(text.toString()), options);
       var composer = new Composer(parser, new Resolver(), options);
       try {
-        Node root = composer.checkNode() ? composer.getNode() : null;
+        Node root = composer.checkNode() ? bounded(composer.getNode()) : null;
         return new YamlDocument(root, hasMore(composer));
       } catch (MarkedYAMLException e) {
         if (e.getProblemMark() == null
@@ -46,6 +50,21 @@ record YamlDocument(@Nullable Node root, boolean hasMore) {
         }
       }
     }
+  }
+
+  /// Refuses aliases that contain themselves, or that double the document with each line.
+  private static Node bounded(Node root) {
+    var nodes = new ArrayList<>(List.of(root));
+    for (int i = 0; i < nodes.size(); i++) {
+      if (nodes.size() > MAX_NODES) {
+        throw new YAMLException("with its aliases it has more than " + MAX_NODES + " values");
+      } else if (nodes.get(i) instanceof SequenceNode list) {
+        nodes.addAll(list.getValue());
+      } else if (nodes.get(i) instanceof MappingNode section) {
+        section.getValue().forEach(pair -> nodes.add(pair.getValueNode()));
+      }
+    }
+    return root;
   }
 
   private static boolean hasMore(Composer composer) {
@@ -76,7 +95,7 @@ record YamlDocument(@Nullable Node root, boolean hasMore) {
 
   /// Returns a section's values by key, with those that `<<` merges in. The last one wins.
   static Map<String, Node> entries(Node section) {
-    if (!(section instanceof MappingNode mapping) || section.isTwoStepsConstruction()) {
+    if (!(section instanceof MappingNode mapping)) {
       throw new YAMLException("expected keys and values");
     }
     var entries = new LinkedHashMap<String, Node>();
