@@ -120,9 +120,11 @@ final class BatchBuffer {
   static void decode(BatchHead head, ByteBuffer body, EntryConsumer consumer) {
     ByteBuffer at = body.duplicate();
     for (int i = 0; i < head.entries(); i++) {
+      Invariant.check(at.remaining() >= ENTRY_OVERHEAD_BYTES, "a record holds all its entries");
       int length = at.getInt();
       byte type = at.get();
       long term = at.getLong();
+      Invariant.check(length >= 0 && length <= at.remaining(), "an entry lies within its record");
       if (!consumer.take(head.firstIndex() + i, term, type, at, length)) {
         return;
       }

@@ -132,6 +132,8 @@ final class Recovery {
       return null;
     }
     long previous = header.previous().segment();
+    Invariant.check(
+        previous < header.segment(), "a segment follows an older one", previous, header.segment());
     if (found.containsKey(previous)) {
       return previous;
     }

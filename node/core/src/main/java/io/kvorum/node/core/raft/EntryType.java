@@ -1,6 +1,9 @@
 package io.kvorum.node.core.raft;
 
+import io.kvorum.node.core.invariant.Invariant;
+
 /// The kind of an entry. The codes are part of the disk and wire formats.
+
 public enum EntryType {
   /// A new leader's first entry. It has no content and commits the entries of earlier terms.
   EMPTY(0),
@@ -22,12 +25,8 @@ public enum EntryType {
   }
 
   /// The type with this code.
-  ///
-  /// @throws IllegalArgumentException if the code is unknown
   public static EntryType ofCode(int code) {
-    if (code < 0 || code >= BY_CODE.length) {
-      throw new IllegalArgumentException("unknown entry type " + code);
-    }
+    Invariant.check(code >= 0 && code < BY_CODE.length, "unknown entry type", code);
     return BY_CODE[code];
   }
 }
