@@ -1,8 +1,11 @@
 package io.kvorum.node.server.offline;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
@@ -47,7 +50,7 @@ final class RestoredWal {
     }
     try {
       return member(bytes.flip());
-    } catch (InvalidProtocolBufferException _) {
+    } catch (InvalidProtocolBufferException | JsonParseException _) {
       return Optional.empty();
     }
   }
@@ -95,13 +98,14 @@ final class RestoredWal {
   }
 
   private static NamedMember added(UnknownFieldSet change) {
-    JsonObject member = JsonParser.parseString(bytes(change, 4).toStringUtf8()).getAsJsonObject();
-    List<String> urls =
-        member.getAsJsonArray("peerURLs").asList().stream()
-            .map(JsonElement::getAsString)
-            .sorted()
-            .toList();
-    return new NamedMember(number(change, 3), member.get("name").getAsString(), urls, false);
+    if (JsonParser.parseString(bytes(change, 4).toStringUtf8()) instanceof JsonObject member
+        && member.get("name") instanceof JsonPrimitive name
+        && member.get("peerURLs") instanceof JsonArray urls
+        && urls.asList().stream().allMatch(JsonElement::isJsonPrimitive)) {
+      List<String> sorted = urls.asList().stream().map(JsonElement::getAsString).sorted().toList();
+      return new NamedMember(number(change, 3), name.getAsString(), sorted, false);
+    }
+    throw new JsonParseException("a member needs a name and peer URLs");
   }
 
   private static long number(UnknownFieldSet message, int field) {
