@@ -33,7 +33,13 @@ final class CertPathSearch {
 
   /// @throws CertificateException naming the invalid certificate and the reason
   void require() throws CertificateException {
-    String refusal = refusal(List.of(shown.getFirst()));
+    String refusal;
+    try {
+      refusal = refusal(List.of(shown.getFirst()));
+    } catch (RuntimeException e) {
+      // Bouncy Castle parses the key and dates of a nameless certificate only when they are used.
+      throw new CertificateException("a certificate is damaged: " + e, e);
+    }
     if (refusal != null) {
       throw new CertificateException(refusal);
     }
