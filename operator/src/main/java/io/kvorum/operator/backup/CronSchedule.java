@@ -42,7 +42,12 @@ final class CronSchedule {
   ///
   /// @throws IllegalArgumentException if the expression is malformed or names no date
   CronSchedule(String expression, ZoneId zone, long spread) {
-    this.times = ExecutionTime.forCron(PARSER.parse(expression));
+    try {
+      this.times = ExecutionTime.forCron(PARSER.parse(expression));
+    } catch (IndexOutOfBoundsException e) {
+      // The library throws this for a field such as 0-23/.
+      throw new IllegalArgumentException("a field is incomplete", e);
+    }
     this.everyHour = expression.matches("\\S+ +(\\*|\\*/1|0-23) .*");
     this.zone = zone.getRules();
     this.delay = Duration.ofSeconds(Math.floorMod(spread, longestDelay().toSeconds()));
