@@ -60,6 +60,7 @@
     <gson.version>2.14.0</gson.version>
     <jackson.version>2.20.0</jackson.version>
     <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <jetcd.version>0.8.6</jetcd.version>
     <jib.version>0.28.1</jib.version>
     <jspecify.version>1.0.1</jspecify.version>

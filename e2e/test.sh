@@ -4,7 +4,7 @@
 . "$root/e2e/tools.sh"
 
 shopt -s extglob
-tags='unit store tools kubernetes packaging'
+tags='unit store tools kubernetes packaging fuzz'
 
 test_usage() {
   cat <<'TEXT'
@@ -23,6 +23,7 @@ Tags:
   tools       ctl, the console and the benchmarks
   kubernetes  the operator on a local Kubernetes
   packaging   the Debian package, the images and a release
+  fuzz        with --soak: ten minutes of fuzzing for each input format
   nightly     the long variants, which the gate leaves out
 
 Programs that the tests need, such as kube-apiserver, are downloaded into ~/.cache/kvorum. etcd is built into target/tools.
@@ -73,7 +74,7 @@ choose_classes() {
 # Selects the tests of the flag $1, which is --integration or --soak, with the tag $2 or with any.
 choose_tier() {
   [[ " $tags nightly  " == *" $2 "* ]] || fail "unknown tag $2; the tags are: $tags nightly"
-  [ "$2" = unit ] || needs_tools=yes
+  [ "$2" = unit ] || [ "$2" = fuzz ] || needs_tools=yes
   groups=${2:-${tags// / | }} groups=${groups/unit/none() | slow} progress=class
   if [ "$1" = --soak ]; then
     arguments+=(-Deffort=soak)

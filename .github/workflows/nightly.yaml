@@ -18,6 +18,7 @@ jobs:
           - {tag: tools, minutes: 90}
           - {tag: kubernetes, minutes: 360}
           - {tag: packaging, minutes: 45}
+          - {tag: fuzz, minutes: 150}
     runs-on: ubuntu-24.04
     container:
       image: debian:12
@@ -32,7 +33,13 @@ jobs:
         with: {go-version-file: e2e/go/etcd/go.mod, cache-dependency-path: "e2e/go/*/go.sum"}
       - uses: actions/setup-node@v4
         with: {node-version: "22"}
+      - if: matrix.tag == 'fuzz'
+        uses: actions/cache/restore@v4
+        with: {path: target/fuzz/corpus, key: "corpus-${{ github.run_id }}", restore-keys: corpus-}
       - run: ./kvorum test --soak ${{ matrix.tag }}
+      - if: always() && matrix.tag == 'fuzz'
+        uses: actions/cache/save@v4
+        with: {path: target/fuzz/corpus, key: "corpus-${{ github.run_id }}"}
       - if: failure()
         uses: actions/upload-artifact@v4
         with: {name: "reports of ${{ matrix.tag }}", path: "**/target/*-reports"}

@@ -30,9 +30,9 @@
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <!-- S3Server runs this jar as a process, so its libraries are on nobody's class path. -->
+          <!-- S3Server and Jazzer run these jars as processes, so their libraries are on nobody's class path. -->
           <execution>
-            <id>s3proxy</id>
+            <id>programs</id>
             <phase>generate-test-resources</phase>
             <goals>
               <goal>copy</goal>
@@ -46,6 +46,18 @@
                   <version>${s3proxy.version}</version>
                   <classifier>jar-with-dependencies</classifier>
                   <destFileName>s3proxy.jar</destFileName>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>com.code-intelligence</groupId>
+                  <artifactId>jazzer</artifactId>
+                  <version>${jazzer.version}</version>
+                  <destFileName>jazzer/jazzer.jar</destFileName>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>com.code-intelligence</groupId>
+                  <artifactId>jazzer-api</artifactId>
+                  <version>${jazzer.version}</version>
+                  <destFileName>jazzer/jazzer-api.jar</destFileName>
                 </artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}</outputDirectory>

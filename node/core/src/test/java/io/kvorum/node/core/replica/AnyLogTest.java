@@ -73,7 +73,7 @@ final class AnyLogTest {
         : answer.toString();
   }
 
-  private static List<Entry> log(RandomGenerator random) {
+  static List<Entry> log(RandomGenerator random) {
     var log = new ArrayList<Entry>();
     for (long id = 1; id <= FOUNDERS; id++) {
       var attributes =
@@ -125,7 +125,7 @@ final class AnyLogTest {
   }
 
   /// A member without a network: the apply stage, and what the others take from it.
-  private static final class Member {
+  static final class Member {
     private final ApplyBounds bounds;
     private MemoryStore store = new MemoryStore();
     private KvStateMachine kv;

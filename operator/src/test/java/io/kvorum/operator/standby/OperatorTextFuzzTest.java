@@ -1,0 +1,67 @@
+package io.kvorum.operator.standby;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.operator.jobs.JobFields;
+import io.kvorum.testkit.fuzz.FuzzTarget;
+import io.kvorum.testkit.fuzz.FuzzedParser;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Texts that the operator gets from its users: etcd's start script, a schedule, a Job's message.
+final class OperatorTextFuzzTest extends FuzzTarget {
+
+  private static final String SCRIPT =
+      """
+      set -eo pipefail # comment
+      export ETCD_NAME=${HOSTNAME:-a} PEERS="a=$(hostname -f),`id`"
+      if [ -e /data ]; then STATE='existing'; fi
+      exec etcd --initial-cluster "$PEERS" \\
+        --initial-cluster-state=$STATE --auto-tls "$@" 2>&1
+      """;
+
+  @Override
+  protected List<FuzzedParser> parsers() throws Exception {
+    return List.of(
+        FuzzedParser.ofText(script -> read(List.of("sh", "-ec", script, "sh", "--debug")))
+            .seeds(SCRIPT),
+        FuzzedParser.ofText(line -> read(List.of(line.split(" ", -1))))
+            .seeds("/usr/bin/etcd --name a --data-dir=/d"),
+        schedules().seeds("*/15 2 * * MON-FRI", "0,30 0-23/2 29 feb *").findings("0 0-23/ * * *"),
+        FuzzedParser.ofText(JobFields.BACKUP::translate)
+            .seeds("full: give a --work-dir (--take-over); set --supersede=a --supersede-by=b"));
+  }
+
+  private static void read(List<String> words) {
+    new StartCommand(Map.of("HOSTNAME", "etcd-0"), _ -> Optional.empty(), new HashSet<>())
+        .settings(words);
+  }
+
+  private static FuzzedParser schedules() throws ReflectiveOperationException {
+    var next = method("operator.backup.CronSchedule", "next", Instant.class);
+    Constructor<?> parse =
+        next.getDeclaringClass().getDeclaredConstructor(String.class, ZoneId.class, long.class);
+    parse.setAccessible(true);
+    next.setAccessible(true);
+    Instant beforeSummerTime = Instant.parse("2026-03-29T00:30:00Z");
+    return FuzzedParser.ofText(
+        text -> {
+          Object schedule;
+          try {
+            schedule = parse.newInstance(text, ZoneId.of("Europe/Berlin"), 7L);
+          } catch (InvocationTargetException e) {
+            throw e.getTargetException();
+          }
+          assertThat((Instant) next.invoke(schedule, beforeSummerTime)).isAfter(beforeSummerTime);
+        },
+        IllegalArgumentException.class,
+        DateTimeException.class);
+  }
+}
