@@ -3,6 +3,7 @@ package io.kvorum.bench;
 import io.kvorum.bench.cli.CompareCommand;
 import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
+import io.kvorum.bench.cli.WorkloadsCommand;
 import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
 import picocli.CommandLine;
@@ -27,6 +28,7 @@ import picocli.CommandLine.ParameterException;
       LoadCommands.KeepAlive.class,
       LoadCommands.Lock.class,
       CompareCommand.class,
+      WorkloadsCommand.class,
       KubernetesCommand.class
     })
 public final class Main {

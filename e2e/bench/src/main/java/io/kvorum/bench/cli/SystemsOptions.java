@@ -14,7 +14,7 @@ final class SystemsOptions {
       split = ",",
       paramLabel = "SYSTEM",
       defaultValue = "etcd,kvorum",
-      description = "etcd, kvorum or NAME=PROGRAM. The first is the baseline.")
+      description = "etcd, kvorum, NAME=PROGRAM or NAME=CHECKOUT. The first is the baseline.")
   List<String> systems = List.of();
 
   @Option(names = "--dir", description = "Directory for the clusters' data. Default: target/bench.")

@@ -5,8 +5,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /// A child process: its log file, CPU time and memory.
 public final class ServerProcess {
@@ -14,9 +17,18 @@ public final class ServerProcess {
   private static final int LOG_LINES_SHOWN = 15;
   private static final long EXIT_TIMEOUT_SECONDS = 300;
 
+  private static final Duration IDLE_WINDOW = Duration.ofMillis(4);
+  private static final double IDLE_CPU_SECONDS = 0.0005;
+  private static final int MAX_IDLE_POLLS = 5_000;
+  private static final int PAGE_BYTES = 4096;
+
   private final ProcessBuilder builder;
   private final Path log;
+  private final Map<Path, Long> compilerNanos = new HashMap<>();
   private Process process;
+  private long writtenBytes;
+  private long dirtiedBefore;
+  private long boundBefore;
 
   /// Starts the process.
   ServerProcess(List<String> command, Path log) {
@@ -51,9 +63,25 @@ public final class ServerProcess {
   }
 
   /// Fails with the tail of the log if the process has exited.
-  void checkAlive() {
+  public void checkAlive() {
     if (!process.isAlive()) {
       throw failure("a member exited with code " + process.exitValue());
+    }
+  }
+
+  /// The exit code and the tail of the log, if the process has exited by then.
+  public Optional<String> exitWithin(Duration wait) {
+    return endsWithin(wait)
+        ? Optional.ofNullable(failure("it exited with code " + process.exitValue()).getMessage())
+        : Optional.empty();
+  }
+
+  private boolean endsWithin(Duration wait) {
+    try {
+      return process.waitFor(wait);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while waiting for a process", e);
     }
   }
 
@@ -68,25 +96,73 @@ public final class ServerProcess {
   }
 
   /// User and system time of all its threads so far.
-  double cpuSeconds() {
+  public double cpuSeconds() {
     checkAlive();
-    return cpuSeconds(process.toHandle());
+    return CpuClock.seconds(process.pid());
   }
 
   /// The CPU time of the load generator so far.
   public static double ownCpuSeconds() {
-    return cpuSeconds(ProcessHandle.current());
+    return CpuClock.seconds(ProcessHandle.current().pid());
   }
 
-  private static double cpuSeconds(ProcessHandle process) {
-    return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e9;
+  /// Waits for that long, and then until its background work is done, or for about 20 seconds.
+  public void awaitIdle(Duration least) {
+    boolean _ = endsWithin(least);
+    for (int poll = 0; poll < MAX_IDLE_POLLS; poll++) {
+      double before = cpuSeconds();
+      if (!endsWithin(IDLE_WINDOW) && cpuSeconds() - before < IDLE_CPU_SECONDS && isAsleep()) {
+        return;
+      }
+    }
+  }
+
+  /// A thread that waits for a core or the disk uses no CPU time, but has work left. This also
+  /// notes the time of the compilers' threads.
+  private boolean isAsleep() {
+    try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
+      boolean asleep = true;
+      for (Path thread : threads.toList()) {
+        String status = Files.readString(thread.resolve("stat"));
+        asleep &= status.contains(") S ");
+        if (status.contains(" CompilerThre")) {
+          String times = Files.readString(thread.resolve("schedstat"));
+          compilerNanos.put(thread, Long.parseLong(times.split(" ", 2)[0]));
+        }
+      }
+      return asleep;
+    } catch (IOException | UncheckedIOException _) {
+      // A thread has just ended.
+      return false;
+    }
+  }
+
+  /// The part of its CPU time that a JVM's compilers took, as of the last [#awaitIdle].
+  public double compilerSeconds() {
+    return compilerNanos.values().stream().mapToLong(Long::longValue).sum() / 1e9;
+  }
+
+  /// The bytes that it has written to files so far, in whole pages. Linux counts a whole folio,
+  /// which may be megabytes, for a small write. So the sizes of the write calls bound each
+  /// increase.
+  public long writtenBytes() {
+    long dirtied = figure("io", "write_bytes:");
+    long bound = figure("io", "wchar:") + PAGE_BYTES * figure("io", "syscw:");
+    writtenBytes += Math.min(dirtied - dirtiedBefore, bound - boundBefore);
+    dirtiedBefore = dirtied;
+    boundBefore = bound;
+    return writtenBytes;
   }
 
   double residentMegabytes() {
+    return figure("status", "VmRSS:") / 1024.0;
+  }
+
+  private long figure(String file, String label) {
     checkAlive();
-    return read(Path.of("/proc/" + process.pid() + "/status")).stream()
-        .filter(line -> line.startsWith("VmRSS:"))
-        .mapToDouble(line -> Long.parseLong(line.replaceAll("\\D+", "")) / 1024.0)
+    return read(Path.of("/proc/" + process.pid(), file)).stream()
+        .filter(line -> line.startsWith(label))
+        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D+", "")))
         .sum();
   }
 
@@ -111,11 +187,7 @@ public final class ServerProcess {
 
   /// Returns the exit code.
   int awaitExit() {
-    if (process
-        .onExit()
-        .completeOnTimeout(process, EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .join()
-        .isAlive()) {
+    if (!endsWithin(Duration.ofSeconds(EXIT_TIMEOUT_SECONDS))) {
       kill();
       throw failure(builder.command().getFirst() + " did not end in time");
     }

@@ -74,15 +74,17 @@ public record SystemUnderTest(String name, List<String> command, boolean tls) {
     }
   }
 
-  /// `etcd` (from the PATH), `kvorum` (of this project), or `NAME=PROGRAM`.
+  /// `etcd`, `kvorum` (of this project), `NAME=PROGRAM`, or `NAME=CHECKOUT` of a built Kvorum.
   public static SystemUnderTest parse(String text) {
     int equals = text.indexOf('=');
     if (equals > 0) {
-      return new SystemUnderTest(
-          text.substring(0, equals), List.of(text.substring(equals + 1)), false);
+      String path = text.substring(equals + 1);
+      List<String> command =
+          Files.isDirectory(Path.of(path)) ? List.of(path + "/kvorum", "node") : List.of(path);
+      return new SystemUnderTest(text.substring(0, equals), command, false);
     }
     return switch (text) {
-      case "etcd" -> new SystemUnderTest(text, List.of("etcd"), false);
+      case "etcd" -> new SystemUnderTest(text, List.of(etcd()), false);
       case "kvorum" -> new SystemUnderTest(text, List.of(launcher().toString(), "node"), false);
       default ->
           throw new IllegalArgumentException(
@@ -101,6 +103,12 @@ public record SystemUnderTest(String name, List<String> command, boolean tls) {
       throw new IllegalStateException("cannot find the launcher 'kvorum' in any parent directory");
     }
     return at;
+  }
+
+  /// The tests' reference if it is built, or else the one on the PATH.
+  private static String etcd() {
+    Path reference = projectRoot().resolve("target/tools/bin/etcd");
+    return Files.isExecutable(reference) ? reference.toString() : "etcd";
   }
 
   private static Path launcher() {
