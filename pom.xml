@@ -58,6 +58,7 @@
     <fabric8.version>7.5.2</fabric8.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
+    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.20.0</jackson.version>
     <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
     <jazzer.version>0.30.0</jazzer.version>
@@ -188,6 +189,11 @@
         <groupId>com.cronutils</groupId>
         <artifactId>cron-utils</artifactId>
         <version>${cron-utils.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.hdrhistogram</groupId>
+        <artifactId>HdrHistogram</artifactId>
+        <version>${hdrhistogram.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

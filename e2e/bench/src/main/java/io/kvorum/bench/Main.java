@@ -26,7 +26,6 @@ import picocli.CommandLine.ParameterException;
       LoadCommands.Mixed.class,
       LoadCommands.Watch.class,
       LoadCommands.KeepAlive.class,
-      LoadCommands.Lock.class,
       CompareCommand.class,
       WorkloadsCommand.class,
       KubernetesCommand.class

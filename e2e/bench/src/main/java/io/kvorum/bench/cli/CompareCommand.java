@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
       "Compares Kvorum with etcd side by side.",
       "",
       "Both run on this machine with the same flags and load, on new clusters. The table shows"
-          + " medians over the rounds, the ratio to the first system, and its target."
+          + " medians over the rounds, and the ratio to the first system."
           + " docs/use/performance.md describes the cases; 'memory' runs only on request.",
       "",
       "  bench compare --systems etcd,etcd    self-check: ratios should be near 1",

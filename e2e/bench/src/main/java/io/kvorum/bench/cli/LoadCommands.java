@@ -5,7 +5,6 @@ import io.kvorum.bench.load.KeepAliveWorkload;
 import io.kvorum.bench.load.LoadKeys;
 import io.kvorum.bench.load.LoadPlan;
 import io.kvorum.bench.load.LoadReport;
-import io.kvorum.bench.load.LockWorkload;
 import io.kvorum.bench.load.ProgressLine;
 import io.kvorum.bench.load.RequestTemplate;
 import io.kvorum.bench.load.WatchLoad;
@@ -199,28 +198,6 @@ public final class LoadCommands {
     @Override
     public Integer call() {
       return load.run(open -> new KeepAliveWorkload(open, load.clients, ttlSeconds));
-    }
-  }
-
-  /// `bench lock`.
-  @Command(
-      name = "lock",
-      description = {
-        "Acquires and releases locks. One pair counts as one request.",
-        "The keys are the lock names. With fewer keys than clients, the clients contend."
-      })
-  public static final class Lock implements Callable<Integer> {
-    @Mixin LoadOptions load = new LoadOptions();
-
-    @Option(
-        names = "--ttl",
-        paramLabel = "SECONDS",
-        description = "TTL of the locks' leases, which are not renewed.")
-    long ttlSeconds = 600;
-
-    @Override
-    public Integer call() {
-      return load.run(open -> new LockWorkload(open, load.keys(), load.clients, ttlSeconds));
     }
   }
 }

@@ -24,7 +24,6 @@ public final class ComparisonOptions {
     LEASE,
     WATCH,
     LOADED,
-    PAST,
     JOIN,
     FAILOVER,
     ROLL,
@@ -45,10 +44,7 @@ public final class ComparisonOptions {
   @Option(names = "--clients", split = ",", paramLabel = "N", description = "Numbers of clients.")
   List<Integer> clients = List.of(1, 100, 1_000);
 
-  @Option(
-      names = "--loaded-keys",
-      paramLabel = "N",
-      description = "Keys for 'loaded', 'past' and 'join'.")
+  @Option(names = "--loaded-keys", paramLabel = "N", description = "Keys for 'loaded' and 'join'.")
   int loadedKeys = 1_000_000;
 
   @Option(names = "--watchers", paramLabel = "N", description = "Watchers for 'watch'.")

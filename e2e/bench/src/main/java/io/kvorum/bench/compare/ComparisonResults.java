@@ -28,21 +28,7 @@ public final class ComparisonResults {
   /// One system's figure in one case.
   ///
   /// @param ratio to the baseline, if there is one and this is another system
-  /// @param target what the median or the ratio is held against
-  record Cell(
-      List<Double> rounds,
-      double median,
-      Optional<Double> ratio,
-      Optional<PerformanceTarget> target) {
-
-    double judged() {
-      return target.orElseThrow().absolute() ? median : ratio.orElseThrow();
-    }
-
-    boolean meetsTarget() {
-      return target.orElseThrow().isMetBy(judged());
-    }
-  }
+  record Cell(List<Double> rounds, double median, Optional<Double> ratio) {}
 
   private final List<Contender> systems;
   private final Map<BenchCase, Map<BenchMetric, List<List<Double>>>> values = new LinkedHashMap<>();
@@ -82,7 +68,7 @@ public final class ComparisonResults {
     return values.getOrDefault(what, Map.of()).keySet();
   }
 
-  /// Empty if the system has no such figure. Targets apply to Kvorum alone.
+  /// Empty if the system has no such figure.
   Optional<Cell> cell(BenchCase what, BenchMetric figure, int contender) {
     List<Double> rounds = rounds(what, figure, contender);
     if (rounds.isEmpty()) {
@@ -91,11 +77,7 @@ public final class ComparisonResults {
     double median = ComparisonTurn.median(rounds);
     double base = base(what, figure);
     var ratio = Optional.of(median / base).filter(_ -> contender > 0 && base != 0);
-    boolean judged = contender > 0 && systems.get(contender).version().startsWith("Kvorum");
-    Optional<PerformanceTarget> target =
-        PerformanceTarget.of(what, figure)
-            .filter(each -> judged && (each.absolute() || ratio.isPresent()));
-    return Optional.of(new Cell(rounds, median, ratio, target));
+    return Optional.of(new Cell(rounds, median, ratio));
   }
 
   /// One value for each round.

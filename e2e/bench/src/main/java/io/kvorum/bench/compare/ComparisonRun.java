@@ -41,7 +41,6 @@ public final class ComparisonRun {
           size -> scenarios.add(new Scenario("requests", size, RequestCases::measureAll)));
     }
     plan(Kind.LOADED, List.of(1), RestartCases::loaded);
-    plan(Kind.PAST, List.of(1), PastReads::measure);
     plan(Kind.JOIN, List.of(3), RestartCases::join);
     plan(Kind.FAILOVER, List.of(3), FailoverCase::measure);
     plan(Kind.ROLL, List.of(3), RollCase::measure);

@@ -4,20 +4,17 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.bench.compare.ComparisonResults.Cell;
-import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/// Formats a comparison: medians over the rounds, ratios to the first system, and targets.
+/// Formats a comparison: medians over the rounds, and ratios to the first system.
 public final class ComparisonTable {
 
   private final ComparisonResults results;
   private final StringBuilder text = new StringBuilder();
-  private final List<String> unmet = new ArrayList<>();
-  private int targets;
 
   private ComparisonTable(ComparisonResults results) {
     this.results = results;
@@ -28,13 +25,8 @@ public final class ComparisonTable {
     StringBuilder text = table.text;
     results.systems().forEach(system -> text.append(system).append('\n'));
     results.cases().forEach(table::append);
-    if (table.targets > 0) {
-      int met = table.targets - table.unmet.size();
-      text.append("%n%d of %d targets met%n".formatted(met, table.targets));
-    }
-    table.unmet.forEach(each -> text.append("  UNMET  " + each + "\n"));
     results.failures().forEach(failure -> text.append("\nFAILED  " + failure + "\n"));
-    return text.toString();
+    return text.toString().replaceAll(" +\n", "\n");
   }
 
   private void append(BenchCase what) {
@@ -43,13 +35,12 @@ public final class ComparisonTable {
       text.append("%12s".formatted(results.systems().get(i).name()));
       text.append(i == 0 ? "" : "%9s  %-13s".formatted("ratio", "rounds"));
     }
-    text.append("  target\n");
+    text.append('\n');
     results.figures(what).forEach(figure -> append(what, figure));
   }
 
   private void append(BenchCase what, BenchMetric figure) {
     var line = new StringBuilder("  %-46s".formatted(figure.text()));
-    var marks = new ArrayList<String>();
     boolean shown = figure != BenchMetric.FAILED;
     for (int i = 0; i < results.systems().size(); i++) {
       Optional<Cell> cell = results.cell(what, figure, i);
@@ -62,24 +53,8 @@ public final class ComparisonTable {
       } else if (i > 0) {
         line.append("%9s  %-13s".formatted("-", ""));
       }
-      if (cell.flatMap(Cell::target).isPresent()) {
-        String system = results.systems().get(i).name();
-        marks.add(judge("%s: %s of %s".formatted(what, figure.text(), system), cell.orElseThrow()));
-      }
     }
-    PerformanceTarget.of(what, figure)
-        .ifPresent(target -> line.append("  %-8s %s".formatted(target, String.join(" ", marks))));
-    text.append(shown ? line.toString().stripTrailing() + "\n" : "");
-  }
-
-  private String judge(String subject, Cell cell) {
-    targets++;
-    if (cell.meetsTarget()) {
-      return "met";
-    }
-    PerformanceTarget target = cell.target().orElseThrow();
-    unmet.add("%s is %s, wanted %s".formatted(subject, target.format(cell.judged()), target));
-    return "UNMET";
+    text.append(shown ? line + "\n" : "");
   }
 
   /// The lowest and the highest ratio of a round.
@@ -123,7 +98,5 @@ public final class ComparisonTable {
     node.put("median", cell.median());
     cell.rounds().forEach(node.putArray("rounds")::add);
     cell.ratio().ifPresent(ratio -> node.put("ratio", ratio));
-    cell.target()
-        .ifPresent(target -> node.put("target", target.toString()).put("met", cell.meetsTarget()));
   }
 }

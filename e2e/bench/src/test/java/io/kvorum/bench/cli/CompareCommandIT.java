@@ -105,7 +105,7 @@ class CompareCommandIT {
 
   @Test
   void restartsOverTls() throws Exception {
-    JsonNode results = compare(SYSTEMS, "--cases=loaded,past,return", "--tls");
+    JsonNode results = compare(SYSTEMS, "--cases=loaded,return", "--tls");
 
     assertThat(names(results))
         .containsExactly(
@@ -115,12 +115,8 @@ class CompareCommandIT {
             "50 keys: restart to first linearizable read",
             "50 keys: the same after kill -9",
             "50 keys: restore to first linearizable read",
-            "50 keys: one key before all changes",
-            "50 keys: a tenth of the keys before all changes",
-            "50 keys: a range over all, just deleted",
-            "50 keys: a watcher behind all changes",
             "all clients served after kill -9");
-    assertThat(results.at("/cases/10/figures/seconds/etcd/median").asDouble()).isPositive();
+    assertThat(results.at("/cases/6/figures/seconds/etcd/median").asDouble()).isPositive();
     assertThat(results.at("/systems/0/version").asText()).startsWith("etcd 3.");
   }
 

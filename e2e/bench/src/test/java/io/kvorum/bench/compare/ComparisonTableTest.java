@@ -56,7 +56,7 @@ class ComparisonTableTest {
   }
 
   @Test
-  void mediansRatiosAndTargets() {
+  void mediansAndRatios() {
     Golden.file(
         Path.of("src/test/resources/golden/comparison.txt"), ComparisonTable.text(results()));
   }
@@ -69,26 +69,14 @@ class ComparisonTableTest {
   }
 
   @Test
-  void nothingMeetsATargetBesideABaselineThatFailed() {
+  void noRatioBesideABaselineThatFailed() {
     var results = new ComparisonResults(results().systems());
     results.addFailure("etcd, members: 3: requests: no answer");
     results.add(PUT, 1, requests(17_000));
     assertThat(ComparisonTable.text(results))
-        .doesNotContain(" met", "UNMET")
+        .doesNotContain("×")
         .endsWith("FAILED  etcd, members: 3: requests: no answer\n");
-    assertThat(ComparisonTable.json(results).toString()).doesNotContain("\"met\"");
-  }
-
-  @Test
-  void aSecondEtcdHasNoTargets() {
-    var results =
-        new ComparisonResults(
-            List.of(
-                new ComparisonResults.Contender("old", "etcd 3.6.5", false),
-                new ComparisonResults.Contender("new", "etcd 3.7.0", false)));
-    results.add(PUT, 0, requests(8_000));
-    results.add(PUT, 1, requests(6_000));
-    assertThat(ComparisonTable.text(results)).contains("0.75×").doesNotContain(" met", "UNMET");
+    assertThat(ComparisonTable.json(results).toString()).doesNotContain("\"ratio\"");
   }
 
   @Test
