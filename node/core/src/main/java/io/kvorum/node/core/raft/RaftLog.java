@@ -311,6 +311,12 @@ final class RaftLog {
 
   private void shrinkMemory() {
     while (memory.bytes() > config.cacheBytes() && memory.first() <= synced) {
+      // A single large entry that is still to be applied would be read back at once.
+      if (memory.first() == memory.last()
+          && memory.first() > handedOut
+          && memory.bytes() > config.maxAppendBytes()) {
+        return;
+      }
       memory.dropFirst();
     }
   }
@@ -322,6 +328,7 @@ final class RaftLog {
     while (memory.first() < last) {
       memory.dropFirst();
     }
+    shrinkMemory();
   }
 
   boolean hasEntriesToApply() {
