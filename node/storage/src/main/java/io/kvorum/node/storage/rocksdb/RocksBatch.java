@@ -1,14 +1,18 @@
 package io.kvorum.node.storage.rocksdb;
 
+import io.kvorum.node.core.kv.codec.ByteWriter;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
 
-/// A batch in RocksDB's own `WriteBatch` format, so that it takes one native call instead of one
-/// per row.
+/// Collects rows without copying them. A small batch goes to RocksDB in its own `WriteBatch`
+/// format, so that it takes one native call instead of one per row.
 ///
 /// ```
 /// sequence number, left 0 (8) | number of changes, little-endian (4) | changes
@@ -16,19 +20,23 @@ import java.util.Arrays;
 /// ```
 final class RocksBatch implements KvStore.Batch {
 
-  private static final VarHandle COUNT =
-      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
-  private static final int COUNT_AT = 8;
+  /// A larger batch is passed row by row, which saves two copies of it.
+  private static final int MAX_SERIALIZED_BYTES = 1 << 20;
+
   private static final int HEADER_BYTES = 12;
-  private static final int INITIAL_BYTES = 1_024;
-  private static final int MAX_VARINT_BYTES = 5;
+
+  /// The memory of a change, in addition to its key and value.
+  private static final int CHANGE_BYTES = 64;
+
   private static final byte TAG_DELETE = 4;
   private static final byte TAG_PUT = 5;
 
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  private record Change(Space space, byte[] key, byte @Nullable [] value) {}
+
   private final int[] familyIds;
-  private byte[] buffer = new byte[INITIAL_BYTES];
-  private int size = HEADER_BYTES;
-  private int changes;
+  private final List<Change> changes = new ArrayList<>();
+  private int serializedBytes = HEADER_BYTES;
 
   /// @param familyIds the column family of each space, by ordinal
   RocksBatch(int[] familyIds) {
@@ -37,50 +45,49 @@ final class RocksBatch implements KvStore.Batch {
 
   @Override
   public void put(Space space, byte[] key, byte[] value) {
-    head(TAG_PUT, space, key.length + value.length);
-    bytes(key);
-    bytes(value);
+    changes.add(new Change(space, key, value));
+    serializedBytes += 2 + ByteWriter.sizeOf(key) + ByteWriter.sizeOf(value);
   }
 
   @Override
   public void delete(Space space, byte[] key) {
-    head(TAG_DELETE, space, key.length);
-    bytes(key);
+    changes.add(new Change(space, key, null));
+    serializedBytes += 2 + ByteWriter.sizeOf(key);
   }
 
   @Override
   public int sizeBytes() {
-    return size;
+    return serializedBytes + changes.size() * CHANGE_BYTES;
   }
 
-  byte[] serialized() {
-    COUNT.set(buffer, COUNT_AT, changes);
-    return Arrays.copyOf(buffer, size);
+  /// Returns the number of bytes written.
+  int writeTo(RocksStore store, WriteOptions how) throws RocksDBException {
+    boolean isLarge = serializedBytes > MAX_SERIALIZED_BYTES;
+    try (var rows = isLarge ? new WriteBatch(serializedBytes) : new WriteBatch(serialized())) {
+      for (Change change : isLarge ? changes : List.<Change>of()) {
+        if (change.value() == null) {
+          rows.delete(store.family(change.space()), change.key());
+        } else {
+          rows.put(store.family(change.space()), change.key(), change.value());
+        }
+      }
+      store.db().write(how, rows);
+    }
+    return serializedBytes;
   }
 
   @SuppressWarnings("EnumOrdinal") // An index into an array that was made in the same order.
-  private void head(byte tag, Space space, int content) {
-    int needed = 1 + 3 * MAX_VARINT_BYTES + content;
-    if (buffer.length - size < needed) {
-      buffer = Arrays.copyOf(buffer, Math.max(2 * buffer.length, size + needed));
+  private byte[] serialized() {
+    var writer = new ByteWriter(serializedBytes).i64(0).i32(Integer.reverseBytes(changes.size()));
+    for (Change change : changes) {
+      writer
+          .u8(change.value() == null ? TAG_DELETE : TAG_PUT)
+          .varint(familyIds[change.space().ordinal()])
+          .bytes(Bytes.wrap(change.key()));
+      if (change.value() != null) {
+        writer.bytes(Bytes.wrap(change.value()));
+      }
     }
-    buffer[size++] = tag;
-    varint(familyIds[space.ordinal()]);
-    changes++;
-  }
-
-  private void bytes(byte[] bytes) {
-    varint(bytes.length);
-    System.arraycopy(bytes, 0, buffer, size, bytes.length);
-    size += bytes.length;
-  }
-
-  private void varint(int value) {
-    int rest = value;
-    while ((rest & ~0x7F) != 0) {
-      buffer[size++] = (byte) (rest | 0x80);
-      rest >>>= 7;
-    }
-    buffer[size++] = (byte) rest;
+    return writer.toArray();
   }
 }

@@ -38,7 +38,6 @@ import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.Status;
-import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -224,11 +223,7 @@ public final class RocksStore implements KvStore {
   }
 
   private void write(Batch batch, WriteOptions how) throws RocksDBException {
-    byte[] serialized = ((RocksBatch) batch).serialized();
-    try (var rows = new WriteBatch(serialized)) {
-      db.write(how, rows);
-    }
-    events.written(serialized.length);
+    events.written(((RocksBatch) batch).writeTo(this, how));
   }
 
   @Override

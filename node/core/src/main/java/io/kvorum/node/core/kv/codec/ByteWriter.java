@@ -18,9 +18,6 @@ public final class ByteWriter {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
-  /// A varint of 64 bits takes ten bytes.
-  private static final int MAX_VARINT_BYTES = 10;
-
   private byte[] buffer;
   private int size;
 
@@ -49,7 +46,7 @@ public final class ByteWriter {
   }
 
   public ByteWriter varint(long value) {
-    ensure(MAX_VARINT_BYTES);
+    ensure(sizeOf(value));
     long rest = value;
     while ((rest & ~0x7FL) != 0) {
       buffer[size++] = (byte) (rest | 0x80);
@@ -57,6 +54,15 @@ public final class ByteWriter {
     }
     buffer[size++] = (byte) rest;
     return this;
+  }
+
+  private static int sizeOf(long varint) {
+    return Math.ceilDiv(Long.SIZE - Long.numberOfLeadingZeros(varint | 1), 7);
+  }
+
+  /// The size of a byte string with its length.
+  public static int sizeOf(byte[] bytes) {
+    return sizeOf(bytes.length) + bytes.length;
   }
 
   public ByteWriter bool(boolean value) {

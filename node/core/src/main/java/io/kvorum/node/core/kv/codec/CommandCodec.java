@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.model.V2Command;
 import java.util.List;
 import java.util.Optional;
@@ -292,7 +293,13 @@ public final class CommandCodec {
   }
 
   private static int sizeHint(Command command) {
-    return command instanceof Command.Put put ? put.key().length() + put.value().length() : 0;
+    return switch (command) {
+      case Command.Put put -> put.key().length() + put.value().length();
+      case Command.Txn txn -> TxnWork.of(txn).bytes();
+      case Command.OnBehalf(Identity identity, Command inner) ->
+          identity.user().length() + sizeHint(inner);
+      case Command _ -> 0;
+    };
   }
 
   private static void attributes(ByteWriter writer, Command.MemberAttributes attributes) {

@@ -51,8 +51,7 @@ public sealed class HistoryRow permits HistoryWalk {
       @Nullable StoredVersion next,
       boolean movesTrail,
       Tally obsoleteBefore) {
-    var writer =
-        new ByteWriter(MAX_HEAD_BYTES + key.length() + (next == null ? 0 : next.valueLength()));
+    var writer = new ByteWriter(MAX_HEAD_BYTES + key.length());
     obsoleteBefore
         .write(writer.bool(next == null).bool(movesTrail))
         .varint(old == null ? 0 : old.mod())
