@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.StatusRuntimeException;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.suite.history.StoreClient;
@@ -154,6 +157,37 @@ final class MemoryLimitIT {
                   .run(BOUND)
                   .output())
           .contains("\"action\":\"delete\"");
+    }
+  }
+
+  @Test
+  void whatWouldEndEveryStart_isRefused() throws Exception {
+    try (var member = MemberProcess.named("infra0", folder, "localhost");
+        var client = new StoreClient(member.endpoint(), BOUND)) {
+      List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
+      member.start(
+          member
+              .launch()
+              .environment("KVORUM_JAVA_OPTS", "-XX:MaxRAM=256m")
+              .with(flags.toArray(String[]::new))
+              .with("--max-request-bytes=" + (100 << 20)));
+      member.awaitHealthy();
+      var auth = AuthGrpc.newBlockingStub(client.channel());
+
+      assertThatThrownBy(() -> client.put(MEGABYTE, "")).hasMessageContaining("key is longer");
+      assertThatThrownBy(() -> client.put("k", MEGABYTE.repeat(20)))
+          .hasMessageContaining("RESOURCE_EXHAUSTED");
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 100; i++) {
+                  var _ =
+                      auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(i + MEGABYTE).build());
+                }
+              })
+          .hasMessageContaining("too many users, roles");
+
+      var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(0 + MEGABYTE).build());
+      assertThat(client.put("k".repeat(8_192), MEGABYTE.repeat(4))).isPositive();
     }
   }
 

@@ -206,6 +206,10 @@ final class Node {
     for (ConfigNotice notice : notices) {
       (notice.warning() ? log.atWarn() : log.atInfo()).log(notice.text());
     }
+    int admitted = config.limits().admittedRequestBytes();
+    if (admitted < config.limits().maxRequestBytes()) {
+      log.warn("--max-request-bytes is lowered to {}; larger requests need more memory", admitted);
+    }
     log.atInfo()
         .addKeyValue("version", Version.product())
         .addKeyValue("etcd-version", Version.ETCD_API)

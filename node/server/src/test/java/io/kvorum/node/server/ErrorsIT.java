@@ -150,6 +150,10 @@ final class ErrorsIT {
     put(node, "k", "1");
     put(node, "k", "2");
     expect(
+        "INVALID_ARGUMENT kvorum: a key is longer than 8192 bytes; use a shorter key",
+        () ->
+            node.kv().txn(TxnRequest.newBuilder().addFailure(op(key("k".repeat(8_193)))).build()));
+    expect(
         "INVALID_ARGUMENT etcdserver: duplicate key given in txn request",
         () ->
             node.kv()

@@ -3,7 +3,6 @@ package io.kvorum.node.backup.etcd;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
-import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
@@ -90,14 +89,9 @@ public final class BackupContents {
     return count;
   }
 
-  /// Adds the changes.
+  /// Passes on the changes, oldest first.
   ///
   /// @return the highest revision of an empty placeholder row, see [ChangeRows]
-  public long addChanges(HistoryImport target) {
-    return forEachChange(target::add);
-  }
-
-  /// Passes on the changes, oldest first, and returns what [#addChanges] does.
   public long forEachChange(Consumer<HistoryWalk.Change> target) {
     long skippedTo = 1;
     try (BoltEntries rows = file.entries(EtcdBuckets.KEY)) {

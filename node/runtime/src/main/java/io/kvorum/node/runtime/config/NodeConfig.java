@@ -140,7 +140,22 @@ public record NodeConfig(
       boolean strictReconfiguration,
       int catchUpEntries,
       Retention retention,
-      int maxFeatureLevel) {}
+      int maxFeatureLevel) {
+    /// The heap that is not available for one request.
+    private static final long OTHER_HEAP_BYTES = 48 << 20;
+
+    /// How often a request may be in memory, from its receipt to the write of its last part.
+    private static final int REQUEST_COPIES = 6;
+
+    private static final long MIN_REQUEST_BYTES = 2 << 20;
+
+    /// Lowers [#maxRequestBytes] to what this process can apply. A larger entry would end the
+    /// member at every start.
+    public int admittedRequestBytes() {
+      long fitting = (Runtime.getRuntime().maxMemory() - OTHER_HEAP_BYTES) / REQUEST_COPIES;
+      return (int) Math.min(maxRequestBytes, Math.max(MIN_REQUEST_BYTES, fitting));
+    }
+  }
 
   /// When a member compares its state with the other members'.
   ///

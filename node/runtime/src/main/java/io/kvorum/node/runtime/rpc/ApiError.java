@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.rpc;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.node.core.kv.model.KeyValue;
 
 /// Every error a client can see, with the code and the text that etcd answers. Clients compare the
 /// texts byte by byte.
@@ -66,6 +67,12 @@ public enum ApiError {
   DELETION_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the disk has no room for the history of this deletion, delete fewer keys at a time and compact"),
+  KEY_TOO_LONG(
+      Status.Code.INVALID_ARGUMENT,
+      "kvorum: a key is longer than " + KeyValue.MAX_KEY_BYTES + " bytes; use a shorter key"),
+  TOO_MANY_ACCOUNTS(
+      Status.Code.RESOURCE_EXHAUSTED,
+      "kvorum: too many users, roles and permissions for this member's memory; delete some or raise its memory limit"),
   TOO_MANY_LEASES(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: too many leases for this member's memory, revoke some or raise its memory limit"),

@@ -3,6 +3,7 @@ package io.kvorum.node.server.api;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.CommandCheck;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.replica.Request;
@@ -10,8 +11,11 @@ import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.function.BooleanSupplier;
 
-/// Checks a command against the request size limit and the free space, then proposes it.
+/// Checks a command against the limits on sizes and the free space, then proposes it.
 public final class Admission {
+  /// Users and roles are always in memory, and a change copies their maps.
+  private static final long MAX_ACCOUNTS_BYTES = Runtime.getRuntime().maxMemory() / 10;
+
   private final Backend backend;
   private final RequestIds ids;
   private final int maxRequestBytes;
@@ -71,8 +75,13 @@ public final class Admission {
   private void submit(Command command, UnaryCall<?> call) {
     long id = ids.next();
     byte[] encoded = CommandCodec.encode(id, command);
+    Command inner = command instanceof Command.OnBehalf(_, Command asked) ? asked : command;
     if (requestBytes(command, encoded) > maxRequestBytes) {
       call.fail(ApiError.REQUEST_TOO_LARGE);
+    } else if (CommandCheck.storesLongKey(inner)) {
+      call.fail(ApiError.KEY_TOO_LONG);
+    } else if (backend.accounts().wouldExceed(MAX_ACCOUNTS_BYTES, inner)) {
+      call.fail(ApiError.TOO_MANY_ACCOUNTS);
     } else {
       backend.submit(Request.Proposal.of(id, encoded, call));
     }

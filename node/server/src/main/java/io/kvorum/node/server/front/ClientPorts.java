@@ -201,7 +201,7 @@ public final class ClientPorts implements ClientFront {
   }
 
   private int maxMessageBytes() {
-    return config.limits().maxRequestBytes() + Ports.GRPC_OVERHEAD_BYTES;
+    return config.limits().admittedRequestBytes() + Ports.GRPC_OVERHEAD_BYTES;
   }
 
   private void listen(List<Url> urls, Ports.Content content) {

@@ -300,7 +300,8 @@ final class MemberParts {
             config.limits().retention(),
             new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
     admission =
-        new Admission(backend, ids, config.limits().maxRequestBytes(), space, lessor::isStandby);
+        new Admission(
+            backend, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
   }
 
   private static MemberRecovery.Recovered recover(

@@ -10,8 +10,10 @@ import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
@@ -161,7 +163,7 @@ final class Restore {
 
   private JsonObject fill(BackupContents file, KvStore store) {
     var filling = new HistoryImport(store);
-    long skippedTo = file.addChanges(filling);
+    long skippedTo = file.forEachChange(change -> filling.add(checked(change)));
     BackupContents.Compaction found = file.compaction();
     List<Lease> leases = leases(file.leases(), filling.attachedLeases());
     boolean isStandby = migration.standby().closed();
@@ -191,6 +193,16 @@ final class Restore {
       result.addProperty("fenced", true);
     }
     return result;
+  }
+
+  private static HistoryWalk.Change checked(HistoryWalk.Change change) {
+    KeyValue kv = change.current();
+    if (kv.key().length() > KeyValue.MAX_KEY_BYTES) {
+      throw OfflineFailure.invalid(
+          "the key \"%.80s...\" of revision %d has %d bytes, and the limit is %d; delete it in etcd, compact at a later revision, and take a new snapshot"
+              .formatted(kv.key(), change.main(), kv.key().length(), KeyValue.MAX_KEY_BYTES));
+    }
+    return change;
   }
 
   private long compactRevision(long ofBackup, long revision) {

@@ -89,6 +89,15 @@ final class RestoreCommandTest {
         });
   }
 
+  @Test
+  void keyBeyondTheLimit_isReported_alsoForAStandby() {
+    history.add(MemberHistory.put("k".repeat(8_193), "v"));
+
+    restore(folder.resolve("new")).assertFailed("InvalidArgument", "revision 2 has 8193 bytes");
+    restore(folder.resolve("standby"), "--standby-of=7")
+        .assertFailed("InvalidArgument", "8193 bytes");
+  }
+
   /// The member may have missed the opening, so clients may have seen later revisions.
   @Test
   void copyOfAStandby_isBumped_butAnImportIsNot() {

@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.Tenant;
@@ -21,6 +22,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// The users and roles at some log index, and whether auth is enabled. Immutable, so any thread may
@@ -47,6 +49,13 @@ public final class Accounts {
   private static final byte[] ROLES = Rows.meta('o', Rows.NOTHING);
   private static final int FORMAT = 1;
   private static final int ROW_BYTES = 96;
+
+  /// The memory of a name or permission, in addition to its text.
+  private static final long ITEM_BYTES = 128;
+
+  /// Many users may share a large role, and each combination with it is a copy.
+  private static final int MAX_CACHED_PERMISSIONS = 50_000;
+
   private static final Permission.Type[] TYPES = Permission.Type.values();
 
   private final Policy policy;
@@ -59,8 +68,10 @@ public final class Accounts {
   /// By prefix. No two overlap.
   private final NavigableMap<Bytes, Tenant> tenants = new TreeMap<>();
 
-  /// Caches each user's combined permissions.
-  private final Map<String, Grants> grants = new ConcurrentHashMap<>();
+  /// Caches the combined permissions of each list of roles.
+  private final Map<List<String>, Grants> grants = new ConcurrentHashMap<>();
+
+  private final AtomicLong cachedPermissions = new AtomicLong();
 
   /// Whether auth is enabled, and the auth revision.
   ///
@@ -165,7 +176,17 @@ public final class Accounts {
   }
 
   Grants grants(User user) {
-    return grants.computeIfAbsent(user.name(), _ -> new Grants(permissions(user)));
+    Grants known = grants.get(user.roles());
+    if (known == null) {
+      List<Permission> permissions = permissions(user);
+      if (cachedPermissions.addAndGet(permissions.size()) > MAX_CACHED_PERMISSIONS) {
+        grants.clear();
+        cachedPermissions.set(0);
+      }
+      known = new Grants(permissions);
+      grants.put(user.roles(), known);
+    }
+    return known;
   }
 
   private List<Permission> permissions(User user) {
@@ -177,6 +198,44 @@ public final class Accounts {
       }
     }
     return permissions;
+  }
+
+  /// Whether a command adds to accounts that already take more memory than this. Access can always
+  /// be revoked, and a password replaced.
+  public boolean wouldExceed(long maxBytes, Command command) {
+    boolean adds =
+        switch (command) {
+          case AuthCommand.UserAdd _,
+              AuthCommand.RoleAdd _,
+              AuthCommand.GrantRole _,
+              AuthCommand.GrantPermission _,
+              AuthCommand.SetTenant _ ->
+              true;
+          case AuthCommand.ChangePassword(_, String hash) -> hash.length() > ITEM_BYTES;
+          case Command _ -> false;
+        };
+    return adds && bytes() > maxBytes;
+  }
+
+  private long bytes() {
+    long bytes = 0;
+    for (User user : users.values()) {
+      bytes += bytes(user.name()) + bytes(user.passwordHash());
+      for (String role : user.roles()) {
+        bytes += bytes(role);
+      }
+    }
+    for (AuthRole role : roles.values()) {
+      bytes += bytes(role.name()) + (role.tenant() == null ? 0 : role.tenant().prefix().length());
+      for (Permission permission : role.permissions()) {
+        bytes += ITEM_BYTES + permission.key().length() + permission.rangeEnd().length();
+      }
+    }
+    return bytes;
+  }
+
+  private static long bytes(String text) {
+    return ITEM_BYTES + 2L * text.length();
   }
 
   // ---- Changes

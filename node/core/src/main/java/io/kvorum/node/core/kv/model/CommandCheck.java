@@ -47,6 +47,25 @@ public final class CommandCheck {
     return key(query.key());
   }
 
+  /// Whether the command may store a key beyond [KeyValue#MAX_KEY_BYTES].
+  public static boolean storesLongKey(Command command) {
+    return switch (command) {
+      case Command.Put put -> isLong(put.key());
+      case Command.Txn txn -> storesLongKey(txn.success()) || storesLongKey(txn.failure());
+      case StandbyCommand copy -> copy.changes().stream().anyMatch(kv -> isLong(kv.key()));
+      case AuthCommand.SetTenant(_, Tenant tenant) -> isLong(tenant.prefix());
+      case Command _ -> false;
+    };
+  }
+
+  private static boolean storesLongKey(List<Operation> branch) {
+    return branch.stream().anyMatch(each -> each instanceof Command write && storesLongKey(write));
+  }
+
+  private static boolean isLong(Bytes key) {
+    return key.length() > KeyValue.MAX_KEY_BYTES;
+  }
+
   private static Optional<Outcome.Failure> put(Command.Put put) {
     if (put.key().isEmpty()) {
       return Optional.of(new Outcome.EmptyKey());

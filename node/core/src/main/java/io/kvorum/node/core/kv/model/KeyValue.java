@@ -5,6 +5,9 @@ package io.kvorum.node.core.kv.model;
 /// The key of a delete event carries only its key and mod revision; all else is zero or empty.
 public record KeyValue(
     Bytes key, long createRevision, long modRevision, long version, long lease, Bytes value) {
+  /// The longest key that may be written. The store keeps whole keys in its indexes, which are in
+  /// memory. Applying an entry does not depend on this limit.
+  public static final int MAX_KEY_BYTES = 8 << 10;
 
   /// Returns the key-value of a delete event.
   public static KeyValue deleted(Bytes key, long modRevision) {
