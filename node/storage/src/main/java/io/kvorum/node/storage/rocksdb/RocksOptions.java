@@ -1,5 +1,6 @@
 package io.kvorum.node.storage.rocksdb;
 
+import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -60,6 +61,9 @@ final class RocksOptions implements AutoCloseable {
 
   private static final int FILES_PER_DISK = 128;
   private static final int FILES_OF_FIRST_LEVEL = 4;
+
+  /// A file of keys may be nearly all index, and that must fit in the cache.
+  private static final int FILES_PER_CACHE = 3;
 
   /// On a small disk, writes slow down and stop when this many flushed files are not merged yet.
   private static final int MANY_UNMERGED_FILES = 8;
@@ -134,8 +138,26 @@ final class RocksOptions implements AutoCloseable {
         family.setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SHARE);
         family.setMemtableWholeKeyFiltering(true);
       }
+      if (space != Space.HISTORY) {
+        fitLongKeys(family, settings);
+      }
       families.add(new ColumnFamilyDescriptor(name(space), family));
     }
+  }
+
+  /// An index holds the common prefix of neighboring keys, so with long keys it can be as large as
+  /// the data. Its entries share their prefixes, a partition has room for several, and the cache
+  /// may evict all of it.
+  private static void fitLongKeys(ColumnFamilyOptions family, StoreSettings settings) {
+    family.setTargetFileSizeBase(
+        Math.min(family.targetFileSizeBase(), settings.blockCacheBytes() / FILES_PER_CACHE));
+    var table = (BlockBasedTableConfig) family.tableFormatConfig();
+    family.setTableFormatConfig(
+        table
+            .setIndexBlockRestartInterval(table.blockRestartInterval())
+            .setMetadataBlockSize(2L * KeyValue.MAX_KEY_BYTES)
+            .setPinTopLevelIndexAndFilter(false)
+            .setPinL0FilterAndIndexBlocksInCache(false));
   }
 
   private static SstFileManager fileManager() {
@@ -164,8 +186,8 @@ final class RocksOptions implements AutoCloseable {
   /// LZ4 is cheap compared with disk I/O. The small spaces are read whole and rarely.
   private static CompressionType compression(Space space) {
     return switch (space) {
-      case LIVE, VERSIONS, HISTORY -> CompressionType.LZ4_COMPRESSION;
-      case LEASE, LEASE_KEYS, META, V2 -> CompressionType.NO_COMPRESSION;
+      case LIVE, VERSIONS, HISTORY, LEASE_KEYS -> CompressionType.LZ4_COMPRESSION;
+      case LEASE, META, V2 -> CompressionType.NO_COMPRESSION;
     };
   }
 
@@ -224,6 +246,8 @@ final class RocksOptions implements AutoCloseable {
   /// The options that the Java API can set only by name.
   private ColumnFamilyOptions namedOptions(int rewriteDelaySeconds) {
     var named = new Properties();
+    // A file's index is in memory until the file ends, so it must count toward the file's size.
+    named.setProperty("target_file_size_is_upper_bound", "true");
     // Evicts the blocks of deleted files from the cache; otherwise writes alone would fill it. A
     // higher number makes RocksDB search longer for such blocks.
     named.setProperty("uncache_aggressiveness", "300");
