@@ -92,7 +92,7 @@ public final class Lessor {
     this.appliedTerm = view.appliedTerm();
     mode = view.standby().mode();
     view.pinnedLeases().forEach(lease -> pinned.add(lease.id()));
-    view.leases().forEach(lease -> granted(lease, nowNanos));
+    view.forEachLease(lease -> granted(lease, nowNanos));
   }
 
   /// What the caller of `tick` must do.
@@ -195,7 +195,7 @@ public final class Lessor {
   /// again while this member lagged, so it gets a new clock.
   public void restored(ReadView view, long nowNanos) {
     var gone = new LinkedHashSet<>(clocks.keySet());
-    for (Lease lease : view.leases()) {
+    view.forEachLease(lease -> {
       gone.remove(lease.id());
       LeaseClock clock = clocks.get(lease.id());
       if (clock != null && clock.ttlSeconds() == lease.ttlSeconds()) {
@@ -204,7 +204,7 @@ public final class Lessor {
         revoked(lease.id());
         granted(lease, nowNanos);
       }
-    }
+    });
     gone.forEach(this::revoked);
     followStandby(view, nowNanos);
     reached(view, nowNanos);

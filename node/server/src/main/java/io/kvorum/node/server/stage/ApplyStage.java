@@ -1,6 +1,7 @@
 package io.kvorum.node.server.stage;
 
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
@@ -97,6 +98,11 @@ public final class ApplyStage {
         new ResponseBatch(
             (own, answer) -> wiring.raftStage().post(replica -> replica.ownAnswer(own, answer)));
     this.thread = new StageThread("apply", this::run, onFailure);
+    kv.readPreviousOf(this::wantsPrevious);
+  }
+
+  private boolean wantsPrevious(Bytes key) {
+    return wiring.observers().stream().anyMatch(observer -> observer.wantsPrevious(key));
   }
 
   public void start() {
@@ -279,6 +285,7 @@ public final class ApplyStage {
 
   private void restore(Snapshot snapshot) {
     Restored restored = wiring.restoring().restore(snapshot);
+    restored.kv().readPreviousOf(this::wantsPrevious);
     ReadView view = restored.kv().view();
     AppliedReport report = applier.restored(restored.kv(), restored.cluster(), view.featureLevel());
     cluster = report.cluster();

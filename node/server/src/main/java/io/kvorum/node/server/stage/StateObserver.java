@@ -1,6 +1,7 @@
 package io.kvorum.node.server.stage;
 
 import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.read.ReadView;
 
 /// Observes the state machine. The apply stage calls it after each batch, once the view is
@@ -11,4 +12,9 @@ public interface StateObserver {
 
   /// A snapshot replaced the state. There are no events for the skipped revisions.
   void restored(ReadView view);
+
+  /// Whether it needs the previous version in an event of this key. It is asked during a batch.
+  default boolean wantsPrevious(Bytes key) {
+    return false;
+  }
 }

@@ -167,6 +167,7 @@ final class V2KeysHandler extends BufferedBody {
             brief ? V2EventJson.action(event) : V2EventJson.event(event),
             done.index());
       }
+      case Answer.Applied(Outcome.V2AnswerLeftOut _) -> internal(ApiError.ANSWER_LEFT_OUT);
       case Answer.Applied(Outcome.V2Refused refused) -> refuse(V2Error.of(refused));
       case Answer.Applied(Outcome.Failure failure) -> internal(ApiErrors.of(failure));
       case Answer.Refused refused -> internal(ApiErrors.of(refused));

@@ -26,11 +26,22 @@ final class LiveEvents {
     }
     List<SharedEvent> shared = SharedEvent.allOf(events);
     watchers.advanceBy(shared, revision);
+    // A watcher that was created while the batch was applied may have asked too late.
+    boolean isIncomplete =
+        events.stream()
+            .anyMatch(event ->
+                event.lacksPrevious() && watchers.previousWanted.wants(event.current().key()));
+    if (isIncomplete) {
+      watchers.recent.dropIncomplete();
+    }
     var full = new ArrayList<Watcher>();
     watchers.synced.forEachShare(
         shared,
         (watcher, share) -> {
-          if (!responses.maybeSend(watcher, share, revision)) {
+          if (isIncomplete && watcher.options().previous()) {
+            watcher.advanceTo(share.getFirst().event().revision());
+            full.add(watcher);
+          } else if (!responses.maybeSend(watcher, share, revision)) {
             full.add(watcher);
           }
         });

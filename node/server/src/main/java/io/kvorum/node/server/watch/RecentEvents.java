@@ -26,6 +26,9 @@ final class RecentEvents {
   /// revision, is held.
   private long floor;
 
+  /// The revision of the last batch with an event that lacks its previous version.
+  private long lastIncomplete;
+
   /// The events of one applied batch.
   ///
   /// @param revision the revision after the batch
@@ -47,6 +50,9 @@ final class RecentEvents {
     long addedBytes = BATCH_BYTES;
     for (SharedEvent event : added) {
       addedBytes += event.heldBytes();
+      if (event.event().lacksPrevious()) {
+        lastIncomplete = revision;
+      }
     }
     batches.addLast(new Batch(added, revision, addedBytes));
     events += added.size();
@@ -61,6 +67,11 @@ final class RecentEvents {
     while (!batches.isEmpty() && batches.getFirst().revision() < revision) {
       dropOldest();
     }
+  }
+
+  /// Drops batches until no event lacks its previous version. The store has those.
+  void dropIncomplete() {
+    dropBefore(lastIncomplete + 1);
   }
 
   private void dropOldest() {

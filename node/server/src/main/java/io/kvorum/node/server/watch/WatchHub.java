@@ -2,6 +2,7 @@ package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.runtime.limits.ClientMemory;
@@ -135,6 +136,11 @@ public final class WatchHub implements StateObserver {
   }
 
   // ---- From the apply stage
+
+  @Override
+  public boolean wantsPrevious(Bytes key) {
+    return watchers.previousWanted.wants(key);
+  }
 
   @Override
   public void applied(Applied applied) {

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// All watchers of the hub, each in one [Watcher.Place]. Every change of place goes through here.
 ///
-/// It is guarded by the hub's lock, except for [#isActive] and [#bytes].
+/// It is guarded by the hub's lock, except for [#isActive], [#bytes] and [#previousWanted].
 final class Watchers {
 
   private final WatchSource source;
@@ -34,6 +34,8 @@ final class Watchers {
 
   private final AtomicLong bytes = new AtomicLong();
   private int count;
+
+  final PreviousWanted previousWanted = new PreviousWanted();
 
   /// Whether there are watchers. It is set before the first watcher reads the current revision, and
   /// read after a view is published. So either the hub gets a batch or the watcher starts after it.
@@ -113,6 +115,10 @@ final class Watchers {
     bytes.addAndGet(watcher.options().bytes());
     watcher.stream().add(watcher);
     count++;
+    if (watcher.options().previous()) {
+      recent.dropIncomplete();
+      previousWanted.add(watcher);
+    }
     counters.watchers.increment();
     if (watcher.options().progress()) {
       notified.add(watcher);
@@ -242,6 +248,9 @@ final class Watchers {
     counters.watchers.decrement();
     bytes.addAndGet(-watcher.options().bytes());
     count--;
+    if (watcher.options().previous()) {
+      previousWanted.remove(watcher);
+    }
     maybeDeactivate();
   }
 

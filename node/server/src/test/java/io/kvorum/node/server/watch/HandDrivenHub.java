@@ -100,6 +100,7 @@ final class HandDrivenHub implements WatchSource {
       long index = kv.appliedIndex() + 1 + entries.size();
       entries.add(new Committed.CommandEntry(index, 1, CommandCodec.encode(index, command)));
     }
+    kv.readPreviousOf(hub::wantsPrevious);
     Applied applied = kv.apply(entries);
     view.close();
     view = applied.view();

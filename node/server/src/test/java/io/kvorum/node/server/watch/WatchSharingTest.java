@@ -159,7 +159,7 @@ final class WatchSharingTest {
     assertThat(hand.hub.eventsHeld()).isEqualTo(1);
 
     Bytes large = Bytes.wrap(new byte[1 << 20]);
-    for (int i = 0; i < 10; i++) {
+    for (int i = 0; i < 20; i++) {
       hand.put("k", large);
       hand.settle();
     }
@@ -167,7 +167,7 @@ final class WatchSharingTest {
 
     client.reads(true);
     hand.settle();
-    assertThat(client.revisions()).isEqualTo(revisions(2, 12));
+    assertThat(client.revisions()).isEqualTo(revisions(2, 22));
   }
 
   @Test

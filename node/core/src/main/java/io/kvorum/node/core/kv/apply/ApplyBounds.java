@@ -28,14 +28,9 @@ public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes, int
         (int) Math.min(16 << 20, heapBytes / 16), Math.min(32 << 20, heapBytes / 8), heapBytes / 8);
   }
 
-  /// A large change proceeds in portions of at most this many keys, or about `portionBytes` of
-  /// values.
-  int portionKeys() {
-    return Math.clamp(writeBytes >> 14, 1, 1_000);
-  }
-
-  long portionBytes() {
-    return writeBytes / 4;
+  /// Whether a portion of a large deletion is complete. The values of its keys are not read.
+  boolean isPortion(int keys, long keyBytes) {
+    return keys >= Math.clamp(writeBytes >> 14, 1, 1_000) || keyBytes > writeBytes / 16;
   }
 
   /// A longer trail moves out of LIVE.

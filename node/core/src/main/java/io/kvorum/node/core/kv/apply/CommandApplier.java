@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// Applies the entries of one batch to a [Workspace], in order. A command's effect depends only on
 /// the log: never on the time, the member or the batch boundaries.
 final class CommandApplier implements Access.Leases {
+  /// A client may name any member in an alarm. More alarms of a type would have no further effect.
+  private static final int MAX_ALARMS_PER_TYPE = 64;
 
   private final Workspace workspace;
   private final ArchiveChanges archive;
@@ -375,7 +377,7 @@ final class CommandApplier implements Access.Leases {
         var shortened =
             new Lease(lease.id(), lease.ttlSeconds(), remaining.seconds(), lease.tenant());
         workspace.putLease(shortened);
-        changed.add(shortened);
+        changed.add(new Lease(lease.id(), lease.ttlSeconds(), remaining.seconds()));
       }
     }
     return new Outcome.LeaseCheckpointed(state.revision(), changed);
@@ -397,7 +399,11 @@ final class CommandApplier implements Access.Leases {
   }
 
   private List<Alarm> activate(Alarm alarm) {
-    if (alarm.type() == Alarm.Type.NONE) {
+    long others =
+        alarms.stream()
+            .filter(raised -> raised.type() == alarm.type() && !raised.equals(alarm))
+            .count();
+    if (alarm.type() == Alarm.Type.NONE || others >= MAX_ALARMS_PER_TYPE) {
       return List.of();
     }
     // Clients see one NOSPACE for a member. That of a person outlasts the measured one.
@@ -432,7 +438,23 @@ final class CommandApplier implements Access.Leases {
   }
 
   private Outcome change(V2Command command, Committed.CommandEntry entry) {
-    return workspace.v2().apply(command, state.revision(), new V2MemoryLimit(entry));
+    Outcome outcome = workspace.v2().apply(command, state.revision(), new V2MemoryLimit(entry));
+    return switch (outcome) {
+      case Outcome.V2Done done
+          when done.event().previous() != null
+              && !maybeQuote(done.event().previous().value(), entry) ->
+          new Outcome.V2AnswerLeftOut(done.revision());
+      case Outcome.V2Refused refused when !maybeQuote(refused.cause(), entry) ->
+          new Outcome.V2Refused(refused.action(), refused.reason(), "", refused.index());
+      case Outcome _ -> outcome;
+    };
+  }
+
+  /// Reserves memory for stored text in a response. Text of about the entry's size needs none.
+  private boolean maybeQuote(@Nullable String text, Committed.CommandEntry entry) {
+    return text == null
+        || text.length() <= entry.data().length + ResponseBudget.OVERHEAD_BYTES
+        || room.maybeTake(text.length());
   }
 
   /// Writes a large API v2 entry in parts. After a crash the whole command runs again, so no
@@ -446,10 +468,7 @@ final class CommandApplier implements Access.Leases {
 
     @Override
     public void maybeCommitPart() {
-      if (workspace.isFull()) {
-        workspace.commitPart(
-            state, new PartialEntry(entry.index(), entry.term(), 0, 0, entry.data()));
-      }
+      workspace.maybeCommitPart(state, entry, 0, 0);
     }
 
     @Override

@@ -42,7 +42,9 @@ public final class HistoryImport {
         AppliedState.read(store.latest()).equals(AppliedState.INITIAL),
         "an import begins with nothing");
     loader = store.newLoader();
-    workspace = new Workspace(store, KeyCounts.read(store.latest()), AppliedState.INITIAL, BOUNDS);
+    workspace =
+        new Workspace(
+            store, KeyCounts.read(store.latest()), AppliedState.INITIAL, BOUNDS, _ -> false);
     workspace.loadInto(loader);
   }
 
@@ -50,7 +52,6 @@ public final class HistoryImport {
   public void add(HistoryWalk.Change change) {
     KeyValue kv = change.current();
     byte[] row = seen.add(kv.key()) ? null : loader.getLive(kv.key().array());
-    // No event needs the old value, so a large one is not read.
     workspace.keep(kv.key(), row == null ? null : Rows.live(row));
     revision = change.main();
     if (!change.isDeletion()) {

@@ -3,6 +3,8 @@ package io.kvorum.node.core.kv.apply;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.KeyFilter;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.KeyCounts;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -36,6 +38,7 @@ public final class KvStateMachine {
   private List<Alarm> alarms;
   private KeyCounts counts;
   private Accounts accounts;
+  private KeyFilter previousWanted = KeyRange.ALL;
 
   private KvStateMachine(KvStore store, ApplyBounds bounds) {
     this.store = store;
@@ -73,7 +76,7 @@ public final class KvStateMachine {
   }
 
   private Workspace workspace() {
-    return new Workspace(store, counts, state, bounds);
+    return new Workspace(store, counts, state, bounds, previousWanted);
   }
 
   private void commit(Workspace workspace, CommandApplier applier) {
@@ -86,6 +89,11 @@ public final class KvStateMachine {
     alarms = applier.alarms();
     counts = workspace.counts();
     accounts = applier.accounts();
+  }
+
+  /// From now on, a large previous value is read only for the events of these keys.
+  public void readPreviousOf(KeyFilter keys) {
+    previousWanted = keys;
   }
 
   /// The index of the last entry that is part of the state.

@@ -11,7 +11,6 @@ import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.StandbyCommand.Part;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.AppliedState;
-import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.StandbyRows;
@@ -129,18 +128,23 @@ final class StandbyWrite {
     if (mode == before.mode()) {
       return;
     }
-    KvStore.Reader stored = workspace.stored();
-    for (Lease lease : before.closed() ? MetaRows.leases(stored) : StandbyRows.pinned(stored)) {
-      if (mode == Standby.Mode.DRAINING) {
-        StandbyRows.pin(workspace.batch(), lease);
-      } else {
-        StandbyRows.release(workspace.batch(), lease.id());
-      }
-      // The checkpoint is that of the first snapshot. The lease may have been renewed since.
-      if (before.closed()) {
-        putCopy(lease);
-      }
-      maybeCommitPart();
+    Consumer<Lease> change =
+        lease -> {
+          if (mode == Standby.Mode.DRAINING) {
+            StandbyRows.pin(workspace.batch(), lease);
+          } else {
+            StandbyRows.release(workspace.batch(), lease.id());
+          }
+          // The checkpoint is that of the first snapshot. The lease may have been renewed since.
+          if (before.closed()) {
+            putCopy(lease);
+          }
+          maybeCommitPart();
+        };
+    if (before.closed()) {
+      MetaRows.forEachLease(workspace.stored(), change);
+    } else {
+      StandbyRows.pinned(workspace.stored()).forEach(change);
     }
     StandbyRows.deleteStaged(workspace.stored(), workspace.batch());
   }
@@ -168,7 +172,7 @@ final class StandbyWrite {
       StandbyRows.release(workspace.batch(), lease.id());
     } else if (lease.ttlSeconds() > 0) {
       putCopy(lease);
-    } else if (workspace.leaseKeys(lease.id(), Bytes.EMPTY, 1).isEmpty()) {
+    } else if (workspace.allAttached(lease.id(), _ -> false)) {
       workspace.removeLease(lease.id());
     } else {
       return;
@@ -219,7 +223,7 @@ final class StandbyWrite {
         setLease(new Lease(change.lease(), Lease.UNKNOWN_TTL_SECONDS, 0));
       }
       workspace.put(change.key(), version(change));
-    } else if (workspace.get(change.key()) != null) {
+    } else if (workspace.head(change.key()) != null) {
       workspace.delete(change.key(), change.modRevision(), sub);
     }
   }
@@ -230,10 +234,7 @@ final class StandbyWrite {
   }
 
   private void maybeCommitPart() {
-    if (workspace.isFull()) {
-      workspace.commitPart(
-          state, new PartialEntry(entry.index(), entry.term(), 0, sub, entry.data()));
-    }
+    workspace.maybeCommitPart(state, entry, 0, sub);
   }
 
   /// Checks that a revision is the next, and that each change follows from its key's last version.
@@ -260,7 +261,7 @@ final class StandbyWrite {
       Bytes key = change.key();
       KeyValue old = put.contains(key) ? changed.put(key, change.withoutValue()) : null;
       if (old == null) {
-        StoredVersion stored = workspace.get(key);
+        StoredVersion stored = workspace.head(key);
         old = stored == null ? KeyValue.deleted(key, 0) : stored.of(key);
       }
       long created = old.version() == 0 ? change.modRevision() : old.createRevision();

@@ -16,6 +16,7 @@ import io.kvorum.node.core.kv.read.RangeRead;
 import io.kvorum.node.core.kv.read.ReadableRevisions;
 import io.kvorum.node.core.kv.read.TxnPath;
 import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayList;
@@ -69,11 +70,9 @@ final class TxnWrite {
     return leavesAnswerOut;
   }
 
-  /// Call only where the changes so far may be written, not in the middle of a portion of keys.
   private void maybeCommitPart() {
-    if (sub > 0 && workspace.isFull()) {
-      workspace.commitPart(
-          before, new PartialEntry(entry.index(), entry.term(), operation, sub, entry.data()));
+    if (sub > 0) {
+      workspace.maybeCommitPart(before, entry, operation, sub);
     }
   }
 
@@ -105,20 +104,26 @@ final class TxnWrite {
 
   private Outcome.@Nullable Failure missingKey(Command.Put put) {
     boolean needsKey = put.ignoreValue() || put.ignoreLease();
-    return needsKey && workspace.get(put.key()) == null ? new Outcome.KeyNotFound() : null;
+    return needsKey && workspace.head(put.key()) == null ? new Outcome.KeyNotFound() : null;
   }
 
   Outcome.PutDone put(Command.Put put) {
     maybeCommitPart();
-    StoredVersion old = workspace.get(put.key());
+    KeyValue previous = put.previousWanted() ? maybeShown(put.key()) : null;
+    StoredVersion old = put.ignoreValue() ? workspace.get(put.key()) : workspace.head(put.key());
     workspace.put(put.key(), old == null ? first(put) : next(put, old));
     sub++;
-    KeyValue previous = put.previousWanted() && old != null ? maybeShown(old.of(put.key())) : null;
     return new Outcome.PutDone(main, previous);
   }
 
-  private @Nullable KeyValue maybeShown(KeyValue kv) {
-    if (!leavesAnswerOut && room.maybeTake(kv)) {
+  /// The key's current version, if it has one and the response has room for it.
+  private @Nullable KeyValue maybeShown(Bytes key) {
+    StoredVersion stored = leavesAnswerOut ? null : workspace.get(key);
+    if (stored == null) {
+      return null;
+    }
+    KeyValue kv = stored.of(key);
+    if (room.maybeTake(kv)) {
       return kv;
     }
     leavesAnswerOut = true;
@@ -141,57 +146,58 @@ final class TxnWrite {
     KeyRange left = delete.range();
     boolean more = !left.isEmpty();
     while (more) {
-      maybeCommitPart();
       Portion portion = portion(left);
-      for (Bytes key : portion.keys()) {
-        StoredVersion old = workspace.get(key);
-        KeyValue shown = delete.previousWanted() && old != null ? maybeShown(old.of(key)) : null;
+      for (Bytes key : portion.keys) {
+        KeyValue shown = delete.previousWanted() ? maybeShown(key) : null;
         if (shown != null) {
           previous.add(shown);
         }
         delete(key);
       }
-      count += portion.keys().size();
-      more = portion.more();
-      left = more ? new KeyRange(portion.keys().getLast().next(), left.end()) : left;
+      count += portion.keys.size();
+      more = portion.more;
+      left = more ? new KeyRange(portion.keys.getLast().next(), left.end()) : left;
     }
     return new Outcome.Deleted(revision(), count, leavesAnswerOut ? List.of() : previous);
   }
 
   private void delete(Bytes key) {
+    maybeCommitPart();
     workspace.delete(key, main, sub);
     sub++;
   }
 
-  /// The first keys of a range. The workspace has cached them.
-  private record Portion(List<Bytes> keys, boolean more) {}
+  /// The next keys to delete.
+  private final class Portion {
+    final List<Bytes> keys = new ArrayList<>();
+    boolean more;
+    private long bytes;
+
+    boolean maybeAdd(Bytes key) {
+      more = workspace.bounds().isPortion(keys.size(), bytes);
+      bytes += key.length();
+      return !more && keys.add(key);
+    }
+  }
 
   private Portion portion(KeyRange range) {
+    var portion = new Portion();
     if (range.isSingle()) {
-      boolean exists = workspace.get(range.start()) != null;
-      return new Portion(exists ? List.of(range.start()) : List.of(), false);
+      if (workspace.head(range.start()) != null) {
+        portion.keys.add(range.start());
+      }
+      return portion;
     }
-    ApplyBounds bounds = workspace.bounds();
-    var keys = new ArrayList<Bytes>();
     var found = new ArrayList<StoredVersion>();
-    long bytes = 0;
-    boolean more = false;
     try (KeyWalk walk = workspace.walk(range)) {
-      while (walk.next()) {
-        if (keys.size() == bounds.portionKeys() || bytes > bounds.portionBytes()) {
-          more = true;
-          break;
-        }
-        StoredVersion stored = walk.stored();
-        keys.add(walk.key());
-        found.add(stored);
-        bytes += stored.value().length();
+      while (walk.next() && portion.maybeAdd(walk.key())) {
+        found.add(walk.head());
       }
     }
-    for (int i = 0; i < keys.size(); i++) {
-      workspace.keep(keys.get(i), found.get(i));
+    for (int i = 0; i < found.size(); i++) {
+      workspace.keep(portion.keys.get(i), found.get(i));
     }
-    return new Portion(keys, more);
+    return portion;
   }
 
   Outcome txn(Command.Txn txn) {
@@ -284,29 +290,19 @@ final class TxnWrite {
 
   /// Deletes the keys attached to a revoked lease, and returns their number.
   long deleteAttached(long lease) {
-    int atOnce = workspace.bounds().portionKeys();
     long count = 0;
-    List<Bytes> keys = workspace.leaseKeys(lease, Bytes.EMPTY, atOnce);
-    while (!keys.isEmpty()) {
-      deleteAttached(keys, lease);
-      count += keys.size();
-      keys = workspace.leaseKeys(lease, keys.getLast().next(), atOnce);
+    for (Bytes from = Bytes.EMPTY; from != null; ) {
+      var portion = new Portion();
+      MetaRows.allAttached(workspace.stored(), lease, from, portion::maybeAdd);
+      workspace.prefetch(portion.keys);
+      for (Bytes key : portion.keys) {
+        StoredVersion stored = workspace.head(key);
+        Invariant.check(stored != null && stored.lease() == lease, "an attached key exists", key);
+        delete(key);
+      }
+      count += portion.keys.size();
+      from = portion.more ? portion.keys.getLast().next() : null;
     }
     return count;
-  }
-
-  private void deleteAttached(List<Bytes> keys, long lease) {
-    List<byte[]> arrays = keys.stream().map(Bytes::array).toList();
-    int fetched = 0;
-    for (int i = 0; i < keys.size(); i++) {
-      if (i == fetched) {
-        maybeCommitPart();
-        fetched += workspace.prefetch(arrays.subList(i, arrays.size()));
-      }
-      Bytes key = keys.get(i);
-      StoredVersion stored = workspace.get(key);
-      Invariant.check(stored != null && stored.lease() == lease, "an attached key exists", key);
-      delete(key);
-    }
   }
 }

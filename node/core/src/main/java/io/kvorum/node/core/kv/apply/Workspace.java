@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.KeyFilter;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
@@ -48,7 +49,8 @@ import org.jspecify.annotations.Nullable;
 /// a key changes. Rows that a batch does not read (VERSIONS, HISTORY, LEASE_KEYS) go straight into
 /// the store's batch; a command that needs them calls `commit` first.
 ///
-/// Memory stays bounded if the caller commits whenever `isFull` returns true.
+/// All that it holds is counted in bytes. Memory stays bounded if a command calls `maybeCommitPart`
+/// between any two changes. A large value is read only if somebody needs it.
 final class Workspace implements Keyspace {
 
   /// The state of one key during the batch.
@@ -78,10 +80,9 @@ final class Workspace implements Keyspace {
   /// The overhead of an entry in `cells`, in addition to its key and value.
   private static final long CELL_BYTES = 160;
 
-  private static final long MAX_PREFETCHED_BYTES = 4 << 20;
-
   private final KvStore store;
   private final ApplyBounds bounds;
+  private final KeyFilter previousWanted;
   private final TreeMap<Bytes, Cell> cells = new TreeMap<>();
   private final Map<Long, Optional<Lease>> leases = new HashMap<>();
   private final KeyCounts.Edit counts;
@@ -108,7 +109,7 @@ final class Workspace implements Keyspace {
 
   private long eventBytes;
 
-  /// The bytes in `cells`: of rows that were read, and of buffered changes.
+  /// The bytes of cells that can be evicted, and of cells and leases that stay until the commit.
   private long readBytes;
 
   private long heldBytes;
@@ -119,9 +120,15 @@ final class Workspace implements Keyspace {
   /// The key counts of the store, without the buffered changes.
   private KeyCounts committed;
 
-  Workspace(KvStore store, KeyCounts counts, AppliedState state, ApplyBounds bounds) {
+  Workspace(
+      KvStore store,
+      KeyCounts counts,
+      AppliedState state,
+      ApplyBounds bounds,
+      KeyFilter previousWanted) {
     this.store = store;
     this.bounds = bounds;
+    this.previousWanted = previousWanted;
     this.counts = new KeyCounts.Edit(counts);
     added = state.sizes().added();
     obsolete = state.sizes().obsolete();
@@ -175,16 +182,24 @@ final class Workspace implements Keyspace {
 
   /// Whether it is time to commit.
   boolean isFull() {
-    return batch.sizeBytes() + v2.sizeBytes() + readBytes + heldBytes > bounds.writeBytes();
+    return sizeBytes() > bounds.writeBytes();
   }
 
-  /// Writes part of an entry that is too large for one write. `state` is the state before the
-  /// entry.
-  void commitPart(AppliedState state, PartialEntry entry) {
-    entry.write(batch);
-    isInParts = true;
-    events = null;
-    commit(state);
+  private long sizeBytes() {
+    return batch.sizeBytes() + v2.sizeBytes() + readBytes + heldBytes;
+  }
+
+  /// Writes part of an entry, if it is too large for one write. `state` is the state before the
+  /// entry; see [PartialEntry] for the rest.
+  ///
+  /// Each part holds a copy of the entry, so parts would save nothing on the entry's own values.
+  /// Those count twice here: in their cells and in the batch.
+  void maybeCommitPart(AppliedState state, Committed.CommandEntry entry, int operation, int sub) {
+    if (sizeBytes() > bounds.writeBytes() + 2L * entry.data().length) {
+      new PartialEntry(entry.index(), entry.term(), operation, sub, entry.data()).write(batch);
+      resumeParts();
+      commit(state);
+    }
   }
 
   /// Resumes an entry that was partly written before a restart.
@@ -240,6 +255,7 @@ final class Workspace implements Keyspace {
 
   private void forgetCells() {
     cells.clear();
+    leases.clear();
     readBytes = 0;
     heldBytes = 0;
   }
@@ -261,24 +277,13 @@ final class Workspace implements Keyspace {
     }
   }
 
-  /// Caches the first of the keys with a few bulk reads, and returns how many. It stops early if
-  /// the values are large.
-  int prefetch(List<byte[]> keys) {
-    long bytes = 0;
-    int read = 0;
-    while (read < keys.size() && bytes < MAX_PREFETCHED_BYTES) {
-      List<byte[]> some =
-          keys.subList(read, Math.min(keys.size(), read + KvStore.Reader.KEYS_AT_ONCE));
-      List<byte @Nullable []> rows = stored().multiGet(Space.LIVE, some);
-      for (int i = 0; i < some.size(); i++) {
-        Bytes key = Bytes.wrap(some.get(i));
-        if (!cells.containsKey(key)) {
-          bytes += size(key, remember(key, decode(rows.get(i))).current);
-        }
-      }
-      read += some.size();
+  /// Caches keys with one bulk read.
+  void prefetch(List<Bytes> keys) {
+    List<byte @Nullable []> rows =
+        stored().multiGet(Space.LIVE, keys.stream().map(Bytes::array).toList());
+    for (int i = 0; i < keys.size(); i++) {
+      keep(keys.get(i), decode(rows.get(i)));
     }
-    return read;
   }
 
   /// Caches a version that a walk has read, or null for a key that is known not to exist.
@@ -306,6 +311,15 @@ final class Workspace implements Keyspace {
 
   @Override
   public @Nullable StoredVersion get(Bytes key) {
+    StoredVersion head = head(key);
+    // Only an unchanged cell lacks its value, so this replaces no change.
+    return head != null && head.lacksValue()
+        ? remember(key, HistoryRow.withValue(stored(), head)).current
+        : head;
+  }
+
+  @Override
+  public @Nullable StoredVersion head(Bytes key) {
     return cell(key).current;
   }
 
@@ -317,8 +331,8 @@ final class Workspace implements Keyspace {
     return remember(key, decode(stored().get(Space.LIVE, key.array())));
   }
 
-  private @Nullable StoredVersion decode(byte @Nullable [] row) {
-    return row == null ? null : HistoryRow.withValue(stored(), Rows.live(row));
+  private static @Nullable StoredVersion decode(byte @Nullable [] row) {
+    return row == null ? null : Rows.live(row);
   }
 
   @Override
@@ -352,9 +366,8 @@ final class Workspace implements Keyspace {
     moveLease(key, old == null ? 0 : old.lease(), next.lease());
     charge(key, old, next);
     cell.set(next.withTrail(record(key, next.mod(), next.sub(), old, next)), next.mod());
-    heldBytes += size(key, next);
-    KeyValue previous = old == null ? null : previous(key, cell);
-    emit(new Event(Event.Kind.PUT, next.of(key), previous));
+    heldBytes += size(key, old) + next.valueLength();
+    emit(Event.Kind.PUT, next.of(key), old == null ? null : cell.before);
   }
 
   /// From now on it counts what the tenants of these accounts use. A new prefix needs a commit
@@ -376,13 +389,9 @@ final class Workspace implements Keyspace {
   }
 
   private void recount(Tenant tenant) {
-    var usage =
-        new TenantUsage(
-            0,
-            0,
-            MetaRows.leases(stored()).stream()
-                .filter(lease -> tenant.contains(lease.tenant()))
-                .count());
+    long[] granted = {0};
+    MetaRows.forEachLease(stored(), lease -> granted[0] += tenant.contains(lease.tenant()) ? 1 : 0);
+    var usage = new TenantUsage(0, 0, granted[0]);
     try (KeyWalk walk = walk(new KeyRange(tenant.prefix(), null))) {
       while (walk.next() && tenant.contains(walk.key())) {
         usage = usage.plus(1, cost(walk.key(), walk.head()), 0);
@@ -416,8 +425,16 @@ final class Workspace implements Keyspace {
     }
   }
 
-  private void emit(Event event) {
-    if (events != null && maybeReserveEvents(event.bytes())) {
+  private void emit(Event.Kind kind, KeyValue current, @Nullable StoredVersion before) {
+    if (events == null) {
+      return;
+    }
+    Bytes key = current.key();
+    Event event =
+        before == null || (before.lacksValue() && !previousWanted.wants(key))
+            ? new Event(kind, current, null, before != null)
+            : new Event(kind, current, HistoryRow.withValue(stored(), before).of(key));
+    if (maybeReserveEvents(event.bytes())) {
       events.add(event);
     } else {
       events = null;
@@ -442,9 +459,8 @@ final class Workspace implements Keyspace {
     moveLease(key, old.lease(), 0);
     charge(key, old, null);
     cell.set(null, main);
-    KeyValue deleted = KeyValue.deleted(key, main);
-    heldBytes += size(key, null);
-    emit(new Event(Event.Kind.DELETE, deleted, previous(key, cell)));
+    heldBytes += size(key, old);
+    emit(Event.Kind.DELETE, KeyValue.deleted(key, main), cell.before);
   }
 
   /// Writes the deletion of a key whose versions are compacted.
@@ -494,10 +510,6 @@ final class Workspace implements Keyspace {
     }
   }
 
-  private static @Nullable KeyValue previous(Bytes key, Cell cell) {
-    return cell.before == null ? null : cell.before.of(key);
-  }
-
   @Nullable Lease lease(long id) {
     return leases.computeIfAbsent(id, this::readLease).orElse(null);
   }
@@ -505,6 +517,7 @@ final class Workspace implements Keyspace {
   private Optional<Lease> readLease(long id) {
     byte[] key = Rows.leaseKey(id);
     byte[] row = stored().get(Space.LEASE, key);
+    heldBytes += CELL_BYTES + (row == null ? 0 : row.length);
     return row == null ? Optional.empty() : Optional.of(Rows.lease(key, row));
   }
 
@@ -541,14 +554,9 @@ final class Workspace implements Keyspace {
     }
   }
 
-  /// Returns up to `limit` stored keys of a lease in order, starting at `from`.
-  List<Bytes> leaseKeys(long id, Bytes from, int limit) {
-    return MetaRows.leaseKeys(stored(), id, from, limit);
-  }
-
   /// Whether all stored keys of a lease match the predicate.
   boolean allAttached(long id, Predicate<Bytes> predicate) {
-    return MetaRows.allAttached(stored(), id, predicate);
+    return MetaRows.allAttached(stored(), id, Bytes.EMPTY, predicate);
   }
 
   void change(RecordChange change) {

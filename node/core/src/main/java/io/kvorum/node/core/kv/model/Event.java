@@ -6,7 +6,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// `previous` is the version that was live before the change's revision. It is absent for a new
 /// key, and when that version has been compacted.
-public record Event(Kind kind, KeyValue current, @Nullable KeyValue previous) {
+///
+/// @param lacksPrevious there is such a version, but it was not read because nobody wanted it
+public record Event(
+    Kind kind, KeyValue current, @Nullable KeyValue previous, boolean lacksPrevious) {
+  public Event(Kind kind, KeyValue current, @Nullable KeyValue previous) {
+    this(kind, current, previous, false);
+  }
 
   public enum Kind {
     PUT,

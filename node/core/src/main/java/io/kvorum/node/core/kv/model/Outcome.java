@@ -46,7 +46,7 @@ public sealed interface Outcome {
   /// The keys that are attached to a lease.
   record Attached(long revision, List<Bytes> keys) implements Success {}
 
-  /// Leases that no longer exist are omitted.
+  /// Leases that no longer exist are omitted, and so are the tenants.
   record LeaseCheckpointed(long revision, List<Lease> leases) implements Success {}
 
   /// The alarms that match a listing, or the one that was raised or cleared.
@@ -100,6 +100,9 @@ public sealed interface Outcome {
   /// @param ended the paths of all nodes that were removed; null if there were too many to hold
   record V2Done(long revision, long index, V2Event event, @Nullable List<String> ended)
       implements Success {}
+
+  /// An API v2 node was changed, but its previous value did not fit in memory.
+  record V2AnswerLeftOut(long revision) implements Success {}
 
   /// API v2 nodes expired. There is one `V2Done` for each, or null if there were too many to hold.
   record V2Expired(long revision, @Nullable List<V2Done> ended) implements Success {}

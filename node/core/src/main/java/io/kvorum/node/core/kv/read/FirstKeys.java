@@ -12,7 +12,11 @@ import java.util.PriorityQueue;
 final class FirstKeys {
 
   /// A key from the walk. `place` is the number of keys before it.
-  private record Found(KeyValue kv, long place) {}
+  private record Found(KeyValue kv, long place) {
+    long bytes() {
+      return (long) kv.key().length() + kv.value().length();
+    }
+  }
 
   private final RangeQuery query;
   private final Comparator<Found> order;
@@ -72,7 +76,7 @@ final class FirstKeys {
     }
     first.remove();
     first.add(found);
-    long more = (long) found.kv().value().length() - last.kv().value().length();
+    long more = found.bytes() - last.bytes();
     return more <= 0 || room.maybeTake(more);
   }
 

@@ -323,7 +323,13 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// All leases, by id.
   public List<Lease> leases() {
-    return MetaRows.leases(snapshot);
+    var leases = new ArrayList<Lease>();
+    forEachLease(leases::add);
+    return leases;
+  }
+
+  public void forEachLease(Consumer<Lease> visitor) {
+    MetaRows.forEachLease(snapshot, visitor);
   }
 
   /// The keys attached to a lease, sorted: `Attached`, or `AnswerTooLarge`.
@@ -339,7 +345,7 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   /// Whether all keys attached to a lease match the predicate.
   @Override
   public boolean allAttached(long lease, Predicate<Bytes> predicate) {
-    return MetaRows.allAttached(snapshot, lease, predicate);
+    return MetaRows.allAttached(snapshot, lease, Bytes.EMPTY, predicate);
   }
 
   /// The alarms that are raised, sorted.

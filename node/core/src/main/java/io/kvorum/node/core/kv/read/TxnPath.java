@@ -39,14 +39,15 @@ public record TxnPath(boolean succeeded, List<Operation> branch, List<TxnPath> n
   }
 
   private static boolean holds(Compare compare, Keyspace keys) {
+    boolean needsValue = compare.target() == Compare.Target.VALUE;
     if (compare.rangeEnd().isEmpty()) {
-      return holds(compare, keys.get(compare.key()));
+      return holds(compare, needsValue ? keys.get(compare.key()) : keys.head(compare.key()));
     }
     boolean empty = true;
     try (KeyWalk walk = keys.walk(compare.range())) {
       while (walk.next()) {
         empty = false;
-        if (!holds(compare, walk.stored())) {
+        if (!holds(compare, needsValue ? walk.stored() : walk.head())) {
           return false;
         }
       }

@@ -38,10 +38,6 @@ public interface KvStore {
 
     byte @Nullable [] get(Space space, byte[] key);
 
-    /// The size of a bulk read. This many values fit in memory even if they are large, and more
-    /// would gain little.
-    int KEYS_AT_ONCE = 16;
-
     /// Like `get`, for several keys at once.
     List<byte @Nullable []> multiGet(Space space, List<byte[]> keys);
 
@@ -114,7 +110,7 @@ public interface KvStore {
     void close();
   }
 
-  /// Changes that take effect together.
+  /// Changes that take effect together. It keeps the arrays, so they must not be modified.
   interface Batch {
 
     void put(Space space, byte[] key, byte[] value);

@@ -9,6 +9,7 @@ import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /// Reads the rows other than keys: leases, alarms and named records.
@@ -48,30 +49,20 @@ public final class MetaRows {
     return records;
   }
 
-  /// Sorted by id.
-  public static List<Lease> leases(KvStore.Reader reader) {
-    var leases = new ArrayList<Lease>();
+  /// Visits the leases by id. With their tenants, they may not fit in memory.
+  public static void forEachLease(KvStore.Reader reader, Consumer<Lease> visitor) {
     try (KvStore.Cursor cursor = reader.cursor(Space.LEASE, Rows.NOTHING, null)) {
       while (cursor.next()) {
-        leases.add(Rows.lease(cursor.key(), cursor.value()));
+        visitor.accept(Rows.lease(cursor.key(), cursor.value()));
       }
     }
-    return leases;
   }
 
-  /// Returns up to `limit` keys of a lease in order, starting at `from`.
-  public static List<Bytes> leaseKeys(KvStore.Reader reader, long id, Bytes from, int limit) {
-    var keys = new ArrayList<Bytes>();
-    try (KvStore.Cursor cursor = attached(reader, id, from)) {
-      while (keys.size() < limit && cursor.next()) {
-        keys.add(Rows.attachedKey(cursor.key()));
-      }
-    }
-    return keys;
-  }
-
-  public static boolean allAttached(KvStore.Reader reader, long id, Predicate<Bytes> predicate) {
-    try (KvStore.Cursor cursor = attached(reader, id, Bytes.EMPTY)) {
+  /// Tests the keys of a lease in order, starting at `from`, until one fails.
+  public static boolean allAttached(
+      KvStore.Reader reader, long id, Bytes from, Predicate<Bytes> predicate) {
+    byte[] to = id == -1 ? null : Rows.leaseKey(id + 1);
+    try (KvStore.Cursor cursor = reader.cursor(Space.LEASE_KEYS, Rows.attachment(id, from), to)) {
       while (cursor.next()) {
         if (!predicate.test(Rows.attachedKey(cursor.key()))) {
           return false;
@@ -79,10 +70,5 @@ public final class MetaRows {
       }
     }
     return true;
-  }
-
-  private static KvStore.Cursor attached(KvStore.Reader reader, long id, Bytes from) {
-    byte[] to = id == -1 ? null : Rows.leaseKey(id + 1);
-    return reader.cursor(Space.LEASE_KEYS, Rows.attachment(id, from), to);
   }
 }

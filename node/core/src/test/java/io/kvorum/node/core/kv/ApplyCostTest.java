@@ -1,0 +1,82 @@
+package io.kvorum.node.core.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// Applying reads and writes no large data that nobody needs.
+final class ApplyCostTest {
+  private static final Bytes KEY = Bytes.utf8("k");
+  private static final Bytes LARGE = Bytes.wrap(new byte[100_000]);
+
+  private final MemoryStore store = new MemoryStore();
+  private final KvStateMachine kv =
+      KvStateMachine.open(store, new ApplyBounds(64 << 10, 8 << 20, 0));
+
+  static Stream<Command> replacements() {
+    var put = Command.Put.of(KEY, KEY);
+    var unchanged =
+        new Compare(KEY, Bytes.EMPTY, Compare.Target.MOD, Compare.Result.EQUAL, 2, Bytes.EMPTY);
+    return Stream.of(
+        put,
+        new Command.Txn(List.of(unchanged), List.of(put), List.of()),
+        new Command.DeleteRange(KEY, Bytes.EMPTY, false),
+        new Command.DeleteRange(KEY, Bytes.utf8("l"), false),
+        new Command.LeaseRevoke(1));
+  }
+
+  /// The value's row is taken away, so reading it would fail.
+  @ParameterizedTest
+  @MethodSource("replacements")
+  void unwatchedValue_isNotRead(Command replacement) {
+    kv.readPreviousOf(KeyRange.single(Bytes.utf8("other")));
+    apply(new Command.LeaseGrant(1, 60));
+    apply(new Command.Put(KEY, LARGE, 1, false, false, false));
+    KvStore.Batch batch = store.newBatch();
+    batch.delete(KvStore.Space.HISTORY, Rows.historyKey(2, 0));
+    store.write(batch);
+
+    assertThat(apply(replacement).events()).singleElement().matches(Event::lacksPrevious);
+  }
+
+  @Test
+  void largeTransaction_isNotWrittenInParts() {
+    List<Operation> puts =
+        IntStream.range(0, 10)
+            .<Operation>mapToObj(i -> Command.Put.of(Bytes.utf8("k" + i), LARGE))
+            .toList();
+
+    assertThat(apply(new Command.Txn(List.of(), puts, List.of())).events())
+        .as("an entry in parts has no events")
+        .hasSize(10);
+  }
+
+  private Applied apply(Command command) {
+    Applied applied =
+        kv.apply(
+            List.of(
+                new Committed.CommandEntry(
+                    kv.appliedIndex() + 1, 1, CommandCodec.encode(1, command))));
+    applied.view().close();
+    return applied;
+  }
+}
