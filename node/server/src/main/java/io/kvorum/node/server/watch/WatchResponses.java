@@ -23,6 +23,13 @@ final class WatchResponses {
   /// The watch id of responses that concern no watcher, or all watchers of a stream.
   static final long NO_WATCHER = -1;
 
+  /// Revisions share a response up to this size. Even as JSON, it stays below the 4 MiB that gRPC
+  /// clients accept by default.
+  private static final long MAX_MERGED_BYTES = 1 << 20;
+
+  /// Fragments stay below those 4 MiB too, however large requests may be.
+  private static final long MAX_FRAGMENT_BYTES = 3 << 20;
+
   private final WatchSource source;
   private final MemberCounters counters;
   private final WatchHub.Settings settings;
@@ -58,10 +65,32 @@ final class WatchResponses {
       watcher.advanceTo(events.getFirst().event().revision());
       return false;
     }
-    long last = events.getLast().event().revision();
-    sendEvents(watcher, events, last, false, revision);
-    watcher.advanceTo(last + 1);
+    for (int from = 0; from < events.size(); ) {
+      int to = endOfResponse(events, from, watcher.options().previous());
+      long last = events.get(to - 1).event().revision();
+      // Some clients resume after the header's revision, which in etcd is that of the live event.
+      boolean moreIsLive = to < events.size() && watcher.isSynced();
+      sendEvents(watcher, events.subList(from, to), last, false, moreIsLive ? last : revision);
+      watcher.advanceTo(last + 1);
+      from = to;
+    }
     return true;
+  }
+
+  /// Returns the index after the whole revisions that fit into one response, at least one.
+  private static int endOfResponse(List<SharedEvent> events, int from, boolean previous) {
+    int end = from;
+    long bytes = 0;
+    for (int i = from; i < events.size(); i++) {
+      if (events.get(i).event().revision() != events.get(end).event().revision()) {
+        end = i;
+      }
+      bytes += events.get(i).bytes(previous);
+      if (bytes > MAX_MERGED_BYTES && end > from) {
+        return end;
+      }
+    }
+    return events.size();
   }
 
   /// Whether the watcher's stream has room for events, and has got the memory for them.
@@ -108,7 +137,7 @@ final class WatchResponses {
     long bytes = 0;
     for (SharedEvent event : events) {
       long eventBytes = event.bytes(previous);
-      boolean full = bytes > 0 && bytes + eventBytes >= settings.fragmentBytes();
+      boolean full = bytes > 0 && bytes + eventBytes >= Math.min(settings.fragmentBytes(), MAX_FRAGMENT_BYTES);
       if (full && watcher.options().fragment()) {
         send(stream, response(watcher.id(), atRevision).setFragment(true), encoded, bytes);
         encoded = new ArrayList<>();
