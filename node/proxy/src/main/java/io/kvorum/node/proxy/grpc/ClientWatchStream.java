@@ -15,7 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +40,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final TreeMap<Long, ClientWatch> watches = new TreeMap<>();
 
   /// The watches that lag in their shared watch. `waiting` has those that were detached from it.
-  private final Set<ClientWatch> lagging = new LinkedHashSet<>();
+  private final SequencedSet<ClientWatch> lagging = new LinkedHashSet<>();
 
-  private final Set<ClientWatch> waiting = new LinkedHashSet<>();
+  private final SequencedSet<ClientWatch> waiting = new LinkedHashSet<>();
 
   /// The unanswered create requests, and the requests queued after them.
   private final ArrayDeque<Asked> asked = new ArrayDeque<>();
@@ -57,6 +57,13 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private long nextId;
   private ResponseHeader header = ResponseHeader.getDefaultInstance();
   private final ProgressRequests progress = new ProgressRequests(this);
+
+  /// The watch whose next fragment must be the next response. The Go client drops any other, or
+  /// else the fragments that it has.
+  private @Nullable ClientWatch fragmented;
+
+  /// The responses that wait for its last fragment. Their sources pause meanwhile.
+  private final List<Runnable> deferred = new ArrayList<>();
 
   /// A request that must stay in order with unanswered create requests.
   private sealed interface Asked {
@@ -102,7 +109,11 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   private void maybeReadRequest() {
-    if (requestHeldBack && !ended && asked.size() < MAX_UNANSWERED && client.isReady()) {
+    if (requestHeldBack
+        && !ended
+        && asked.size() < MAX_UNANSWERED
+        && deferred.isEmpty()
+        && client.isReady()) {
       requestHeldBack = false;
       client.request(1);
     }
@@ -148,8 +159,10 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     if (watch != null) {
       detach(watch);
       progress.disturb();
-      sendControl(
-          WatchResponse.newBuilder().setHeader(newestHeader()).setWatchId(id).setCanceled(true));
+      send(
+          watch,
+          WatchReply.of(
+              WatchResponse.newBuilder().setHeader(newestHeader()).setCanceled(true).build()));
       maybeCloseOwnStream();
     }
   }
@@ -159,18 +172,17 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     if (ended) {
       return;
     }
-    for (ClientWatch watch : List.copyOf(lagging)) {
+    while (!lagging.isEmpty()) {
+      ClientWatch watch =
+          fragmented != null && lagging.contains(fragmented) ? fragmented : lagging.getFirst();
       if (watch.place() instanceof Place.Shared(SharedWatch sharedWatch)
           && sharedWatch.catchUp(watch)) {
         break;
       }
       lagging.remove(watch);
     }
-    for (ClientWatch watch : List.copyOf(waiting)) {
-      if (!client.isReady()) {
-        break;
-      }
-      waiting.remove(watch);
+    while (!waiting.isEmpty() && client.isReady()) {
+      ClientWatch watch = waiting.removeFirst();
       watch.setPlace(new Place.Opening());
       if (!pausing) {
         open(watch);
@@ -261,7 +273,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   private void maybeReadOwnStream() {
-    if (ownStream != null && !ownStreamIsRead && client.isReady()) {
+    boolean hasTurn = fragmented == null || fragmented.place() instanceof Place.Own;
+    if (ownStream != null && !ownStreamIsRead && hasTurn && client.isReady()) {
       ownStreamIsRead = true;
       ownStream.readMore();
     }
@@ -354,7 +367,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
         watch.announce(id);
         watches.put(id, watch);
         shared.dependencies().metrics().watchers.increment();
-        send(watch.addressed(reply));
+        send(watch, reply);
       }
       answeredCreation();
     }
@@ -377,7 +390,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     public void onReply(WatchReply reply) {
       WatchResponse message = reply.message();
       updateHeader(message.getHeader());
-      send(watch.addressed(reply));
+      send(watch, reply);
       watch.heard(message.getHeader().getRevision());
       int count = message.getEventsCount();
       if (count == 0 && watch.isBetweenFragments()) {
@@ -422,13 +435,13 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   /// Whether the client has room for events.
-  boolean takesEvents() {
-    return client.isReady();
+  boolean takesEvents(ClientWatch watch) {
+    return client.isReady() && (fragmented == null || fragmented == watch);
   }
 
   /// Sends events of a shared watch.
   void sendEvents(ClientWatch watch, WatchReply reply, long newest, boolean more) {
-    send(watch.addressed(reply));
+    send(watch, reply);
     watch.sent(newest, more);
   }
 
@@ -466,8 +479,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   void progressed(ClientWatch watch, WatchReply reply, long revision) {
     if (revision >= watch.through()) {
       watch.reached(revision);
-      if (watch.request().getProgressNotify() && client.isReady()) {
-        send(watch.addressed(reply));
+      if (watch.request().getProgressNotify() && takesEvents(watch)) {
+        send(watch, reply);
       }
     }
   }
@@ -478,7 +491,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     watches.remove(watch.id());
     detach(watch);
     progress.disturb();
-    send(watch.addressed(reply));
+    send(watch, reply);
     maybeCloseOwnStream();
   }
 
@@ -513,7 +526,31 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     send(RawMessage.of(answer.build().toByteArray()));
   }
 
+  private void send(ClientWatch watch, WatchReply reply) {
+    boolean continues = fragmented == watch;
+    if (fragmented != null && !continues) {
+      deferred.add(() -> send(watch, reply));
+      return;
+    }
+    write(watch.addressed(reply));
+    fragmented = reply.message().getFragment() ? watch : null;
+    if (continues && fragmented == null) {
+      List<Runnable> due = List.copyOf(deferred);
+      deferred.clear();
+      due.forEach(Runnable::run);
+      shared.dependencies().hub().execute(this::ready);
+    }
+  }
+
   private void send(RawMessage raw) {
+    if (fragmented == null) {
+      write(raw);
+    } else {
+      deferred.add(() -> send(raw));
+    }
+  }
+
+  private void write(RawMessage raw) {
     if (ended) {
       return;
     }

@@ -233,7 +233,7 @@ final class SharedWatch implements ReplyListener {
     if (batch.newest() <= member.through()) {
       return true;
     }
-    if (!member.stream().takesEvents()) {
+    if (!member.stream().takesEvents(member)) {
       return false;
     }
     WatchResponse message = batch.reply().message();

@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proxy.grpc.ScriptedUpstream.WatchTalk;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -159,6 +160,23 @@ final class SharedWatchesTest {
       first.end(LOST);
       assertThat(member.nextWatches().nextCreate().getStartRevision()).isEqualTo(12);
       assertThat(client.hasEnded()).isFalse();
+    }
+  }
+
+  /// The Go client loses events if another response comes between two fragments.
+  @Test
+  void fragments_stayTogether() {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      ProxyFixture.Watching client = proxy.new Watching();
+      WatchTalk shared = opened(member, client, "k", 10);
+      joined(member, client, "k", 10);
+
+      shared.part(0, 11);
+      shared.event(0, 11, 11);
+
+      assertThat(Stream.generate(client::next).limit(4).map(WatchResponse::getWatchId))
+          .containsExactly(0L, 0L, 1L, 1L);
     }
   }
 
