@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 /// is too wide for a page is read in parts and goes through [WideDelivery].
 final class CatchUp {
 
-  /// The most watchers that share one read.
-  private static final int MAX_WATCHERS_PER_READ = 512;
+  /// The least behind are looked for among this many watchers that were queued last.
+  private static final int MAX_COMPARED = 4 * Watchers.MAX_PER_PAGE;
 
   private final Watchers watchers;
   private final WideDelivery wideDelivery;
@@ -93,32 +93,31 @@ final class CatchUp {
   private boolean maybeReadBehind() {
     boolean newest = newestNext;
     newestNext = !newest;
-    return (newest && maybeReadBehind(newestPosition())) || maybeReadBehind(0);
+    return (newest && maybeReadBehind(leastBehind())) || maybeReadBehind(watchers.behind);
   }
 
-  private long newestPosition() {
-    return watchers.behind.stream().mapToLong(Watcher::next).max().orElse(0);
+  private List<Watcher> leastBehind() {
+    List<Watcher> latest = watchers.behind.lastToFirst().limit(MAX_COMPARED).toList();
+    long newest = latest.stream().mapToLong(Watcher::next).max().orElse(0);
+    return latest.reversed().stream().filter(watcher -> watcher.next() == newest).toList();
   }
 
-  /// Starts a read for watchers that have reached a revision.
-  private boolean maybeReadBehind(long reached) {
+  /// Starts a read for the first of these watchers that have room.
+  private boolean maybeReadBehind(Iterable<Watcher> candidates) {
     var chosen = new ArrayList<Watcher>();
     long from = Long.MAX_VALUE;
     boolean previousWanted = false;
-    for (Watcher watcher : List.copyOf(watchers.behind)) {
-      if (chosen.size() == MAX_WATCHERS_PER_READ) {
+    for (Watcher watcher : candidates) {
+      if (chosen.size() == Watchers.MAX_PER_PAGE) {
         break;
       }
-      if (watcher.next() < reached) {
-        continue;
-      }
-      if (!watcher.stream().hasRoomForEvents()) {
+      if (!watcher.hasRoom()) {
         watchers.stall(watcher);
         continue;
       }
       chosen.add(watcher);
       from = Math.min(from, watcher.next());
-      previousWanted |= watcher.options().previous();
+      previousWanted |= watcher.wantsPrevious();
     }
     if (chosen.isEmpty()) {
       return false;
@@ -133,26 +132,26 @@ final class CatchUp {
     var chosen = new ArrayList<Watcher>();
     WideRevision place = null;
     boolean previousWanted = false;
-    for (Watcher watcher : List.copyOf(watchers.wide)) {
+    for (Watcher watcher : watchers.wide) {
       WideRevision at = watcher.wide();
       if (at == null) {
         throw Invariant.unreachable("a wide watcher is at a wide revision");
       }
       boolean together =
           place == null || (at.revision() == place.revision() && at.nextSub() == place.nextSub());
-      if (!together || chosen.size() == MAX_WATCHERS_PER_READ) {
-        continue;
+      if (chosen.size() == Watchers.MAX_PER_PAGE) {
+        break;
       }
-      if (at.memory.isWaiting()) {
+      if (!together || at.memory.isWaiting()) {
         continue;
       }
       // One that has memory for the whole revision goes on, whatever else its stream is sent.
-      if (!at.hasMemory() && !watcher.stream().hasRoomForEvents()) {
+      if (!at.hasMemory() && !watcher.hasRoom()) {
         watchers.stall(watcher);
       } else {
         place = at;
         chosen.add(watcher);
-        previousWanted |= watcher.options().previous();
+        previousWanted |= watcher.wantsPrevious();
       }
     }
     if (place == null) {

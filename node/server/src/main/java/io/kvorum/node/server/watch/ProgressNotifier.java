@@ -43,24 +43,45 @@ final class ProgressNotifier {
   }
 
   private boolean isUpToDate(WatchStream stream) {
-    for (Watcher watcher : stream.watchers()) {
-      if (!watcher.isSynced() || watcher.next() > watchers.revision() + 1) {
-        return false;
-      }
+    long next = watchers.revision() + 1;
+    if (stream.synced < stream.watchers().size()
+        || (stream.latestStart > next
+            && stream.watchers().stream().anyMatch(watcher -> watcher.next() > next))) {
+      return false;
     }
+    stream.latestStart = next;
     return true;
   }
 
   void notifyIdle() {
+    for (WatchStream stream : watchers.notified) {
+      if (stream.notifyFrom == null) {
+        stream.notifyFrom = Long.MIN_VALUE;
+      }
+      resume(stream);
+    }
+  }
+
+  /// Continues a round of notifications while the stream has room, so that they do not pile up.
+  void resume(WatchStream stream) {
+    if (stream.notifyFrom == null) {
+      return;
+    }
     long now = System.nanoTime();
-    for (Watcher watcher : watchers.notified) {
-      boolean due = now - watcher.lastSentNanos() > intervalNanos;
-      // Notifications would pile up for a client that does not read.
-      if (due && watcher.isSynced() && watcher.stream().hasRoomForEvents()) {
+    for (Watcher watcher : stream.watchersFrom(stream.notifyFrom)) {
+      if (watcher.wantsProgress()
+          && watcher.isSynced()
+          && now - watcher.lastSentNanos() > intervalNanos) {
+        if (!watcher.hasRoom()) {
+          stream.notifyFrom = watcher.id();
+          stream.setLagging(true);
+          return;
+        }
         watcher.sent(now);
-        responses.send(watcher.stream(), responses.response(watcher.id(), watchers.revision()));
+        responses.send(stream, responses.response(watcher.id(), watchers.revision()));
       }
     }
+    stream.notifyFrom = null;
   }
 
   void forget(WatchStream stream) {

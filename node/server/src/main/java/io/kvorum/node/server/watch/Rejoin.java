@@ -8,9 +8,6 @@ import java.util.Map;
 /// their history. It needs no read of the store, so it waits for none.
 final class Rejoin {
 
-  /// The most watchers that share one page. Live events go out between two pages.
-  private static final int MAX_WATCHERS_PER_PAGE = 512;
-
   private final Watchers watchers;
   private final WatchSource source;
 
@@ -26,8 +23,9 @@ final class Rejoin {
     }
     var chosen = new ArrayList<Watcher>();
     long from = Long.MAX_VALUE;
-    for (Watcher watcher : watchers.near.stream().limit(MAX_WATCHERS_PER_PAGE).toList()) {
-      if (watchers.recent.reachesBackTo(watcher.next()) && watcher.stream().hasRoomForEvents()) {
+    for (Watcher watcher : watchers.near.stream().limit(Watchers.MAX_PER_PAGE).toList()) {
+      if (watchers.recent.reachesBackTo(watcher.next()) && watcher.hasRoom()) {
+        watchers.move(watcher, Watcher.Place.READING);
         chosen.add(watcher);
         from = Math.min(from, watcher.next());
       } else {

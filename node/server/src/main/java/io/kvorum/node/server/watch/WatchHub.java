@@ -122,8 +122,9 @@ public final class WatchHub implements StateObserver {
       boolean any = mailbox.drain(Runnable::run) > 0;
       boolean rejoined = rejoin.maybeSendPage();
       catchUp.maybeRead();
+      boolean resumed = watchers.maybeResumeMore();
       finishWork();
-      return any || rejoined || waited;
+      return any || rejoined || resumed || waited;
     } finally {
       lock.unlock();
     }
@@ -263,7 +264,10 @@ public final class WatchHub implements StateObserver {
 
   /// Signals that a stream with stalled watchers has room again.
   void ready(WatchStream stream) {
-    post(() -> watchers.resume(stream));
+    post(() -> {
+      watchers.resume(stream);
+      progress.resume(stream);
+    });
   }
 
   void closed(WatchStream stream) {

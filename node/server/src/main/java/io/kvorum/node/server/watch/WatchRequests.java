@@ -11,6 +11,10 @@ import org.jspecify.annotations.Nullable;
 /// Creates and cancels watchers for clients, and enforces their permissions and memory limits.
 final class WatchRequests {
 
+  /// A stream leaves some memory free in proportion to its own, so that it cannot starve the
+  /// others.
+  private static final int USED_PER_FREE_BYTE = 15;
+
   private final Watchers watchers;
   private final WatchResponses responses;
   private final WatchSource source;
@@ -53,8 +57,8 @@ final class WatchRequests {
       refuse(stream, CancelReason.DUPLICATE_ID);
       return;
     }
-    // A stream must leave as much memory free as it uses, so that it cannot starve the others.
-    if (watchers.bytes() + create.options().bytes() > memoryBytes - stream.watcherBytes()) {
+    if (watchers.bytes() + create.options().bytes()
+        > memoryBytes - stream.watcherBytes() / USED_PER_FREE_BYTE) {
       refuse(stream, CancelReason.NO_MEMORY);
       return;
     }

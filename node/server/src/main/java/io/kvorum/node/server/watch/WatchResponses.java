@@ -66,7 +66,7 @@ final class WatchResponses {
       return false;
     }
     for (int from = 0; from < events.size(); ) {
-      int to = endOfResponse(events, from, watcher.options().previous());
+      int to = endOfResponse(events, from, watcher.wantsPrevious());
       long last = events.get(to - 1).event().revision();
       // Some clients resume after the header's revision, which in etcd is that of the live event.
       boolean moreIsLive = to < events.size() && watcher.isSynced();
@@ -96,12 +96,12 @@ final class WatchResponses {
   /// Whether the watcher's stream has room for events, and has got the memory for them.
   boolean hasRoom(Watcher watcher, List<SharedEvent> events) {
     WatchStream stream = watcher.stream();
-    if (!stream.hasRoomForEvents()) {
+    if (!watcher.hasRoom()) {
       return false;
     }
     long bytes = 0;
     for (SharedEvent event : events) {
-      bytes += event.bytes(watcher.options().previous());
+      bytes += event.bytes(watcher.wantsPrevious());
     }
     boolean reserved = stream.maybeReserve(bytes);
     streamsToFlush.add(stream);
@@ -129,7 +129,7 @@ final class WatchResponses {
   void sendEvents(
       Watcher watcher, List<SharedEvent> events, long last, boolean unfinished, long revision) {
     WatchStream stream = watcher.stream();
-    boolean previous = watcher.options().previous();
+    boolean previous = watcher.wantsPrevious();
     // A response without events tells the client that it has everything up to the header's
     // revision. The empty last fragment of a wide revision must not claim more than that revision.
     long atRevision = events.isEmpty() ? last : Math.max(revision, last);
@@ -137,8 +137,9 @@ final class WatchResponses {
     long bytes = 0;
     for (SharedEvent event : events) {
       long eventBytes = event.bytes(previous);
-      boolean full = bytes > 0 && bytes + eventBytes >= Math.min(settings.fragmentBytes(), MAX_FRAGMENT_BYTES);
-      if (full && watcher.options().fragment()) {
+      boolean full =
+          bytes > 0 && bytes + eventBytes >= Math.min(settings.fragmentBytes(), MAX_FRAGMENT_BYTES);
+      if (full && watcher.takesFragments()) {
         send(stream, response(watcher.id(), atRevision).setFragment(true), encoded, bytes);
         encoded = new ArrayList<>();
         bytes = 0;

@@ -20,6 +20,9 @@ final class WatchStream {
   /// Bytes handed over and not yet written: a few batches, so that a healthy client never stalls.
   private static final long MAX_PENDING_BYTES = 1 << 20;
 
+  /// The memory of a response beyond its events.
+  private static final long RESPONSE_BYTES = 128;
+
   private final EventExecutor home;
   private final Client client;
   final ConnectionMemory connection;
@@ -27,6 +30,24 @@ final class WatchStream {
 
   /// Guarded by the hub's lock.
   private final TreeMap<Long, Watcher> watchers = new TreeMap<>();
+
+  final WatcherList stalled = new WatcherList();
+
+  /// The number of its watchers that are synced.
+  int synced;
+
+  /// No synced watcher starts after this revision.
+  long latestStart;
+
+  /// The watch id at which a round of progress notifications has found the stream full.
+  @Nullable Long notifyFrom;
+
+  /// The watch whose next fragment must be the next response. The Go client drops any other, or
+  /// else the fragments that it has.
+  private @Nullable Long fragmented;
+
+  /// The answers to requests that wait for that watch's last fragment.
+  private List<WatchMessage> deferred = new ArrayList<>();
 
   private List<WatchMessage> outgoing = new ArrayList<>();
   private long outgoingBytes;
@@ -75,18 +96,36 @@ final class WatchStream {
     return watchers.values();
   }
 
+  Collection<Watcher> watchersFrom(long id) {
+    return watchers.tailMap(id).values();
+  }
+
+  /// The number of its watchers to which a page of events is on its way.
+  int catchingUp() {
+    return watchers.size() - synced - stalled.size();
+  }
+
+  /// Whether no other watch is between two fragments.
+  boolean isFreeFor(long id) {
+    return fragmented == null || fragmented == id;
+  }
+
+  @Nullable Watcher betweenFragments() {
+    return fragmented == null ? null : watchers.get(fragmented);
+  }
+
   @Nullable Watcher watcher(long id) {
     return watchers.get(id);
   }
 
   void add(Watcher watcher) {
     watchers.put(watcher.id(), watcher);
-    watcherBytes += watcher.options().bytes();
+    watcherBytes += watcher.bytes();
   }
 
   @Nullable Watcher remove(long id) {
     Watcher removed = watchers.remove(id);
-    watcherBytes -= removed == null ? 0 : removed.options().bytes();
+    watcherBytes -= removed == null ? 0 : removed.bytes();
     return removed;
   }
 
@@ -142,8 +181,7 @@ final class WatchStream {
   /// Gives back memory that it has waited for, if no watcher is about to use it. Returns false if
   /// it may still have some.
   boolean maybeReleaseUnusedMemory() {
-    if (memory.isWaiting()
-        || (memory.isUnused() && watchers.values().stream().anyMatch(Watcher::isCatchingUp))) {
+    if (memory.isWaiting() || (memory.isUnused() && catchingUp() > 0)) {
       return false;
     }
     if (memory.isUnused()) {
@@ -170,9 +208,20 @@ final class WatchStream {
 
   /// Queues a response for the next flush. Returns true if it is the first.
   boolean add(WatchMessage response, long bytes) {
+    long id = response.head().getWatchId();
+    if (!isFreeFor(id)) {
+      deferred.add(response);
+      return false;
+    }
+    boolean first = outgoing.isEmpty();
     outgoing.add(response);
-    outgoingBytes += bytes;
-    return outgoing.size() == 1;
+    outgoingBytes += RESPONSE_BYTES + bytes;
+    fragmented = response.head().getFragment() ? id : null;
+    if (fragmented == null && !deferred.isEmpty()) {
+      outgoing.addAll(deferred);
+      deferred = new ArrayList<>();
+    }
+    return first;
   }
 
   /// Notes that the next flush has events for a watcher that is catching up.
@@ -213,8 +262,11 @@ final class WatchStream {
       hold(memory);
       memory = connection.reservation();
     }
-    var parcel = new Parcel(this, outgoing, outgoingBytes, held, outgoingHistory, receipt);
-    receipt = null;
+    // Holding back the receipt stops the requests, and so bounds the deferred answers.
+    boolean answered = deferred.isEmpty();
+    var parcel =
+        new Parcel(this, outgoing, outgoingBytes, held, outgoingHistory, answered ? receipt : null);
+    receipt = answered ? null : receipt;
     held = List.of();
     pendingBytes.addAndGet(outgoingBytes);
     outgoing = new ArrayList<>();

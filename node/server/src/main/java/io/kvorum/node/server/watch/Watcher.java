@@ -1,5 +1,6 @@
 package io.kvorum.node.server.watch;
 
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.server.api.ClientIdentity;
@@ -10,14 +11,34 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariant: the stream has received every wanted event below `next`, and none from `next` on.
 final class Watcher {
+  /// The heap of a watcher beyond the bytes of its key, with its entries in the stream and the
+  /// index.
+  private static final long KEY_WATCHER_BYTES = 200;
+
+  private static final long RANGE_WATCHER_BYTES = 248;
+
   private final WatchStream stream;
   private final long id;
-  private final Options options;
+  private final Bytes key;
+
+  /// Null for a single key, which so is held only once.
+  private final @Nullable KeyRange range;
+
+  private final boolean noPuts;
+  private final boolean noDeletes;
+  private final boolean wantsPrevious;
+  private final boolean wantsProgress;
+  private final boolean takesFragments;
   private final ClientIdentity owner;
   private long next;
-  private Place place = Place.STALLED;
+  private Place place = Place.READING;
   private long lastSentNanos;
   private @Nullable WideRevision wide;
+
+  /// Its neighbours in a [WatcherList].
+  Watcher before = this;
+
+  Watcher after = this;
 
   /// The options of a watch.
   ///
@@ -33,20 +54,8 @@ final class Watcher {
       boolean previous,
       boolean progress,
       boolean fragment) {
-    /// The memory of a watcher beyond its keys, including its entries in the stream and the index.
-    private static final long OVERHEAD_BYTES = 512;
-
     long bytes() {
-      return OVERHEAD_BYTES
-          + range.start().length()
-          + (range.end() == null ? 0 : range.end().length());
-    }
-
-    boolean wants(Event event) {
-      return switch (event.kind()) {
-        case PUT -> !noPuts;
-        case DELETE -> !noDeletes;
-      };
+      return bytesOf(range);
     }
   }
 
@@ -59,7 +68,13 @@ final class Watcher {
       long nowNanos) {
     this.stream = stream;
     this.id = id;
-    this.options = options;
+    this.key = options.range().start();
+    this.range = options.range().isSingle() ? null : options.range();
+    this.noPuts = options.noPuts();
+    this.noDeletes = options.noDeletes();
+    this.wantsPrevious = options.previous();
+    this.wantsProgress = options.progress();
+    this.takesFragments = options.fragment();
     this.owner = owner;
     this.next = next;
     this.lastSentNanos = nowNanos;
@@ -73,12 +88,35 @@ final class Watcher {
     return id;
   }
 
-  Options options() {
-    return options;
+  boolean wantsPrevious() {
+    return wantsPrevious;
+  }
+
+  boolean wantsProgress() {
+    return wantsProgress;
+  }
+
+  boolean takesFragments() {
+    return takesFragments;
   }
 
   KeyRange range() {
-    return options.range();
+    return range == null ? KeyRange.single(key) : range;
+  }
+
+  long bytes() {
+    return bytesOf(range());
+  }
+
+  private static long bytesOf(KeyRange range) {
+    int endBytes = range.end() == null ? 0 : range.end().length();
+    return range.start().length()
+        + (range.isSingle() ? KEY_WATCHER_BYTES : RANGE_WATCHER_BYTES + endBytes);
+  }
+
+  /// Whether its stream would take a response for it now.
+  boolean hasRoom() {
+    return stream.hasRoomForEvents() && stream.isFreeFor(id);
   }
 
   /// The caller that created the watch.
@@ -105,7 +143,7 @@ final class Watcher {
     BEHIND,
     /// From the store, in parts: its next revision is too large for one page.
     WIDE,
-    /// From the store, by the running read.
+    /// From the page that is being read.
     READING,
     /// Nowhere for now, because its stream is full.
     STALLED,
@@ -130,11 +168,6 @@ final class Watcher {
     return place == Place.SYNCED;
   }
 
-  /// Whether a page of events is on its way to it.
-  boolean isCatchingUp() {
-    return place != Place.SYNCED && place != Place.STALLED;
-  }
-
   void moveTo(Place now) {
     place = now;
   }
@@ -153,9 +186,16 @@ final class Watcher {
   List<SharedEvent> wantedOf(List<SharedEvent> events) {
     int from = firstLacking(events);
     List<SharedEvent> lacking = from == 0 ? events : events.subList(from, events.size());
-    return options.noPuts() || options.noDeletes()
-        ? lacking.stream().filter(shared -> options.wants(shared.event())).toList()
+    return noPuts || noDeletes
+        ? lacking.stream().filter(shared -> wants(shared.event())).toList()
         : lacking;
+  }
+
+  private boolean wants(Event event) {
+    return switch (event.kind()) {
+      case PUT -> !noPuts;
+      case DELETE -> !noDeletes;
+    };
   }
 
   /// Finds the index of the first event from `next` on, by bisection.

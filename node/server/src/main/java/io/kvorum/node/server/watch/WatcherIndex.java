@@ -4,26 +4,32 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.IntervalIndex;
 import io.kvorum.node.core.kv.model.KeyRange;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// Finds the watchers of a key: single-key watchers by hash, range watchers by interval. Watchers
 /// of the same range form a group, and an event is looked up once for all of them.
 final class WatcherIndex {
-  private final Map<Bytes, Set<Watcher>> byKey = new HashMap<>();
-  private final IntervalIndex<Watcher> byRange = new IntervalIndex<>();
+  private final Map<Bytes, Collection<Watcher>> byKey = new HashMap<>();
+  private final IntervalIndex<Watcher> byRange;
+  private final Supplier<Collection<Watcher>> newGroup;
 
   /// The watchers of one range, and the events in it.
-  private record Match(Set<Watcher> group, List<SharedEvent> events) {}
+  private record Match(Collection<Watcher> group, List<SharedEvent> events) {}
+
+  WatcherIndex(Supplier<Collection<Watcher>> newGroup) {
+    this.newGroup = newGroup;
+    this.byRange = new IntervalIndex<>(newGroup);
+  }
 
   static WatcherIndex of(List<Watcher> watchers) {
-    var index = new WatcherIndex();
+    var index = new WatcherIndex(ArrayList::new);
     watchers.forEach(index::add);
     return index;
   }
@@ -31,7 +37,7 @@ final class WatcherIndex {
   void add(Watcher watcher) {
     KeyRange range = watcher.range();
     if (range.isSingle()) {
-      byKey.computeIfAbsent(range.start(), _ -> new LinkedHashSet<>()).add(watcher);
+      byKey.computeIfAbsent(range.start(), _ -> newGroup.get()).add(watcher);
     } else {
       byRange.add(range, watcher);
     }
@@ -79,7 +85,7 @@ final class WatcherIndex {
 
   private List<Match> matchesOf(List<SharedEvent> events) {
     var matches = new ArrayList<Match>();
-    var byGroup = new IdentityHashMap<Set<Watcher>, Match>(1);
+    var byGroup = new IdentityHashMap<Collection<Watcher>, Match>(1);
     for (SharedEvent shared : events) {
       forEachGroupOf(
           shared.event().current().key(),
@@ -96,8 +102,8 @@ final class WatcherIndex {
     return matches;
   }
 
-  private void forEachGroupOf(Bytes key, Consumer<Set<Watcher>> found) {
-    Set<Watcher> exact = byKey.get(key);
+  private void forEachGroupOf(Bytes key, Consumer<Collection<Watcher>> found) {
+    Collection<Watcher> exact = byKey.get(key);
     if (exact != null) {
       found.accept(exact);
     }

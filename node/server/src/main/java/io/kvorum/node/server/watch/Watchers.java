@@ -6,6 +6,7 @@ import io.kvorum.node.server.watch.Watcher.Place;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// All watchers of the hub, each in one [Watcher.Place]. Every change of place goes through here.
@@ -13,24 +14,31 @@ import java.util.concurrent.atomic.AtomicLong;
 /// It is guarded by the hub's lock, except for [#isActive] and [#bytes].
 final class Watchers {
 
+  /// The most watchers that share one page of events. Live events go out between two pages.
+  static final int MAX_PER_PAGE = 512;
+
   private final WatchSource source;
   private final WatchResponses responses;
 
   private final MemberCounters counters;
 
   final Set<WatchStream> streams = new LinkedHashSet<>();
-  final WatcherIndex synced = new WatcherIndex();
-  final Set<Watcher> near = new LinkedHashSet<>();
-  final Set<Watcher> behind = new LinkedHashSet<>();
-  final Set<Watcher> wide = new LinkedHashSet<>();
+  final WatcherIndex synced = new WatcherIndex(WatcherList::new);
+  final WatcherList near = new WatcherList();
+  final WatcherList behind = new WatcherList();
+  final WatcherList wide = new WatcherList();
 
-  /// The watchers that asked for periodic progress notifications.
-  final Set<Watcher> notified = new LinkedHashSet<>();
+  /// The streams on which a watcher has asked for periodic progress notifications.
+  final Set<WatchStream> notified = new LinkedHashSet<>();
+
+  /// The streams that have had room for only some of their stalled watchers so far.
+  private final Set<WatchStream> resuming = new LinkedHashSet<>();
 
   final RecentEvents recent;
 
-  /// The stalled and near watchers for which `recent` is kept.
-  private final Set<Watcher> needRecent = new LinkedHashSet<>();
+  /// How many stalled and near watchers need `recent` from each revision on. Such a watcher does
+  /// not advance.
+  private final TreeMap<Long, Integer> needRecent = new TreeMap<>();
 
   private final AtomicLong bytes = new AtomicLong();
   private int count;
@@ -74,12 +82,10 @@ final class Watchers {
   ///
   /// @param keepFrom a revision from which on they are kept in any case
   void trimRecent(long keepFrom) {
-    needRecent.removeIf(watcher -> !recent.reachesBackTo(watcher.next()));
-    long oldest = keepFrom;
-    for (Watcher watcher : needRecent) {
-      oldest = Math.min(oldest, watcher.next());
+    while (!needRecent.isEmpty() && !recent.reachesBackTo(needRecent.firstKey())) {
+      needRecent.pollFirstEntry();
     }
-    recent.dropBefore(oldest);
+    recent.dropBefore(needRecent.isEmpty() ? keepFrom : Math.min(keepFrom, needRecent.firstKey()));
   }
 
   int count() {
@@ -108,14 +114,14 @@ final class Watchers {
     return bytes.get();
   }
 
-  /// Registers a new watcher, which starts as stalled.
+  /// Registers a new watcher. The caller moves it to its first place.
   void add(Watcher watcher) {
-    bytes.addAndGet(watcher.options().bytes());
+    bytes.addAndGet(watcher.bytes());
     watcher.stream().add(watcher);
     count++;
     counters.watchers.increment();
-    if (watcher.options().progress()) {
-      notified.add(watcher);
+    if (watcher.wantsProgress()) {
+      notified.add(watcher.stream());
     }
     counters.slowWatchers.increment();
   }
@@ -126,33 +132,40 @@ final class Watchers {
     if (from == to) {
       return;
     }
+    WatchStream stream = watcher.stream();
     switch (from) {
       case SYNCED -> {
         synced.remove(watcher);
+        stream.synced--;
         counters.slowWatchers.increment();
       }
       case NEAR -> near.remove(watcher);
       case BEHIND -> behind.remove(watcher);
       case WIDE -> wide.remove(watcher);
-      case READING, STALLED -> {}
+      case STALLED -> stream.stalled.remove(watcher);
+      case READING -> {}
       case ENDED -> throw Invariant.unreachable("a watcher that ended moves nowhere");
     }
     watcher.moveTo(to);
     switch (to) {
       case SYNCED -> {
         synced.add(watcher);
+        stream.synced++;
+        stream.latestStart = Math.max(stream.latestStart, watcher.next());
         counters.slowWatchers.decrement();
       }
       case NEAR -> near.add(watcher);
       case BEHIND -> behind.add(watcher);
       case WIDE -> wide.add(watcher);
+      case STALLED -> stream.stalled.add(watcher);
       case ENDED -> counters.slowWatchers.decrement();
-      case READING, STALLED -> {}
+      case READING -> {}
+    }
+    if (from == Place.STALLED || from == Place.NEAR) {
+      needRecent.computeIfPresent(watcher.next(), (_, count) -> count == 1 ? null : count - 1);
     }
     if (to == Place.STALLED || to == Place.NEAR) {
-      needRecent.add(watcher);
-    } else {
-      needRecent.remove(watcher);
+      needRecent.merge(watcher.next(), 1, Integer::sum);
     }
   }
 
@@ -160,7 +173,7 @@ final class Watchers {
   /// because it sends no signal if it became ready before that.
   void stall(Watcher watcher) {
     watcher.stream().setLagging(true);
-    if (watcher.stream().hasRoomForEvents()) {
+    if (watcher.hasRoom()) {
       queueRead(watcher);
     } else {
       move(watcher, Place.STALLED);
@@ -190,18 +203,35 @@ final class Watchers {
     }
   }
 
-  /// Resumes the stalled watchers of a stream that has room again.
+  /// Resumes stalled watchers of a stream that has room again. It takes one page of them, because
+  /// most of a large number would only stall again.
   void resume(WatchStream stream) {
+    resuming.remove(stream);
     if (stream.isClosed() || !stream.hasRoomForEvents()) {
       return;
     }
-    stream.setLagging(false);
-
-    for (Watcher watcher : stream.watchers()) {
-      if (watcher.place() == Place.STALLED) {
-        queueRead(watcher);
+    Watcher only = stream.betweenFragments();
+    if (only == null) {
+      stream.stalled.stream().limit(MAX_PER_PAGE).toList().forEach(this::queueRead);
+      if (!stream.stalled.isEmpty()) {
+        resuming.add(stream);
       }
+    } else if (only.place() == Place.STALLED) {
+      queueRead(only);
     }
+    stream.setLagging(!stream.stalled.isEmpty());
+  }
+
+  /// Resumes further watchers where the last ones are done. Returns whether there were such
+  /// streams.
+  boolean maybeResumeMore() {
+    if (resuming.isEmpty()) {
+      return false;
+    }
+    List<WatchStream> due =
+        resuming.stream().filter(stream -> stream.catchingUp() < MAX_PER_PAGE).toList();
+    due.forEach(this::resume);
+    return !due.isEmpty();
   }
 
   /// Ends a watcher and sends the reason to its client.
@@ -238,9 +268,8 @@ final class Watchers {
   void end(Watcher watcher) {
     leaveWide(watcher);
     move(watcher, Place.ENDED);
-    notified.remove(watcher);
     counters.watchers.decrement();
-    bytes.addAndGet(-watcher.options().bytes());
+    bytes.addAndGet(-watcher.bytes());
     count--;
     maybeDeactivate();
   }
@@ -248,6 +277,8 @@ final class Watchers {
   /// Removes a closed stream and ends its watchers.
   void endAll(WatchStream stream) {
     streams.remove(stream);
+    notified.remove(stream);
+    resuming.remove(stream);
     stream.watchers().forEach(this::end);
     // A queued parcel references the stream, and would keep the watchers' keys in memory.
     stream.watchers().clear();

@@ -27,7 +27,7 @@ final class WideDelivery {
       Watcher watcher, WideRevision at, List<SharedEvent> part, Outcome.EventPage events) {
     boolean whole = events.nextRevision() > at.revision();
     boolean taken =
-        watcher.options().fragment()
+        watcher.takesFragments()
             ? maybeSendPart(watcher, at, part, whole)
             : maybeCollect(watcher, at, part);
     if (watcher.place() != Place.READING) {
@@ -57,7 +57,13 @@ final class WideDelivery {
 
   /// Buffers a part. A watcher is cancelled only if the revision would not fit even alone.
   private boolean maybeCollect(Watcher watcher, WideRevision at, List<SharedEvent> part) {
-    if (at.maybeCollect(part, watcher.options().previous())) {
+    if (!watcher.stream().isFreeFor(watcher.id())) {
+      // The watcher that is between fragments may need this memory to finish.
+      var _ = at.takeCollected();
+      at.memory.reset();
+      return false;
+    }
+    if (at.maybeCollect(part, watcher.wantsPrevious())) {
       return true;
     }
     if (at.memory.isTooLarge()) {

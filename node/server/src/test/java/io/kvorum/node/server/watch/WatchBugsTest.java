@@ -299,18 +299,19 @@ final class WatchBugsTest {
     String key = "k".repeat(1 << 20);
     for (int round = 0; round < 3; round++) {
       var greedy = full.new Client();
-      for (int i = 0; i < 20; i++) {
+      for (int i = 0; i < 70; i++) {
         greedy.watch(key, "", 0);
       }
       var other = full.new Client();
       other.watch(key, "", 0);
       full.settle();
 
-      assertThat(greedy.stream.watchers()).hasSize(16);
+      assertThat(greedy.stream.watchers()).hasSize(60);
       assertThat(greedy.responses.getLast().getCancelReason()).isEqualTo(CancelReason.NO_MEMORY);
       assertThat(other.stream.watchers()).hasSize(1);
       full.hub.closed(greedy.stream);
       full.hub.closed(other.stream);
+      full.settle();
     }
   }
 }

@@ -2,10 +2,12 @@ package io.kvorum.node.server.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// What waits for the hub or for an event loop is bounded, however slow these are.
@@ -17,7 +19,7 @@ final class WatchMemoryTest {
     var gone = hand.new Client();
     hand.hub.closed(gone.stream);
     String key = "k".repeat(1 << 20);
-    for (int i = 0; i < 40; i++) {
+    for (int i = 0; i < 79; i++) {
       gone.watch(key, "", 0);
     }
     var client = hand.new Client();
@@ -66,5 +68,39 @@ final class WatchMemoryTest {
 
     assertThat(gone.stream.watchers()).isEmpty();
     assertThat(client.responses).hasSize(1);
+  }
+
+  @Test
+  void oneStream_holdsManyWatchers_andServesAll() {
+    servesAll(20_000, 13 << 20);
+  }
+
+  /// With the memory for clients of a member that is sized for 1Gi.
+  @Test
+  @Tag("slow")
+  @Tag("nightly")
+  void oneStream_holds300000Watchers() {
+    servesAll(300_000, 142 << 20);
+  }
+
+  private static void servesAll(int count, long memoryBytes) {
+    var sized = new HandDrivenHub(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), memoryBytes);
+    var client = sized.new Client();
+    sized.put("k");
+    for (int i = 0; i < count; i++) {
+      client.watch("k", "", 2);
+    }
+    sized.settle();
+    assertThat(client.revisions().size()).as("from history").isEqualTo(count);
+
+    for (Runnable step : List.<Runnable>of(() -> sized.put("k"), sized.hub::notifyProgress)) {
+      client.responses.clear();
+      client.messages.clear();
+      step.run();
+      sized.hub.run();
+      assertThat(client.responses.size()).as("at once").isLessThan(10_000);
+      sized.settle();
+      assertThat(client.responses.size()).isEqualTo(count);
+    }
   }
 }

@@ -69,7 +69,7 @@ final class WatchSharingTest {
 
   @Test
   void withoutWatchers_theHubGetsNoWork_alsoAfterARefusal() {
-    var refused = watching("k".repeat(33 << 20), "", 0);
+    var refused = watching("k".repeat(65 << 20), "", 0);
     hand.settle();
     assertThat(refused.responses.getLast().getCancelReason()).isEqualTo(CancelReason.NO_MEMORY);
 

@@ -1,8 +1,9 @@
 package io.kvorum.node.core.kv.model;
 
+import java.util.Collection;
 import java.util.LinkedHashSet;
-import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the items whose range contains a key.
@@ -10,19 +11,30 @@ import org.jspecify.annotations.Nullable;
 /// A treap over the ranges, ordered by start and then by end. Each node stores the highest end in
 /// its subtree, so a search skips subtrees that end too early. Equal ranges share a node.
 public final class IntervalIndex<T> {
+  private final Supplier<Collection<T>> newGroup;
   private @Nullable Node<T> root;
+
+  public IntervalIndex() {
+    this(LinkedHashSet::new);
+  }
+
+  /// @param newGroup creates the collection for the items of one range
+  public IntervalIndex(Supplier<Collection<T>> newGroup) {
+    this.newGroup = newGroup;
+  }
 
   private static final class Node<T> {
     final KeyRange range;
     final int priority;
-    final Set<T> items = new LinkedHashSet<>();
+    final Collection<T> items;
     @Nullable Node<T> left;
     @Nullable Node<T> right;
 
     /// The highest end in this subtree; null when a range has no upper bound.
     @Nullable Bytes maxEnd;
 
-    Node(KeyRange range) {
+    Node(KeyRange range, Collection<T> items) {
+      this.items = items;
       this.range = range;
       this.priority = mixed(range.hashCode());
       this.maxEnd = range.end();
@@ -43,7 +55,7 @@ public final class IntervalIndex<T> {
 
   private Node<T> add(@Nullable Node<T> node, KeyRange range, T item) {
     if (node == null) {
-      var leaf = new Node<T>(range);
+      var leaf = new Node<T>(range, newGroup.get());
       leaf.items.add(item);
       return leaf;
     }
@@ -151,13 +163,13 @@ public final class IntervalIndex<T> {
     visit(root, key, group -> group.forEach(found));
   }
 
-  /// Visits the items of every range that contains the key. A range's set stays the same object
+  /// Visits the items of every range that contains the key. A range's group stays the same object
   /// while it has items, and must not be changed.
-  public void forEachGroupOf(Bytes key, Consumer<Set<T>> found) {
+  public void forEachGroupOf(Bytes key, Consumer<Collection<T>> found) {
     visit(root, key, found);
   }
 
-  private void visit(@Nullable Node<T> node, Bytes key, Consumer<Set<T>> found) {
+  private void visit(@Nullable Node<T> node, Bytes key, Consumer<Collection<T>> found) {
     if (node == null || (node.maxEnd != null && node.maxEnd.compareTo(key) <= 0)) {
       return;
     }
