@@ -26,6 +26,8 @@ func main() {
 	case "goclient":
 		if len(os.Args) > 1 && os.Args[1] == "steady" {
 			runSteady(os.Args[2:])
+		} else if len(os.Args) > 1 && os.Args[1] == "watches" {
+			runWatches(os.Args[2:])
 		} else {
 			runClient()
 		}

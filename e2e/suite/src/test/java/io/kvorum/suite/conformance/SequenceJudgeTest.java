@@ -39,7 +39,7 @@ final class SequenceJudgeTest {
   private static final String TIMED_OUT = "UNAVAILABLE: etcdserver: request timed out";
   private static final String EVENT = "kv { key: \"a\" }";
   private static final String CANCELLED =
-      "canceled: true cancel_reason: \"rpc error: code = PermissionDenied\"";
+      "UNAVAILABLE: kvorum: the watch's user may no longer read its keys";
   private static final String COMPACTED = "canceled: true compact_revision: 2";
 
   private static final Fake HONEST = new Fake(Map.of(), List.of(EVENT));

@@ -45,6 +45,7 @@ import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
+import io.kvorum.node.proto.etcd.WatchCancelRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
@@ -144,6 +145,12 @@ class AuthTest {
               .build();
       requests.onNext(create);
       assertThat(responses.poll(2, TimeUnit.MINUTES)).matches(WatchResponse::getCreated);
+      // A running watch would end the stream.
+      requests.onNext(
+          WatchRequest.newBuilder()
+              .setCancelRequest(WatchCancelRequest.getDefaultInstance())
+              .build());
+      assertThat(responses.poll(2, TimeUnit.MINUTES)).matches(WatchResponse::getCanceled);
       enable(node);
       requests.onNext(create);
       assertThat(responses.poll(2, TimeUnit.MINUTES))

@@ -232,7 +232,7 @@ final class WatchSession {
   }
 
   private static String reason(WatchResponse response) {
-    if (response.getCompactRevision() != 0) {
+    if (response.getCompactRevision() != 0 && response.getCancelReason().isEmpty()) {
       return RpcErrors.COMPACTED;
     }
     return response.getCancelReason().isEmpty()

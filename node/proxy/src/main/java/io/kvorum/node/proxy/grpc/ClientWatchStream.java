@@ -34,6 +34,10 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   private static final String DUPLICATE = "mvcc: duplicate watch ID provided on the WatchStream";
 
+  private static final Status TOO_SLOW =
+      Status.UNAVAILABLE.withDescription(
+          "the client is too slow to receive the fragments of a large revision; restart the watch");
+
   private final ServerCall<RawMessage, RawMessage> client;
   private final SharedWatches shared;
   private final CallerCredentials identity;
@@ -455,10 +459,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   void leaves(ClientWatch watch) {
     if (watch.isBetweenFragments()) {
       // A member may fragment the revision differently the next time.
-      end(
-          Status.UNAVAILABLE.withDescription(
-              "the client is too slow to receive the fragments of a large revision; restart the watch"),
-          new Metadata());
+      end(TOO_SLOW, new Metadata());
       return;
     }
     SharedWatch sharedWatch = shared.sharedWatchOf(watch);

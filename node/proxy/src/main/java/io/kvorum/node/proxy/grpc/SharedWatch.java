@@ -167,12 +167,13 @@ final class SharedWatch implements ReplyListener {
     sharedStream.forget(this);
     candidates.clear();
     long compacted = reply.message().getCompactRevision();
+    boolean isCompaction = compacted > 0 && reply.message().getCancelReason().isEmpty();
     for (ClientWatch member : takeAll()) {
       if (!isHere(member)) {
         // Its stream ended while another of its watches was handled.
         continue;
       }
-      if (compacted > 0 && member.through() + 1 >= compacted) {
+      if (isCompaction && member.through() + 1 >= compacted) {
         member.stream().leaves(member);
       } else {
         member.stream().ended(member, reply);

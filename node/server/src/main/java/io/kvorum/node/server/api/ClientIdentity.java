@@ -47,18 +47,4 @@ public sealed interface ClientIdentity {
       }
     };
   }
-
-  /// Like [#refusal], for a stream that was admitted earlier. It survives permission changes that
-  /// still allow it. It fails if the password changes, the user is deleted, or auth is switched off
-  /// or on.
-  default @Nullable ApiError laterRefusal(
-      Accounts accounts, Function<Access, @Nullable AuthRefusal> want) {
-    if (!(this instanceof Known(Identity(String user, long since, _))) || user.isEmpty()) {
-      return refusal(accounts, want);
-    }
-    if (accounts.enabled() && !accounts.isTokenValid(user, since)) {
-      return ApiError.INVALID_AUTH_TOKEN;
-    }
-    return new Known(new Identity(user, accounts.revision())).refusal(accounts, want);
-  }
 }

@@ -114,6 +114,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     } else {
       hashed(
           request.getPassword(),
+          "",
           call,
           hash -> new AuthCommand.UserAdd(request.getName(), hash, false));
     }
@@ -129,13 +130,18 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
     hashed(
         request.getPassword(),
+        backend.accounts().user(request.getName()).map(User::passwordHash).orElse(""),
         call,
         hash -> new AuthCommand.ChangePassword(request.getName(), hash));
   }
 
   /// Proposes a command with a password's hash. Unauthorized callers are rejected before the
   /// expensive hashing.
-  private void hashed(String password, UnaryCall<?> call, Function<String, AuthCommand> command) {
+  private void hashed(
+      String password,
+      String currentHash,
+      UnaryCall<?> call,
+      Function<String, AuthCommand> command) {
     ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
     ApiError refusal = credentials.caller().refusal(backend.accounts(), Access::root);
     if (refusal != null) {
@@ -144,7 +150,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       call.fail(ApiError.PASSWORD_TOO_LONG);
     } else if (!passwords.offerHashing(
         call::isOpen,
-        () -> admission.propose(command.apply(passwords.hash(password)), credentials, call))) {
+        () ->
+            admission.propose(
+                command.apply(passwords.rehash(password, currentHash)), credentials, call))) {
       call.fail(ApiError.TOO_MANY_REQUESTS);
     }
   }

@@ -145,6 +145,12 @@ final class Passwords implements AutoCloseable {
     return new String(hash, StandardCharsets.US_ASCII);
   }
 
+  /// Keeps the hash of a password that is set again, so that the user's watches go on.
+  String rehash(String password, String currentHash) {
+    boolean sameCost = currentHash.startsWith("$2a$%02d$".formatted(cost));
+    return sameCost && matches(password, currentHash) ? currentHash : hash(password);
+  }
+
   boolean matches(String password, String hash) {
     try {
       return verifier.verify(

@@ -20,6 +20,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.EncodedRange;
 import io.kvorum.node.server.api.KvService;
+import io.kvorum.node.server.api.Login;
 import io.kvorum.node.server.lease.LeaseService;
 import io.kvorum.node.server.watch.LocalWatch;
 import io.kvorum.node.server.watch.WatchHub;
@@ -39,7 +40,7 @@ import java.util.function.Consumer;
 /// So no client repeats a call whose key may have been written.
 final class LocalKvClient {
   private final Parts parts;
-  private final Context context = Context.current();
+  private final Context context;
   private final EventExecutor home;
 
   /// The services that the client calls.
@@ -48,8 +49,20 @@ final class LocalKvClient {
   /// Creates a client for the current call. Must run on the call's event loop.
   LocalKvClient(Parts parts) {
     this.parts = parts;
+    this.context =
+        Context.current().withValue(ClientIdentity.Credentials.KEY, lasting(parts.backend()));
     EventExecutor current = ThreadExecutorMap.currentExecutor();
     this.home = current == null ? ImmediateEventExecutor.INSTANCE : current;
+  }
+
+  /// A call may wait for longer than its token lasts. Like a watch, it then goes on as its login.
+  private static ClientIdentity.Credentials lasting(Backend backend) {
+    var credentials = ClientIdentity.Credentials.current();
+    var login = Login.of(credentials.caller(), backend.accounts());
+    return () -> {
+      ClientIdentity caller = credentials.caller();
+      return caller instanceof ClientIdentity.BadToken ? login.under(backend.accounts()) : caller;
+    };
   }
 
   TxnResponse txn(TxnRequest request) {
@@ -90,7 +103,7 @@ final class LocalKvClient {
   /// @param rangeEnd as in requests
   LocalWatch watch(ByteString key, ByteString rangeEnd, long fromRevision) {
     KeyRange range = KeyRange.of(Bytes.wrap(key.toByteArray()), Bytes.wrap(rangeEnd.toByteArray()));
-    ClientIdentity caller = ClientIdentity.Credentials.current().caller();
+    ClientIdentity caller = ClientIdentity.Credentials.KEY.get(context).caller();
     ApiError refusal = caller.refusal(parts.backend().accounts(), access -> access.read(range));
     if (refusal != null) {
       throw passedOn(refusal.exception());

@@ -129,7 +129,7 @@ final class WaitQueue {
     }
   }
 
-  /// Waits until a key seen at a revision is deleted, or the watch is cancelled by a compaction.
+  /// Waits until a key seen at a revision is deleted, or the watch is cancelled.
   private void awaitEnd(KeyValue seen, long revision) throws InterruptedException {
     try (LocalWatch watch = store.watch(seen.getKey(), ByteString.EMPTY, revision + 1)) {
       boolean ended;

@@ -139,7 +139,7 @@ public final class RunningMember implements Member {
             parts.hub::notifyProgress, progressMillis, progressMillis, TimeUnit.MILLISECONDS);
     var _ =
         loop.scheduleWithFixedDelay(
-            parts.hub::releaseUnusedMemory, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+            parts.hub::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     var watch = new LeaderWatch();
     var _ =
         loop.scheduleWithFixedDelay(

@@ -3,32 +3,52 @@ package io.kvorum.node.server.watch;
 import io.grpc.Status;
 import io.kvorum.node.runtime.rpc.ApiError;
 
-/// Every reason why a member refuses or cancels a watch.
+/// Every reason why a member refuses or ends a watch. `WatchEndsIT` needs a case for each.
 ///
-/// A watch is refused at creation for [#EMPTY_RANGE], [#NEGATIVE_REVISION], [#DUPLICATE_ID],
-/// [#NO_MEMORY] or [#denied]. A running watch is cancelled when:
-///
-/// - its client asks for it ([WatchRequests#cancel]);
-/// - its user loses the permission to read the keys: [#denied];
-/// - the next revision it needs has been compacted ([Watchers#maybeCancelCompacted]; as in etcd,
-///   the response carries the compact revision and no reason);
-/// - a revision does not fit in memory and the client does not accept fragments: [#tooWide]. The
-///   response also names a compact revision, because some clients drop the reason.
-///
-/// A slow client is never cancelled for being slow: its watchers stall and catch up later. The
-/// whole stream ends when the client disconnects or the server ends it, see [WatchService].
-final class CancelReason {
+/// Stock clients notice a refusal, a compact revision and the end of their stream. At any other
+/// cancellation, the Go client closes its channel without an error. So a member sends none, unless
+/// the client has asked for it.
+enum CancelReason {
+  // A new watch is refused.
+  EMPTY_RANGE("mvcc: watcher range is empty"),
+  NEGATIVE_REVISION("etcdserver: mvcc: required revision has been compacted"),
+  DUPLICATE_ID("mvcc: duplicate watch ID provided on the WatchStream"),
+  NO_MEMORY(
+      "kvorum: too many watchers for this member's memory, cancel some or raise its memory limit"),
+  /// The format is etcd's, because clients match parts of it.
+  DENIED("rpc error: code = %s desc = %s"),
 
-  static final String EMPTY_RANGE = "mvcc: watcher range is empty";
-  static final String NEGATIVE_REVISION = "etcdserver: mvcc: required revision has been compacted";
-  static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
-  static final String NO_MEMORY =
-      "kvorum: too many watchers for this member's memory, cancel some or raise its memory limit";
+  // A running watch is cancelled with a compact revision.
+  COMPACTED(""),
+  TOO_WIDE(
+      "kvorum: revision %d has more events than this member has memory for; set"
+          + " the watch's fragment option, or read the keys again"),
+  PERMISSION_LOST("rpc error: code = PermissionDenied desc = etcdserver: permission denied"),
 
-  private CancelReason() {}
+  // The stream ends as unavailable. Its client logs in again, and resumes or is refused.
+  LOGIN_ENDED("kvorum: the watch's login is no longer valid; log in and watch again"),
+  ALL_PERMISSIONS_LOST("kvorum: the watch's user may no longer read its keys");
 
-  /// Auth refuses the watch. The format is etcd's, because clients match parts of it.
-  static String denied(ApiError refusal) {
+  private final String format;
+
+  CancelReason(String format) {
+    this.format = format;
+  }
+
+  /// A reason with its details.
+  static final class Text {
+    final String value;
+
+    private Text(String value) {
+      this.value = value;
+    }
+  }
+
+  Text text(Object... details) {
+    return new Text(format.formatted(details));
+  }
+
+  static Text denied(ApiError refusal) {
     Status status = refusal.status();
     String code =
         switch (status.getCode()) {
@@ -36,12 +56,6 @@ final class CancelReason {
           case UNAUTHENTICATED -> "Unauthenticated";
           default -> "InvalidArgument";
         };
-    return "rpc error: code = " + code + " desc = " + status.getDescription();
-  }
-
-  static String tooWide(long revision) {
-    return ("kvorum: revision %d has more events than this member has memory for; set"
-            + " the watch's fragment option, or read the keys again")
-        .formatted(revision);
+    return DENIED.text(code, String.valueOf(status.getDescription()));
   }
 }

@@ -1,10 +1,12 @@
 package io.kvorum.node.server.watch;
 
+import io.grpc.Status;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
@@ -34,6 +36,12 @@ public final class LocalWatch implements AutoCloseable {
       responses.add(response);
     }
 
+    /// The caller then reads again, and learns whether it still may.
+    @Override
+    public void end(Status status) {
+      send(new WatchMessage(WatchResponse.newBuilder().setCanceled(true).build(), List.of()));
+    }
+
     @Override
     public boolean isReady() {
       return responses.size() < MAX_READY;
@@ -43,7 +51,7 @@ public final class LocalWatch implements AutoCloseable {
   /// Blocks for the next response. The first confirms the creation, and a cancellation is the last.
   public WatchResponse take() throws InterruptedException {
     WatchResponse response = responses.take().decode();
-    if (response.getCancelReason().equals(CancelReason.NO_MEMORY)) {
+    if (response.getCancelReason().equals(CancelReason.NO_MEMORY.text().value)) {
       throw ApiError.TOO_MANY_REQUESTS.exception();
     }
     if (stream.isLagging()) {

@@ -62,8 +62,8 @@ public final class WatchHub implements StateObserver {
   private final ReentrantLock lock = new ReentrantLock();
   private final StageThread thread;
 
-  /// The accounts against which the watchers were last checked. Only the apply stage uses it.
-  private @Nullable Accounts checkedAccounts;
+  /// The accounts of the last batch. Only the apply stage uses it.
+  private @Nullable Accounts lastAccounts;
 
   /// The hub's limits.
   ///
@@ -89,7 +89,7 @@ public final class WatchHub implements StateObserver {
     watchers = new Watchers(source, responses, counters, settings.watcherBytes());
     wideDelivery = new WideDelivery(watchers, responses);
     rejoin = new Rejoin(watchers, source);
-    catchUp = new CatchUp(watchers, wideDelivery, source, readers, this::post, onFailure);
+    catchUp = new CatchUp(watchers, wideDelivery, source, readers, this::postPage, onFailure);
     progress = new ProgressNotifier(watchers, responses, source, settings.progressNanos());
     live = new LiveEvents(watchers, responses, progress);
     requests = new WatchRequests(watchers, responses, source, progress, settings.watcherBytes());
@@ -109,6 +109,12 @@ public final class WatchHub implements StateObserver {
     if (mailbox.add(input) == Mailbox.Offer.FIRST) {
       thread.wake();
     }
+  }
+
+  /// A page may be read from a state whose accounts the apply stage has not reported yet.
+  private void postPage(Runnable take) {
+    post(requests::maybeRecheckPermissions);
+    post(take);
   }
 
   /// One iteration of the hub's thread.
@@ -202,11 +208,11 @@ public final class WatchHub implements StateObserver {
 
   /// Rechecks all watchers if users or roles have changed, or auth was enabled.
   private void maybeRecheckPermissions(Accounts accounts) {
-    if (accounts == checkedAccounts) {
+    if (accounts == lastAccounts) {
       return;
     }
-    checkedAccounts = accounts;
-    post(() -> requests.recheckPermissions(accounts));
+    lastAccounts = accounts;
+    post(requests::maybeRecheckPermissions);
   }
 
   // ---- From clients
@@ -235,7 +241,7 @@ public final class WatchHub implements StateObserver {
     // Allow a quarter extra, because some watchers may be gone when the request is processed.
     if (queuedCreateBytes.addAndGet(bytes) + watchers.bytes() > settings.watcherBytes() / 4 * 5) {
       queuedCreateBytes.addAndGet(-bytes);
-      refuse(create.stream(), CancelReason.NO_MEMORY);
+      refuse(create.stream(), CancelReason.NO_MEMORY.text());
       return;
     }
     post(() -> {
@@ -250,7 +256,7 @@ public final class WatchHub implements StateObserver {
   }
 
   /// Refuses a create request.
-  void refuse(WatchStream stream, String reason) {
+  void refuse(WatchStream stream, CancelReason.Text reason) {
     post(() -> requests.refuse(stream, reason));
   }
 
@@ -279,8 +285,10 @@ public final class WatchHub implements StateObserver {
     post(progress::notifyIdle);
   }
 
-  /// Releases the memory that streams have waited for and then not needed.
-  public void releaseUnusedMemory() {
+  /// Runs each second. It ends suspended watchers, and releases memory that streams have not
+  /// needed.
+  public void sweep() {
+    post(requests::sweepSuspended);
     post(responses::releaseUnusedMemory);
   }
 

@@ -143,11 +143,11 @@ public final class WatchService implements BindableService {
         return;
       }
       if (range.isEmpty()) {
-        hub.refuse(stream, CancelReason.EMPTY_RANGE);
+        hub.refuse(stream, CancelReason.EMPTY_RANGE.text());
         return;
       }
       if (request.getStartRevision() < 0) {
-        hub.refuse(stream, CancelReason.NEGATIVE_REVISION);
+        hub.refuse(stream, CancelReason.NEGATIVE_REVISION.text());
         return;
       }
       hub.create(
@@ -187,7 +187,8 @@ public final class WatchService implements BindableService {
     public void onCompleted() {}
 
     /// The server ends the stream.
-    void end(Status status) {
+    @Override
+    public void end(Status status) {
       if (!ended) {
         leave();
         call.onError(status.asRuntimeException());

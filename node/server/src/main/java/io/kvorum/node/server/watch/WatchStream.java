@@ -1,8 +1,10 @@
 package io.kvorum.node.server.watch;
 
+import io.grpc.Status;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.server.api.Login;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,6 +35,11 @@ final class WatchStream {
 
   final WatcherList stalled = new WatcherList();
 
+  final WatcherList suspended = new WatcherList();
+
+  /// The sweeps since a watcher was last suspended.
+  int suspendedSweeps;
+
   /// The number of its watchers that are synced.
   int synced;
 
@@ -58,6 +65,7 @@ final class WatchStream {
 
   private long nextId;
   private long watcherBytes;
+  private @Nullable Login lastOwner;
 
   /// The memory for the events of the next flush, or the wait for it.
   private Reservation memory;
@@ -76,6 +84,8 @@ final class WatchStream {
   /// The client's side of a stream. All methods but `isReady` run on the stream's event loop.
   interface Client {
     void send(WatchMessage response);
+
+    void end(Status status);
 
     /// Whether the connection has room. Thread-safe.
     boolean isReady();
@@ -102,7 +112,7 @@ final class WatchStream {
 
   /// The number of its watchers to which a page of events is on its way.
   int catchingUp() {
-    return watchers.size() - synced - stalled.size();
+    return watchers.size() - synced - stalled.size() - suspended.size();
   }
 
   /// Whether no other watch is between two fragments.
@@ -127,6 +137,18 @@ final class WatchStream {
     Watcher removed = watchers.remove(id);
     watcherBytes -= removed == null ? 0 : removed.bytes();
     return removed;
+  }
+
+  /// Returns an equal login that its watchers can share.
+  Login intern(Login owner) {
+    if (lastOwner == null || !lastOwner.equals(owner)) {
+      lastOwner = owner;
+    }
+    return lastOwner;
+  }
+
+  void end(CancelReason reason) {
+    home.execute(() -> client.end(Status.UNAVAILABLE.withDescription(reason.text().value)));
   }
 
   long watcherBytes() {
@@ -156,6 +178,11 @@ final class WatchStream {
         && wanted == 0
         && !memory.isWaiting()
         && client.isReady();
+  }
+
+  /// Whether the next flush can take a response without events, even if the stream is busy.
+  boolean hasRoomForAnswer(long id) {
+    return outgoingBytes < MAX_PENDING_BYTES && isFreeFor(id);
   }
 
   /// Reserves the memory for events. If there is none, the stream has no room until its turn.

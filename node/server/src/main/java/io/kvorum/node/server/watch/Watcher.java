@@ -3,7 +3,7 @@ package io.kvorum.node.server.watch;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.api.Login;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,7 @@ final class Watcher {
   private final boolean wantsPrevious;
   private final boolean wantsProgress;
   private final boolean takesFragments;
-  private final ClientIdentity owner;
+  private final Login owner;
   private long next;
   private Place place = Place.READING;
   private long lastSentNanos;
@@ -59,13 +59,7 @@ final class Watcher {
     }
   }
 
-  Watcher(
-      WatchStream stream,
-      long id,
-      Options options,
-      ClientIdentity owner,
-      long next,
-      long nowNanos) {
+  Watcher(WatchStream stream, long id, Options options, Login owner, long next, long nowNanos) {
     this.stream = stream;
     this.id = id;
     this.key = options.range().start();
@@ -120,7 +114,7 @@ final class Watcher {
   }
 
   /// The caller that created the watch.
-  ClientIdentity owner() {
+  Login owner() {
     return owner;
   }
 
@@ -147,6 +141,8 @@ final class Watcher {
     READING,
     /// Nowhere for now, because its stream is full.
     STALLED,
+    /// Nowhere for now, because its user may not read its keys.
+    SUSPENDED,
     /// It was cancelled, or its stream is gone.
     ENDED
   }

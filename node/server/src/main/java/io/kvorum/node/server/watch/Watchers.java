@@ -143,6 +143,7 @@ final class Watchers {
       case BEHIND -> behind.remove(watcher);
       case WIDE -> wide.remove(watcher);
       case STALLED -> stream.stalled.remove(watcher);
+      case SUSPENDED -> stream.suspended.remove(watcher);
       case READING -> {}
       case ENDED -> throw Invariant.unreachable("a watcher that ended moves nowhere");
     }
@@ -158,6 +159,7 @@ final class Watchers {
       case BEHIND -> behind.add(watcher);
       case WIDE -> wide.add(watcher);
       case STALLED -> stream.stalled.add(watcher);
+      case SUSPENDED -> stream.suspended.add(watcher);
       case ENDED -> counters.slowWatchers.decrement();
       case READING -> {}
     }
@@ -234,25 +236,25 @@ final class Watchers {
     return !due.isEmpty();
   }
 
-  /// Ends a watcher and sends the reason to its client.
-  void cancel(Watcher watcher, String reason) {
-    WatchStream stream = watcher.stream();
-    stream.remove(watcher.id());
-    end(watcher);
-    responses.send(
-        stream, responses.response(watcher.id(), now()).setCanceled(true).setCancelReason(reason));
+  /// Stops a watcher's events, and keeps its position.
+  void suspend(Watcher watcher) {
+    if (watcher.isSynced()) {
+      watcher.advanceTo(revision + 1);
+    }
+    watcher.stream().suspendedSweeps = 0;
+    move(watcher, Place.SUSPENDED);
   }
 
   boolean maybeCancelCompacted(Watcher watcher, long compacted) {
     if (watcher.next() >= compacted) {
       return false;
     }
-    cancelAsCompacted(watcher, compacted, "");
+    cancelAsCompacted(watcher, compacted, CancelReason.COMPACTED.text());
     return true;
   }
 
   /// Ends a watcher in the one way that every client takes for "read the keys again".
-  void cancelAsCompacted(Watcher watcher, long revision, String reason) {
+  void cancelAsCompacted(Watcher watcher, long revision, CancelReason.Text reason) {
     WatchStream stream = watcher.stream();
     stream.remove(watcher.id());
     end(watcher);
@@ -262,7 +264,7 @@ final class Watchers {
             .response(watcher.id(), 0)
             .setCanceled(true)
             .setCompactRevision(revision)
-            .setCancelReason(reason));
+            .setCancelReason(reason.value));
   }
 
   void end(Watcher watcher) {

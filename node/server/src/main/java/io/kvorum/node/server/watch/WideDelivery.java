@@ -67,7 +67,8 @@ final class WideDelivery {
       return true;
     }
     if (at.memory.isTooLarge()) {
-      watchers.cancelAsCompacted(watcher, at.revision() + 1, CancelReason.tooWide(at.revision()));
+      watchers.cancelAsCompacted(
+          watcher, at.revision() + 1, CancelReason.TOO_WIDE.text(at.revision()));
     } else {
       var _ = at.takeCollected();
       at.memory.awaitMore(() -> responses.wake(watcher.stream()), null);

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.watch;
 
+import io.grpc.Status;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
@@ -165,6 +166,7 @@ final class HandDrivenHub implements WatchSource {
     final List<WatchResponse> responses = new ArrayList<>();
     final List<WatchMessage> messages = new ArrayList<>();
     final WatchStream stream = hub.open(ImmediateEventExecutor.INSTANCE, this);
+    Status end = Status.OK;
     private boolean reads = true;
     private int responsesUntilFull = Integer.MAX_VALUE;
 
@@ -179,10 +181,10 @@ final class HandDrivenHub implements WatchSource {
           new WatchHub.Create(stream, options, ClientIdentity.Known.NOBODY, 0, startRevision));
     }
 
-    /// Watches all keys from now on.
-    void watchAs(ClientIdentity owner) {
-      var all = KeyRange.of(Bytes.utf8("\0"), Bytes.utf8("\0"));
-      var options = new Watcher.Options(all, false, false, false, false, false);
+    /// Watches a key from now on.
+    void watchAs(ClientIdentity owner, String key) {
+      var options =
+          new Watcher.Options(KeyRange.single(Bytes.utf8(key)), false, false, false, false, false);
       hub.create(new WatchHub.Create(stream, options, owner, 0, 0));
     }
 
@@ -210,6 +212,11 @@ final class HandDrivenHub implements WatchSource {
       if (--responsesUntilFull == 0) {
         reads = false;
       }
+    }
+
+    @Override
+    public void end(Status status) {
+      end = status;
     }
 
     @Override

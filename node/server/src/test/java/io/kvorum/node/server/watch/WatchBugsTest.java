@@ -307,7 +307,8 @@ final class WatchBugsTest {
       full.settle();
 
       assertThat(greedy.stream.watchers()).hasSize(60);
-      assertThat(greedy.responses.getLast().getCancelReason()).isEqualTo(CancelReason.NO_MEMORY);
+      assertThat(greedy.responses.getLast().getCancelReason())
+          .isEqualTo(CancelReason.NO_MEMORY.text().value);
       assertThat(other.stream.watchers()).hasSize(1);
       full.hub.closed(greedy.stream);
       full.hub.closed(other.stream);

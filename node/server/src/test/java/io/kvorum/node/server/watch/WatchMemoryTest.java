@@ -31,7 +31,7 @@ final class WatchMemoryTest {
 
     assertThat(client.responses)
         .extracting(WatchResponse::getCancelReason)
-        .containsExactly(CancelReason.NO_MEMORY, "");
+        .containsExactly(CancelReason.NO_MEMORY.text().value, "");
   }
 
   @Test

@@ -71,7 +71,8 @@ final class WatchSharingTest {
   void withoutWatchers_theHubGetsNoWork_alsoAfterARefusal() {
     var refused = watching("k".repeat(65 << 20), "", 0);
     hand.settle();
-    assertThat(refused.responses.getLast().getCancelReason()).isEqualTo(CancelReason.NO_MEMORY);
+    assertThat(refused.responses.getLast().getCancelReason())
+        .isEqualTo(CancelReason.NO_MEMORY.text().value);
 
     hand.put("k", Bytes.wrap(new byte[1 << 20]));
 

@@ -1,0 +1,35 @@
+package io.kvorum.node.server.api;
+
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.auth.User;
+import io.kvorum.node.core.kv.model.Identity;
+
+/// The caller of a long call, such as a watch. It outlasts its token for as long as the user keeps
+/// the password. A new password has a new salt, also for a user who was deleted and added again.
+///
+/// @param passwordHash the user's when the call began; empty if there was none
+public record Login(ClientIdentity caller, String passwordHash) {
+
+  public static Login of(ClientIdentity caller, Accounts accounts) {
+    return caller instanceof ClientIdentity.Known(Identity(String user, long since, _))
+            && accounts.isTokenValid(user, since)
+        ? new Login(caller, hashOf(user, accounts))
+        : new Login(caller, "");
+  }
+
+  /// Who the caller is under later accounts.
+  public ClientIdentity under(Accounts accounts) {
+    if (!(caller instanceof ClientIdentity.Known(Identity(String user, long since, _)))
+        || user.isEmpty()) {
+      return caller;
+    }
+    boolean samePassword = !passwordHash.isEmpty() && passwordHash.equals(hashOf(user, accounts));
+    return samePassword || accounts.isTokenValid(user, since)
+        ? new ClientIdentity.Known(new Identity(user, accounts.revision(), true))
+        : new ClientIdentity.BadToken();
+  }
+
+  private static String hashOf(String user, Accounts accounts) {
+    return accounts.user(user).map(User::passwordHash).orElse("");
+  }
+}
