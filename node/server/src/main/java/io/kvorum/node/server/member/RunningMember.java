@@ -136,7 +136,7 @@ public final class RunningMember implements Member {
     long progressMillis =
         Math.clamp(config.timing().watchProgressInterval().toMillis() / 10, 10, 10_000);
     Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, parts.hub::notifyProgress);
-    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.hub::releaseUnusedMemory);
+    Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.hub::sweep);
     var watch = new LeaderWatch();
     Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.authentication::sweep);
     int tickMillis = config.timing().tickMillis();

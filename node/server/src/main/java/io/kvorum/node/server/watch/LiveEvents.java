@@ -38,7 +38,7 @@ final class LiveEvents {
     watchers.synced.forEachShare(
         shared,
         (watcher, share) -> {
-          if (isIncomplete && watcher.options().previous()) {
+          if (isIncomplete && watcher.wantsPrevious()) {
             watcher.advanceTo(share.getFirst().event().revision());
             full.add(watcher);
           } else if (!responses.maybeSend(watcher, share, revision)) {

@@ -6,6 +6,7 @@ import io.kvorum.node.server.watch.Watcher.Place;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// All watchers of the hub, each in one [Watcher.Place]. Every change of place goes through here.
@@ -13,24 +14,31 @@ import java.util.concurrent.atomic.AtomicLong;
 /// It is guarded by the hub's lock, except for [#isActive], [#bytes] and [#previousWanted].
 final class Watchers {
 
+  /// The most watchers that share one page of events. Live events go out between two pages.
+  static final int MAX_PER_PAGE = 512;
+
   private final WatchSource source;
   private final WatchResponses responses;
 
   private final MemberCounters counters;
 
   final Set<WatchStream> streams = new LinkedHashSet<>();
-  final WatcherIndex synced = new WatcherIndex();
-  final Set<Watcher> near = new LinkedHashSet<>();
-  final Set<Watcher> behind = new LinkedHashSet<>();
-  final Set<Watcher> wide = new LinkedHashSet<>();
+  final WatcherIndex synced = new WatcherIndex(WatcherList::new);
+  final WatcherList near = new WatcherList();
+  final WatcherList behind = new WatcherList();
+  final WatcherList wide = new WatcherList();
 
-  /// The watchers that asked for periodic progress notifications.
-  final Set<Watcher> notified = new LinkedHashSet<>();
+  /// The streams on which a watcher has asked for periodic progress notifications.
+  final Set<WatchStream> notified = new LinkedHashSet<>();
+
+  /// The streams that have had room for only some of their stalled watchers so far.
+  private final Set<WatchStream> resuming = new LinkedHashSet<>();
 
   final RecentEvents recent;
 
-  /// The stalled and near watchers for which `recent` is kept.
-  private final Set<Watcher> needRecent = new LinkedHashSet<>();
+  /// How many stalled and near watchers need `recent` from each revision on. Such a watcher does
+  /// not advance.
+  private final TreeMap<Long, Integer> needRecent = new TreeMap<>();
 
   private final AtomicLong bytes = new AtomicLong();
   private int count;
@@ -76,12 +84,10 @@ final class Watchers {
   ///
   /// @param keepFrom a revision from which on they are kept in any case
   void trimRecent(long keepFrom) {
-    needRecent.removeIf(watcher -> !recent.reachesBackTo(watcher.next()));
-    long oldest = keepFrom;
-    for (Watcher watcher : needRecent) {
-      oldest = Math.min(oldest, watcher.next());
+    while (!needRecent.isEmpty() && !recent.reachesBackTo(needRecent.firstKey())) {
+      needRecent.pollFirstEntry();
     }
-    recent.dropBefore(oldest);
+    recent.dropBefore(needRecent.isEmpty() ? keepFrom : Math.min(keepFrom, needRecent.firstKey()));
   }
 
   int count() {
@@ -110,18 +116,18 @@ final class Watchers {
     return bytes.get();
   }
 
-  /// Registers a new watcher, which starts as stalled.
+  /// Registers a new watcher. The caller moves it to its first place.
   void add(Watcher watcher) {
-    bytes.addAndGet(watcher.options().bytes());
+    bytes.addAndGet(watcher.bytes());
     watcher.stream().add(watcher);
     count++;
-    if (watcher.options().previous()) {
+    if (watcher.wantsPrevious()) {
       recent.dropIncomplete();
       previousWanted.add(watcher);
     }
     counters.watchers.increment();
-    if (watcher.options().progress()) {
-      notified.add(watcher);
+    if (watcher.wantsProgress()) {
+      notified.add(watcher.stream());
     }
     counters.slowWatchers.increment();
   }
@@ -132,33 +138,42 @@ final class Watchers {
     if (from == to) {
       return;
     }
+    WatchStream stream = watcher.stream();
     switch (from) {
       case SYNCED -> {
         synced.remove(watcher);
+        stream.synced--;
         counters.slowWatchers.increment();
       }
       case NEAR -> near.remove(watcher);
       case BEHIND -> behind.remove(watcher);
       case WIDE -> wide.remove(watcher);
-      case READING, STALLED -> {}
+      case STALLED -> stream.stalled.remove(watcher);
+      case SUSPENDED -> stream.suspended.remove(watcher);
+      case READING -> {}
       case ENDED -> throw Invariant.unreachable("a watcher that ended moves nowhere");
     }
     watcher.moveTo(to);
     switch (to) {
       case SYNCED -> {
         synced.add(watcher);
+        stream.synced++;
+        stream.latestStart = Math.max(stream.latestStart, watcher.next());
         counters.slowWatchers.decrement();
       }
       case NEAR -> near.add(watcher);
       case BEHIND -> behind.add(watcher);
       case WIDE -> wide.add(watcher);
+      case STALLED -> stream.stalled.add(watcher);
+      case SUSPENDED -> stream.suspended.add(watcher);
       case ENDED -> counters.slowWatchers.decrement();
-      case READING, STALLED -> {}
+      case READING -> {}
+    }
+    if (from == Place.STALLED || from == Place.NEAR) {
+      needRecent.computeIfPresent(watcher.next(), (_, count) -> count == 1 ? null : count - 1);
     }
     if (to == Place.STALLED || to == Place.NEAR) {
-      needRecent.add(watcher);
-    } else {
-      needRecent.remove(watcher);
+      needRecent.merge(watcher.next(), 1, Integer::sum);
     }
   }
 
@@ -166,7 +181,7 @@ final class Watchers {
   /// because it sends no signal if it became ready before that.
   void stall(Watcher watcher) {
     watcher.stream().setLagging(true);
-    if (watcher.stream().hasRoomForEvents()) {
+    if (watcher.hasRoom()) {
       queueRead(watcher);
     } else {
       move(watcher, Place.STALLED);
@@ -196,39 +211,56 @@ final class Watchers {
     }
   }
 
-  /// Resumes the stalled watchers of a stream that has room again.
+  /// Resumes stalled watchers of a stream that has room again. It takes one page of them, because
+  /// most of a large number would only stall again.
   void resume(WatchStream stream) {
+    resuming.remove(stream);
     if (stream.isClosed() || !stream.hasRoomForEvents()) {
       return;
     }
-    stream.setLagging(false);
-
-    for (Watcher watcher : stream.watchers()) {
-      if (watcher.place() == Place.STALLED) {
-        queueRead(watcher);
+    Watcher only = stream.betweenFragments();
+    if (only == null) {
+      stream.stalled.stream().limit(MAX_PER_PAGE).toList().forEach(this::queueRead);
+      if (!stream.stalled.isEmpty()) {
+        resuming.add(stream);
       }
+    } else if (only.place() == Place.STALLED) {
+      queueRead(only);
     }
+    stream.setLagging(!stream.stalled.isEmpty());
   }
 
-  /// Ends a watcher and sends the reason to its client.
-  void cancel(Watcher watcher, String reason) {
-    WatchStream stream = watcher.stream();
-    stream.remove(watcher.id());
-    end(watcher);
-    responses.send(
-        stream, responses.response(watcher.id(), now()).setCanceled(true).setCancelReason(reason));
+  /// Resumes further watchers where the last ones are done. Returns whether there were such
+  /// streams.
+  boolean maybeResumeMore() {
+    if (resuming.isEmpty()) {
+      return false;
+    }
+    List<WatchStream> due =
+        resuming.stream().filter(stream -> stream.catchingUp() < MAX_PER_PAGE).toList();
+    due.forEach(this::resume);
+    return !due.isEmpty();
+  }
+
+  /// Stops a watcher's events, and keeps its position.
+  void suspend(Watcher watcher) {
+    if (watcher.isSynced()) {
+      watcher.advanceTo(revision + 1);
+    }
+    watcher.stream().suspendedSweeps = 0;
+    move(watcher, Place.SUSPENDED);
   }
 
   boolean maybeCancelCompacted(Watcher watcher, long compacted) {
     if (watcher.next() >= compacted) {
       return false;
     }
-    cancelAsCompacted(watcher, compacted, "");
+    cancelAsCompacted(watcher, compacted, CancelReason.COMPACTED.text());
     return true;
   }
 
   /// Ends a watcher in the one way that every client takes for "read the keys again".
-  void cancelAsCompacted(Watcher watcher, long revision, String reason) {
+  void cancelAsCompacted(Watcher watcher, long revision, CancelReason.Text reason) {
     WatchStream stream = watcher.stream();
     stream.remove(watcher.id());
     end(watcher);
@@ -238,17 +270,16 @@ final class Watchers {
             .response(watcher.id(), 0)
             .setCanceled(true)
             .setCompactRevision(revision)
-            .setCancelReason(reason));
+            .setCancelReason(reason.value));
   }
 
   void end(Watcher watcher) {
     leaveWide(watcher);
     move(watcher, Place.ENDED);
-    notified.remove(watcher);
     counters.watchers.decrement();
-    bytes.addAndGet(-watcher.options().bytes());
+    bytes.addAndGet(-watcher.bytes());
     count--;
-    if (watcher.options().previous()) {
+    if (watcher.wantsPrevious()) {
       previousWanted.remove(watcher);
     }
     maybeDeactivate();
@@ -257,6 +288,8 @@ final class Watchers {
   /// Removes a closed stream and ends its watchers.
   void endAll(WatchStream stream) {
     streams.remove(stream);
+    notified.remove(stream);
+    resuming.remove(stream);
     stream.watchers().forEach(this::end);
     // A queued parcel references the stream, and would keep the watchers' keys in memory.
     stream.watchers().clear();
