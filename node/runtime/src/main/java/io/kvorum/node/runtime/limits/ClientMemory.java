@@ -129,6 +129,10 @@ public final class ClientMemory {
     return new Usage(reserved, unsent, allKept(), waiting.size(), closedConnections);
   }
 
+  public synchronized boolean isAmple() {
+    return reserved + unsent <= room() / 4;
+  }
+
   boolean isFull() {
     return full;
   }

@@ -115,6 +115,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return memory.isFull() && reportedUnsent > ClientMemory.FREE_BYTES;
   }
 
+  /// Whether memory may be spent on speed, because most of it is free. Thread-safe.
+  public boolean isMemoryAmple() {
+    return memory.isAmple();
+  }
+
   public ByteBufAllocator allocator() {
     return channel == null ? ByteBufAllocator.DEFAULT : channel.alloc();
   }
@@ -238,7 +243,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   }
 
   /// Runs a task on the connection's event loop, after the writes that are queued there.
-  void execute(Runnable task) {
+  public void execute(Runnable task) {
     try {
       (channel == null ? ImmediateEventExecutor.INSTANCE : channel.eventLoop()).execute(task);
     } catch (RejectedExecutionException _) {
@@ -247,7 +252,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   }
 
   /// Runs a task on the connection's event loop after a delay.
-  Future<?> schedule(Runnable task, long millis) {
+  public Future<?> schedule(Runnable task, long millis) {
     return (channel == null ? GlobalEventExecutor.INSTANCE : channel.eventLoop())
         .schedule(task, millis, TimeUnit.MILLISECONDS);
   }

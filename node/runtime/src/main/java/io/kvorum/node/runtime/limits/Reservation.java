@@ -123,7 +123,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   }
 
   /// Gives back what it has beyond this size.
-  void shrinkTo(long bytes) {
+  public void shrinkTo(long bytes) {
     memory.change(() -> {
       long spare = Math.max(0, granted.get() - bytes);
       memory.take(connection, -spare);

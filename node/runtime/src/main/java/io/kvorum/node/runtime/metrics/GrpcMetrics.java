@@ -124,6 +124,15 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     }
   }
 
+  /// Counts a message that has bypassed gRPC.
+  public static void sent(Context context, long bytes) {
+    Call call = CALL.get(context);
+    if (call != null) {
+      call.outboundMessage(0);
+      call.outboundWireSize(bytes);
+    }
+  }
+
   /// Clients control the version header, so only a limited number of well-formed values become
   /// labels.
   private void count(Method method, @Nullable String version) {

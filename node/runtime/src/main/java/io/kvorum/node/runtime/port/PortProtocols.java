@@ -12,6 +12,7 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
 import io.kvorum.node.runtime.tls.ServerTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
@@ -236,6 +237,9 @@ final class PortProtocols {
       Attributes.Builder attributes =
           Attributes.newBuilder()
               .set(ConnectionMemory.OF_TRANSPORT, ConnectionMemory.of(ctx.channel()))
+              .set(
+                  ResponsePieces.OF_TRANSPORT,
+                  call -> new GrpcPieces(grpcHandler, ctx.channel(), call))
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
               .set(

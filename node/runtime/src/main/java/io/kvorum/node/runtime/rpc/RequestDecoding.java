@@ -14,11 +14,17 @@ import io.grpc.Status;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import java.io.InputStream;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Wraps services so that a malformed request fails with etcd's error. grpc-java would treat it as
 /// a server bug and log a stack trace each time. It also tells a handler its connection.
 public final class RequestDecoding {
+
+  /// The methods that may use [ResponsePieces]. grpc-java is told that they stream: only then does
+  /// it send the headers at once, and let a call succeed without a message.
+  private static final Set<String> IN_PIECES =
+      Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn");
 
   private RequestDecoding() {}
 
@@ -31,8 +37,10 @@ public final class RequestDecoding {
   private static <Q, S> ServerMethodDefinition<Read<Q>, S> readable(
       ServerMethodDefinition<Q, S> method) {
     MethodDescriptor<Q, S> own = method.getMethodDescriptor();
+    boolean inPieces = IN_PIECES.contains(own.getFullMethodName());
     MethodDescriptor<Read<Q>, S> outer =
         own.toBuilder(new Reader<>(own.getRequestMarshaller()), own.getResponseMarshaller())
+            .setType(inPieces ? MethodDescriptor.MethodType.SERVER_STREAMING : own.getType())
             .build();
     ServerCallHandler<Q, S> handler = method.getServerCallHandler();
     return ServerMethodDefinition.create(
@@ -41,6 +49,10 @@ public final class RequestDecoding {
           var inner = new Call<>(call, own);
           ConnectionMemory connection = call.getAttributes().get(ConnectionMemory.OF_TRANSPORT);
           Context context = Context.current().withValue(ConnectionMemory.OF_CALL, connection);
+          var pieces = call.getAttributes().get(ResponsePieces.OF_TRANSPORT);
+          if (inPieces && pieces != null) {
+            context = context.withValue(ResponsePieces.OF_CALL, pieces.apply(inner));
+          }
           return new Listener<>(inner, Contexts.interceptCall(context, inner, headers, handler));
         });
   }

@@ -17,9 +17,6 @@ import java.util.stream.Stream;
 /// garbage collector would have to copy.
 final class EncodedKeyValues {
 
-  /// Field 2, with a length.
-  private static final byte KVS_TAG = 0x12;
-
   /// A chunk fits in the processor's cache while it is filled.
   private static final int CHUNK_BYTES = 64 << 10;
 
@@ -37,7 +34,8 @@ final class EncodedKeyValues {
     if (needed > open.length - used) {
       makeRoom(needed);
     }
-    KeyValueFormat.write(kv, open, KeyValueFormat.writeField(KVS_TAG, length, open, used));
+    KeyValueFormat.write(
+        kv, open, KeyValueFormat.writeField(KeyValueFormat.KVS_TAG, length, open, used));
     used += needed;
     size += needed;
     lastKey = kv.key();

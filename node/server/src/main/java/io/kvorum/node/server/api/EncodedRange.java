@@ -47,7 +47,8 @@ public final class EncodedRange implements EncodedResponse {
     return parse(EncodedMarshaller.bytesOf(this).asReadOnlyByteBuffer());
   }
 
-  private static RangeResponse parse(ByteBuffer bytes) {
+  /// Parses whole fields of a response.
+  public static RangeResponse parse(ByteBuffer bytes) {
     try {
       return RangeResponse.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {

@@ -220,8 +220,12 @@ public final class KvService implements BindableService {
           }
 
           @Override
-          protected void respond(TxnResponse response) {
-            super.respond(response);
+          Outcome measure(ReadView view, ResponseScan scan) {
+            return view.txn(txn, scan::measure);
+          }
+
+          @Override
+          void served() {
             backend.readServed(System.nanoTime() - beganNanos, () -> "read-only transaction");
           }
 

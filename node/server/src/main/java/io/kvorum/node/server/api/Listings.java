@@ -104,9 +104,7 @@ public final class Listings implements AutoCloseable {
 
   /// Most of the memory stays for what clients have asked for.
   private boolean mayReadAhead(long pageBytes) {
-    ClientMemory.Usage used = memory.usage();
-    return pageBytes <= memory.capacity() / 8
-        && used.reserved() + used.unsent() <= memory.capacity() / 4;
+    return pageBytes <= memory.capacity() / 8 && memory.isAmple();
   }
 
   private static boolean isPage(RangeQuery query, ReadView newest) {

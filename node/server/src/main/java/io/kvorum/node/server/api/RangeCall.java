@@ -57,7 +57,14 @@ final class RangeCall extends ViewRead<EncodedRange> {
 
   @Override
   Outcome readSlowly(ReadView view, Reservation room) {
-    return keep(listings.read(view, query, room));
+    return isLikelyPaced(view)
+        ? new Outcome.AnswerTooLarge()
+        : keep(listings.read(view, query, room));
+  }
+
+  /// Saves building the start of a response that is then sent in pieces.
+  private boolean isLikelyPaced(ReadView view) {
+    return pieces != null && view.estimateBytes(query) > MAX_WHOLE_BYTES;
   }
 
   private Outcome keep(RangePage page) {
@@ -76,8 +83,12 @@ final class RangeCall extends ViewRead<EncodedRange> {
   }
 
   @Override
-  protected void respond(EncodedRange response) {
-    super.respond(response);
+  Outcome measure(ReadView view, ResponseScan scan) {
+    return scan.measure(view, query);
+  }
+
+  @Override
+  void served() {
     long nanos = System.nanoTime() - beganNanos;
     backend.counters().rangesAnswered.took(nanos);
     backend.readServed(nanos, this::describe);

@@ -106,6 +106,13 @@ public abstract class UnaryCall<T> extends PendingCall {
     memory.closeAfterWrite();
   }
 
+  /// Ends a call whose response was sent in pieces.
+  void complete() {
+    if (isOpen()) {
+      client.onCompleted();
+    }
+  }
+
   public void fail(ApiError error) {
     memory.close();
     if (isOpen()) {

@@ -2,6 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -13,6 +14,7 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
 import io.netty.channel.EventLoop;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A small read is served on the call's event loop if its rows are in memory, and otherwise by the
 /// disk readers. One that may scan many rows, or turns out to have large values, goes to the slow
-/// readers.
+/// readers. They send a large response in pieces if they can; see [PacedResponse].
 public abstract class ViewRead<T> extends UnaryCall<T> {
   /// A read that waits longer than this counts as slow, as in etcd.
   private static final long SLOW_READ_NANOS = 500_000_000;
@@ -33,6 +35,15 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   /// A read that reaches this size starts again on the slow readers.
   private static final long MAX_BYTES_ON_EVENT_LOOP = 512 << 10;
+
+  /// A response up to this size is built whole while memory is ample, which takes one pass less.
+  static final long MAX_WHOLE_BYTES = 8 << 20;
+
+  /// Null if the response must be built whole.
+  final @Nullable ResponsePieces pieces = ResponsePieces.OF_CALL.get();
+
+  /// Confined to the event loop.
+  private @Nullable PacedResponse paced;
 
   private final ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
 
@@ -46,9 +57,16 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     super(backend, client);
 
     if (client instanceof ServerCallStreamObserver<T> call) {
-      call.setOnCancelHandler(memory::close);
+      call.setOnCancelHandler(this::cancelled);
     }
     caller = backend.accounts().enabled() ? credentials.caller() : null;
+  }
+
+  private void cancelled() {
+    memory.close();
+    if (paced != null) {
+      paced.end();
+    }
   }
 
   /// The size of the request, if it can be large.
@@ -68,6 +86,14 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   Outcome readSlowly(ReadView view, Reservation room) {
     return read(view, room);
   }
+
+  /// Like [#read], for a method that has [ResponsePieces].
+  Outcome measure(ReadView view, ResponseScan scan) {
+    throw Invariant.unreachable("only ranges are sent in pieces");
+  }
+
+  /// Called when the response is ready to be sent.
+  void served() {}
 
   protected abstract T response(Outcome.Success success);
 
@@ -153,19 +179,57 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
       return true;
     }
     Reservation room = memory.upTo(maxBytes);
+    if (slowly && pieces != null) {
+      room.upTo(connection.isMemoryAmple() ? MAX_WHOLE_BYTES : PacedResponse.PIECE_BYTES);
+    }
     Outcome outcome = slowly ? readSlowly(view, room) : read(view, room);
+    if (slowly && pieces != null && outcome instanceof Outcome.AnswerTooLarge) {
+      serveInPieces(view, pieces);
+      return true;
+    }
     if (memory.exceededLimit()) {
       memory.startAgain();
       return false;
     }
+    answer(outcome);
+    return true;
+  }
+
+  private void serveInPieces(ReadView view, ResponsePieces out) {
+    memory.upTo(Long.MAX_VALUE).startAgain();
+    var scan = new ResponseScan(backend.pageCounts(), memory);
+    Outcome outcome = measure(view, scan);
+    if (!(outcome instanceof Outcome.Success success)) {
+      answer(outcome);
+      return;
+    }
+    scan.arrange(header(view.revision()), success);
+    var response = new PacedResponse(this, scan, out);
+    if (scan.remainingBytes() > Integer.MAX_VALUE) {
+      fail(ApiError.ANSWER_TOO_LARGE);
+    } else if (response.maybeReserve()) {
+      Invariant.check(view.maybeRetain(), "a view is retained while it is read");
+      connection.execute(() -> {
+        paced = response;
+        response.start(view);
+      });
+      served();
+    } else {
+      answer(new Outcome.AnswerTooLarge());
+    }
+  }
+
+  private void answer(Outcome outcome) {
     switch (outcome) {
       case Outcome.AnswerTooLarge _ when memory.isTooLarge() -> fail(ApiError.ANSWER_TOO_LARGE);
       // A later view is as linearizable as this one.
       case Outcome.AnswerTooLarge _ ->
           memory.awaitMore(this::serveInTurn, () -> fail(ApiError.TOO_MANY_REQUESTS));
       case Outcome.Failure failure -> fail(ApiErrors.of(failure));
-      case Outcome.Success success -> respond(response(success));
+      case Outcome.Success success -> {
+        respond(response(success));
+        served();
+      }
     }
-    return true;
   }
 }

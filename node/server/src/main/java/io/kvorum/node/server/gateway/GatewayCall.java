@@ -13,6 +13,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
@@ -21,6 +22,8 @@ import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.kvorum.node.server.api.EncodedRange;
 import io.kvorum.node.server.api.EncodedResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -114,12 +117,16 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     this.reply = reply;
     this.frames = new JsonFrames(limits.maxBodyBytes());
     this.upload = new Upload(reply.memory());
+    this.prototype = prototype(method.getMethodDescriptor());
     this.context =
         tracer
             .filterContext(Context.ROOT)
             .withValue(ConnectionMemory.OF_CALL, reply.memory())
+            .withValue(
+                ResponsePieces.OF_CALL,
+                prototype instanceof RangeRequest ? new RangePieces() : null)
             .withCancellation();
-    this.prototype = prototype(method.getMethodDescriptor());
+
     this.deadline = deadline(request.timeout());
     reply.bodyWithin(BODY_MILLIS);
     reply.readMore();
@@ -378,6 +385,33 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     onLoop(() -> send(text));
   }
 
+  /// The pieces of a range consist of whole fields, so each can be converted alone.
+  private final class RangePieces implements ResponsePieces {
+    private final MessageWriter writer = new MessageWriter(reply.memory().allocator());
+    private int remainingBytes;
+
+    @Override
+    public void begin(int bytes) {
+      remainingBytes = bytes;
+      tracer.outboundMessage(0);
+    }
+
+    @Override
+    public void write(ByteBuf piece, Runnable written) {
+      remainingBytes -= piece.readableBytes();
+      ByteBuf text = writer.next(EncodedRange.parse(piece.nioBuffer()), remainingBytes == 0);
+      piece.release();
+      onLoop(() -> {
+        if (closed) {
+          text.release();
+        } else {
+          GatewayCall.this.begin();
+          reply.write(text, written);
+        }
+      });
+    }
+  }
+
   private boolean isUnaryResponse() {
     return method.getMethodDescriptor().getType().serverSendsOneMessage();
   }
@@ -447,7 +481,9 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   }
 
   private void answerFailure(Status status) {
-    if (begun) {
+    if (begun && isUnaryResponse()) {
+      reply.breakOff();
+    } else if (begun) {
       reply.write(Unpooled.wrappedBuffer(HttpErrors.line(status).toByteArray()), () -> {});
       reply.end();
     } else if (isUnaryResponse()) {

@@ -29,11 +29,12 @@ final class MessageWriter {
 
   private final ByteBufAllocator allocator;
   private final List<ByteBuf> pieces = new ArrayList<>(1);
-  private ByteBuf out;
+  private ByteBuf out = Unpooled.EMPTY_BUFFER;
 
-  private MessageWriter(ByteBufAllocator allocator) {
+  private final Fields top = new Fields();
+
+  MessageWriter(ByteBufAllocator allocator) {
     this.allocator = allocator;
-    this.out = allocator.ioBuffer();
   }
 
   /// Writes the message that the parts make up. The caller releases the buffer.
@@ -42,23 +43,32 @@ final class MessageWriter {
   /// @param isLine whether it is wrapped as one line of a stream
   static ByteBuf write(
       Stream<? extends Message> parts, boolean isLine, ByteBufAllocator allocator) {
-    var writer = new MessageWriter(allocator);
-    writer.ascii(isLine ? "{\"result\":" : "");
-    Fields fields = writer.new Fields();
-    parts.forEachOrdered(fields::add);
-    fields.end();
-    writer.ascii(isLine ? "}\n" : "");
-    writer.pieces.add(writer.out);
-    return Unpooled.wrappedBuffer(Integer.MAX_VALUE, writer.pieces.toArray(ByteBuf[]::new));
+    return new MessageWriter(allocator)
+        .text(isLine ? "{\"result\":{" : "{", parts, isLine ? "}}\n" : "}");
+  }
+
+  /// Writes the next part of a message. The caller releases the buffer.
+  ByteBuf next(Message part, boolean isLast) {
+    return text(top.last == null ? "{" : "", Stream.of(part), isLast ? "}" : null);
+  }
+
+  /// @param end null if more parts follow
+  private ByteBuf text(String start, Stream<? extends Message> parts, @Nullable String end) {
+    out = allocator.ioBuffer();
+    ascii(start);
+    parts.forEachOrdered(top::add);
+    if (end != null) {
+      top.end(end);
+    }
+    pieces.add(out);
+    ByteBuf text = Unpooled.wrappedBuffer(Integer.MAX_VALUE, pieces.toArray(ByteBuf[]::new));
+    pieces.clear();
+    return text;
   }
 
   /// One JSON object.
   private final class Fields {
     private @Nullable FieldDescriptor last;
-
-    Fields() {
-      ascii("{");
-    }
 
     void add(MessageOrBuilder part) {
       part.getAllFields()
@@ -77,15 +87,16 @@ final class MessageWriter {
           });
     }
 
-    void end() {
-      ascii(last != null && last.isRepeated() ? "]}" : "}");
+    void end(String text) {
+      ascii(last != null && last.isRepeated() ? "]" + text : text);
     }
   }
 
   private void message(MessageOrBuilder message) {
+    ascii("{");
     var fields = new Fields();
     fields.add(message);
-    fields.end();
+    fields.end("}");
   }
 
   private void value(FieldDescriptor field, Object value) {

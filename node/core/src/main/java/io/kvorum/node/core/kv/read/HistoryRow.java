@@ -87,13 +87,17 @@ public sealed class HistoryRow permits HistoryWalk {
 
   /// Reads a version that a key or a change names.
   static StoredVersion fetch(KvStore.Reader reader, long main, int sub) {
+    return read(reader, main, sub).stored();
+  }
+
+  static HistoryRow read(KvStore.Reader reader, long main, int sub) {
     byte[] found = reader.get(Space.HISTORY, Rows.historyKey(main, sub));
     if (found == null) {
       throw Invariant.unreachable("the history lacks the version %d, %d".formatted(main, sub));
     }
     var change = new HistoryRow(found);
     change.decode(main, sub);
-    return change.stored();
+    return change;
   }
 
   /// Adds the value to a version from LIVE, if it is large.

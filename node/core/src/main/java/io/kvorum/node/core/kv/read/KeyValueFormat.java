@@ -18,12 +18,15 @@ public final class KeyValueFormat {
   /// The length of a revision: main (8), `_`, sub (8). The key of a deletion has a `t` after it.
   public static final int REVISION_BYTES = 17;
 
+  /// The field `kvs` of a range response.
+  public static final byte KVS_TAG = 0x12;
+
   private static final byte KEY_TAG = 0x0A;
   private static final byte CREATE_TAG = 0x10;
   private static final byte MOD_TAG = 0x18;
   private static final byte VERSION_TAG = 0x20;
   private static final byte VALUE_TAG = 0x2A;
-  private static final byte LEASE_TAG = 0x30;
+  static final byte LEASE_TAG = 0x30;
 
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -35,14 +38,7 @@ public final class KeyValueFormat {
     return new Tally(
         1,
         Rows.cost(key.length(), stored.valueLength()),
-        (long) REVISION_BYTES
-            + size(
-                key.length(),
-                stored.create(),
-                stored.mod(),
-                stored.version(),
-                stored.valueLength(),
-                stored.lease()));
+        (long) REVISION_BYTES + size(key, stored, stored.valueLength()));
   }
 
   public static Tally tombstone(int keyLength) {
@@ -74,6 +70,10 @@ public final class KeyValueFormat {
         kv.version(),
         kv.value().length(),
         kv.lease());
+  }
+
+  static int size(Bytes key, StoredVersion head, int valueLength) {
+    return size(key.length(), head.create(), head.mod(), head.version(), valueLength, head.lease());
   }
 
   private static int size(
@@ -132,6 +132,15 @@ public final class KeyValueFormat {
     end = writeField(VALUE_TAG, change.valueLength(), into, end);
     change.copyValue(into, end);
     writeField(LEASE_TAG, change.lease(), into, end + change.valueLength());
+  }
+
+  /// Writes what comes before the bytes of the value, and returns the offset after it.
+  static int writeBeforeValue(Bytes key, StoredVersion head, int valueLength, byte[] into, int at) {
+    int end = writeBytes(KEY_TAG, key, into, at);
+    end = writeField(CREATE_TAG, head.create(), into, end);
+    end = writeField(MOD_TAG, head.mod(), into, end);
+    end = writeField(VERSION_TAG, head.version(), into, end);
+    return writeField(VALUE_TAG, valueLength, into, end);
   }
 
   private static int writeBytes(byte tag, Bytes bytes, byte[] into, int at) {

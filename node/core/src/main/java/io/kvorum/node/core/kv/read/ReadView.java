@@ -34,9 +34,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /// An immutable view of the state after one applied batch. Any number of threads may read it while
 /// writes continue.
@@ -47,6 +47,8 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// A store without a single key still has rows of its own.
   private static final long BASE_BYTES = 4_096;
+
+  private static final int SAMPLED_KEYS = 4;
 
   private final KvStore.Snapshot snapshot;
   private final AppliedState state;
@@ -126,8 +128,9 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     if (refusal != null) {
       return refusal;
     }
-    Outcome.Ranged ranged = maybeRanged(query, counts, room);
-    return ranged == null ? new Outcome.AnswerTooLarge() : ranged;
+    long read = revisionOf(query);
+    RangeResult result = RangeRead.answer(keysOf(read), query, read, counts, room);
+    return result == null ? new Outcome.AnswerTooLarge() : new Outcome.Ranged(revision(), result);
   }
 
   /// Answers a range as above, but passes its key-values to the sink. The result lists none.
@@ -142,19 +145,12 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     return result == null ? new Outcome.AnswerTooLarge() : new Outcome.Ranged(revision(), result);
   }
 
-  /// Returns null if the response does not fit in the budget.
-  Outcome.@Nullable Ranged maybeRanged(RangeQuery query, PageCounts counts, ResponseBudget room) {
-    long read = revisionOf(query);
-    RangeResult result = RangeRead.answer(keysOf(read), query, read, counts, room);
-    return result == null ? null : new Outcome.Ranged(revision(), result);
-  }
-
   /// The revision that a query reads, if this view can answer it.
   public long revisionOf(RangeQuery query) {
     return query.revision() > 0 ? Math.min(query.revision(), revision()) : revision();
   }
 
-  private Keyspace keysOf(long readable) {
+  Keyspace keysOf(long readable) {
     return readable < revision() ? past(readable) : present;
   }
 
@@ -171,8 +167,13 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   /// Answers a transaction that only reads: `TxnDone`, the failure of one of its ranges,
   /// `AnswerTooLarge` or `TooMuchWork`.
   public Outcome txn(Command.Txn txn, PageCounts counts, ResponseBudget room) {
+    return txn(txn, (view, query) -> view.range(query, counts, room));
+  }
+
+  /// As above, but has a function answer the ranges, in the order of their responses.
+  public Outcome txn(Command.Txn txn, BiFunction<ReadView, RangeQuery, Outcome> ranges) {
     try {
-      return new TxnRead(TxnWork.of(txn).isLightweight() ? this : through(meter()), counts, room)
+      return new TxnRead(TxnWork.of(txn).isLightweight() ? this : through(meter()), ranges)
           .answer(txn);
     } catch (MeteredSnapshot.Exhausted _) {
       return new Outcome.TooMuchWork();
@@ -242,6 +243,28 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     long shown = query.countOnly() ? 0 : Math.min(query.limit(), inRange);
     // A count walks parts of two buckets.
     return shown + Math.min(2 * KeyCounts.MAX_BUCKET, inRange);
+  }
+
+  /// Guesses the size of the values of a plain range from its first current keys; 0 for other
+  /// queries.
+  public long estimateBytes(RangeQuery query) {
+    if (query.countOnly()
+        || query.keysOnly()
+        || !query.filter().isNone()
+        || query.range().isEmpty()) {
+      return 0;
+    }
+    long keys =
+        Math.min(
+            present.counts().estimate(query.range()),
+            query.limit() > 0 ? query.limit() : Long.MAX_VALUE);
+    long least = keys > SAMPLED_KEYS ? Integer.MAX_VALUE : 0;
+    try (KeyWalk walk = present.walk(query.range())) {
+      for (int i = 0; i < SAMPLED_KEYS && least > 0; i++) {
+        least = Math.min(least, walk.next() ? walk.head().valueLength() : 0);
+      }
+    }
+    return keys * least;
   }
 
   public long maxRowsOf(Command.Txn txn) {

@@ -5,13 +5,13 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
-import io.kvorum.node.core.kv.model.ResponseBudget;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /// A transaction that only reads, answered from a view.
-record TxnRead(ReadView view, PageCounts counts, ResponseBudget room) {
+record TxnRead(ReadView view, BiFunction<ReadView, RangeQuery, Outcome> ranges) {
 
   Outcome answer(Command.Txn txn) {
     TxnPath path = TxnPath.of(txn, view.present());
@@ -46,7 +46,8 @@ record TxnRead(ReadView view, PageCounts counts, ResponseBudget room) {
     for (Operation operation : path.branch()) {
       Outcome.OperationSuccess response =
           switch (operation) {
-            case RangeQuery range -> view.maybeRanged(range, counts, room);
+            case RangeQuery range ->
+                ranges.apply(view, range) instanceof Outcome.Ranged ranged ? ranged : null;
             case Command.Txn _ -> read(nested.next());
             case Command.Put _, Command.DeleteRange _ -> throw writes();
           };

@@ -1,0 +1,169 @@
+package io.kvorum.node.core.kv.read;
+
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RangeResult;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.store.StoredVersion;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Objects;
+
+/// The field `kvs` of a range response, which is measured first and then written in pieces.
+///
+/// Measuring reads no large value that is still current. Between pieces it holds only a position,
+/// or the keys of a sorted range. Any view that can read the revision gives the same bytes.
+public final class RangeScan {
+  /// The most that the tags and numbers of one key-value take.
+  private static final int FIELD_BYTES = 64;
+
+  private final RangeQuery query;
+  private final long revision;
+
+  /// The keys that are still to be written, unless they come in key order.
+  private final ArrayDeque<Bytes> sorted = new ArrayDeque<>();
+
+  private Bytes nextKey;
+  private long remainingBytes;
+  private int largestBytes;
+
+  /// Where the bytes go.
+  @FunctionalInterface
+  public interface Sink {
+    void write(byte[] bytes, int from, int length);
+  }
+
+  /// @param revision the one that the query reads
+  public RangeScan(RangeQuery query, long revision) {
+    this.query = query;
+    this.revision = revision;
+    nextKey = query.key();
+  }
+
+  /// Answers like [ReadView#range], but the result lists no key-values. Call it once.
+  public Outcome measure(ReadView view, PageCounts counts, ResponseBudget room) {
+    Keyspace keys = view.keysOf(revision);
+    if (query.countOnly()
+        || !query.isInKeyOrder()
+        || query.range().isEmpty()
+        || view.readable().refusal(query.revision()) != null) {
+      return view.range(
+          query.withKeysOnly(),
+          counts,
+          room,
+          kv -> {
+            sorted.add(kv.key());
+            count(kv.key(), Objects.requireNonNull(keys.head(kv.key())));
+          });
+    }
+    long left = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
+    long walked = 0;
+    try (KeyWalk walk = keys.walk(query.range())) {
+      while (left >= 0 && walk.next()) {
+        walked++;
+        Bytes key = walk.key();
+        StoredVersion head = walk.head();
+        if (query.filter().passes(head.of(key)) && --left >= 0) {
+          count(key, head);
+        }
+      }
+    }
+    boolean more = left < 0;
+    return new Outcome.Ranged(
+        view.revision(),
+        new RangeResult(List.of(), more, more ? keys.count(query.range()) : walked));
+  }
+
+  private void count(Bytes key, StoredVersion head) {
+    int bytes = KeyValueFormat.bytesSize(KeyValueFormat.size(key, head, valueLength(head)));
+    remainingBytes += bytes;
+    largestBytes = Math.max(largestBytes, bytes);
+  }
+
+  private int valueLength(StoredVersion head) {
+    return query.keysOnly() ? 0 : head.valueLength();
+  }
+
+  public long remainingBytes() {
+    return remainingBytes;
+  }
+
+  /// The size of the largest key-value. A piece must have room for it.
+  public int largestBytes() {
+    return largestBytes;
+  }
+
+  /// Writes as many of the next key-values as fit. Returns false if the view has compacted them.
+  public boolean maybeWrite(ReadView view, int maxBytes, Sink sink) {
+    if (view.readable().refusal(revision) != null) {
+      return false;
+    }
+    Keyspace keys = view.keysOf(revision);
+    var piece = new Piece(view.reader(), maxBytes, sink);
+    if (query.isInKeyOrder()) {
+      writeInKeyOrder(keys, piece);
+    }
+    while (!sorted.isEmpty()
+        && piece.maybeAdd(sorted.element(), Objects.requireNonNull(keys.head(sorted.element())))) {
+      sorted.remove();
+    }
+    return true;
+  }
+
+  private void writeInKeyOrder(Keyspace keys, Piece piece) {
+    try (KeyWalk walk = keys.walk(new KeyRange(nextKey, query.range().end()))) {
+      while (remainingBytes > 0) {
+        Invariant.check(walk.next(), "a revision keeps its keys");
+        nextKey = walk.key();
+        StoredVersion head = walk.head();
+        if (query.filter().passes(head.of(nextKey)) && !piece.maybeAdd(nextKey, head)) {
+          return;
+        }
+      }
+    }
+  }
+
+  private final class Piece {
+    private final KvStore.Reader reader;
+    private final Sink sink;
+    private int freeBytes;
+    private byte[] fields = Rows.NOTHING;
+
+    Piece(KvStore.Reader reader, int freeBytes, Sink sink) {
+      this.reader = reader;
+      this.freeBytes = freeBytes;
+      this.sink = sink;
+    }
+
+    boolean maybeAdd(Bytes key, StoredVersion head) {
+      int valueLength = valueLength(head);
+      int size = KeyValueFormat.size(key, head, valueLength);
+      int bytes = KeyValueFormat.bytesSize(size);
+      if (bytes > freeBytes) {
+        return false;
+      }
+      freeBytes -= bytes;
+      remainingBytes -= bytes;
+      Invariant.check(remainingBytes >= 0, "a range is as long as it was measured");
+      if (fields.length < FIELD_BYTES + key.length()) {
+        fields = new byte[FIELD_BYTES + key.length()];
+      }
+      int at = KeyValueFormat.writeField(KeyValueFormat.KVS_TAG, size, fields, 0);
+      sink.write(fields, 0, KeyValueFormat.writeBeforeValue(key, head, valueLength, fields, at));
+      // A row of the history ends with the value.
+      byte[] row =
+          valueLength > 0 && head.lacksValue()
+              ? HistoryRow.read(reader, head.mod(), head.sub()).row
+              : head.value().array();
+      sink.write(row, row.length - valueLength, valueLength);
+      sink.write(
+          fields, 0, KeyValueFormat.writeField(KeyValueFormat.LEASE_TAG, head.lease(), fields, 0));
+      return true;
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package io.kvorum.node.runtime.port;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.metrics.GrpcMetrics;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/// Writes a gRPC message straight to its HTTP/2 stream, because grpc-java takes only whole ones.
+/// grpc-java still sends the headers and the trailers.
+final class GrpcPieces implements ResponsePieces {
+  private final GrpcHttp2ConnectionHandler handler;
+  private final Channel channel;
+  private final ServerCall<?, ?> call;
+  private final Context context = Context.current();
+  private final int streamId;
+
+  /// The pieces that wait for the headers. Confined to the event loop.
+  private final List<Map.Entry<ByteBuf, Runnable>> queued = new ArrayList<>();
+
+  /// With a direct executor, a call starts while its headers are read. So its stream is the newest.
+  GrpcPieces(GrpcHttp2ConnectionHandler handler, Channel channel, ServerCall<?, ?> call) {
+    Invariant.check(channel.eventLoop().inEventLoop(), "a call starts on its event loop");
+    this.handler = handler;
+    this.channel = channel;
+    this.call = call;
+    streamId = handler.connection().remote().lastStreamCreated();
+  }
+
+  @Override
+  public void begin(int bytes) {
+    GrpcMetrics.sent(context, bytes);
+    call.sendHeaders(new Metadata());
+    write(Unpooled.buffer().writeBoolean(false).writeInt(bytes), () -> {});
+  }
+
+  @Override
+  public void write(ByteBuf piece, Runnable sent) {
+    channel
+        .eventLoop()
+        .execute(() -> {
+          queued.add(Map.entry(piece, sent));
+          if (queued.size() == 1) {
+            writeQueued();
+          }
+        });
+  }
+
+  private void writeQueued() {
+    Http2Stream stream = handler.connection().stream(streamId);
+    ChannelHandlerContext ctx = channel.pipeline().context(handler);
+    if (stream == null || ctx == null || !stream.state().localSideOpen()) {
+      queued.forEach(piece -> piece.getKey().release());
+    } else if (!stream.isHeadersSent()) {
+      // The headers are in grpc-java's queue, whose task another thread is just submitting.
+      channel.eventLoop().execute(this::writeQueued);
+      return;
+    } else {
+      queued.forEach(piece ->
+          ConnectionMemory.of(channel)
+              .write(
+                  piece.getKey(),
+                  ctx.newPromise()
+                      .addListener(done -> {
+                        if (done.isSuccess()) {
+                          piece.getValue().run();
+                        }
+                      }),
+                  (slice, done) -> {
+                    var _ = handler.encoder().writeData(ctx, streamId, slice, 0, false, done);
+                  }));
+    }
+    queued.clear();
+    channel.flush();
+  }
+}

@@ -1,0 +1,26 @@
+package io.kvorum.node.runtime.rpc;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.ServerCall;
+import io.netty.buffer.ByteBuf;
+import java.util.function.Function;
+
+/// Takes the one response of a call in pieces, in place of a message. The handler then ends the
+/// call as usual. One thread at a time may use it.
+public interface ResponsePieces {
+  /// That of the current call, if its method and its protocol have one.
+  Context.Key<ResponsePieces> OF_CALL = Context.key("pieces");
+
+  /// Makes one for the call that a connection is just starting.
+  Attributes.Key<Function<ServerCall<?, ?>, ResponsePieces>> OF_TRANSPORT =
+      Attributes.Key.create("pieces");
+
+  /// Announces the length of all pieces together.
+  void begin(int bytes);
+
+  /// Takes over a piece in protobuf's wire format.
+  ///
+  /// @param sent runs on the event loop when the piece has left; it may not run if the call ends
+  void write(ByteBuf piece, Runnable sent);
+}

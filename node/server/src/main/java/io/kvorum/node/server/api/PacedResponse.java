@@ -1,0 +1,145 @@
+package io.kvorum.node.server.api;
+
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.netty.buffer.ByteBuf;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/// Sends a [ResponseScan] at its client's pace. It holds two pieces at most, and no thread while it
+/// waits. The slow readers fill the pieces, one at a time. All else runs on the call's event loop.
+final class PacedResponse {
+  static final int PIECE_BYTES = 256 << 10;
+
+  /// One is read while the other is sent.
+  private static final int MAX_PIECES = 2;
+
+  /// A view keeps the store from dropping overwritten rows. After this time the pieces come from
+  /// the newest view, and a compaction can end the response.
+  private static final Duration MAX_VIEW_TIME = Duration.ofMinutes(5);
+
+  private final UnaryCall<?> call;
+  private final ResponseScan scan;
+  private final ResponsePieces out;
+  private final int pieceBytes;
+
+  /// Whether the call holds the keys of a sorted range. It then has the memory for its pieces too,
+  /// because work that holds memory must not wait for more.
+  private final boolean holdsMemory;
+
+  private volatile @Nullable ReadView view;
+  private @Nullable Future<?> viewExpiry;
+  private long remainingBytes;
+  private int unsentPieces;
+  private boolean isReading;
+  private boolean ended;
+
+  PacedResponse(UnaryCall<?> call, ResponseScan scan, ResponsePieces out) {
+    this.call = call;
+    this.scan = scan;
+    this.out = out;
+    remainingBytes = scan.remainingBytes();
+    pieceBytes = (int) Math.min(remainingBytes, Math.max(PIECE_BYTES, scan.largestBytes()));
+    holdsMemory = call.memory.needed() > Reservation.SMALL_BYTES;
+  }
+
+  /// Whether it has the memory that it needs to start.
+  boolean maybeReserve() {
+    return !holdsMemory || call.memory.maybeTake((long) MAX_PIECES * pieceBytes);
+  }
+
+  /// Takes over the retained view in which the response was measured.
+  void start(ReadView measured) {
+    view = measured;
+    if (!call.isOpen()) {
+      end();
+      return;
+    }
+    viewExpiry = call.connection.schedule(this::releaseView, MAX_VIEW_TIME.toMillis());
+    out.begin(Math.toIntExact(remainingBytes));
+    call.memory.shrinkTo(call.memory.needed());
+    goOn();
+  }
+
+  private void goOn() {
+    if (ended || isReading) {
+      return;
+    }
+    if (!holdsMemory) {
+      call.memory.reset();
+    }
+    if (remainingBytes == 0 && unsentPieces == 0) {
+      end();
+      call.complete();
+    } else if (remainingBytes > 0
+        && unsentPieces < (call.connection.isMemoryAmple() ? MAX_PIECES : 1)) {
+      isReading = true;
+      if (holdsMemory || call.memory.maybeTake(pieceBytes)) {
+        queueRead();
+      } else {
+        call.memory.await(pieceBytes, this::queueRead, null);
+      }
+    }
+  }
+
+  private void queueRead() {
+    unsentPieces++;
+    if (!call.maybeQueue(call.backend.slowReaders(), 0, this::read)) {
+      end();
+    }
+  }
+
+  private void read() {
+    if (!call.isOpen()) {
+      return;
+    }
+    ByteBuf piece = call.connection.allocator().ioBuffer(pieceBytes, pieceBytes);
+    ReadView first = view;
+    try (ReadView from = first != null && first.maybeRetain() ? first : call.backend.retainView()) {
+      if (scan.maybeFill(from, piece)) {
+        int bytes = piece.readableBytes();
+        out.write(
+            piece.retain(),
+            () -> {
+              unsentPieces--;
+              goOn();
+            });
+        call.connection.execute(() -> {
+          remainingBytes -= bytes;
+          isReading = false;
+          goOn();
+        });
+      } else {
+        ApiError error = ApiErrors.of(new Outcome.RevisionCompacted(from.compactRevision()));
+        call.connection.execute(() -> {
+          end();
+          call.fail(error);
+        });
+      }
+    } finally {
+      piece.release();
+    }
+  }
+
+  /// Gives back all that it holds.
+  void end() {
+    ended = true;
+    call.memory.close();
+    releaseView();
+    if (viewExpiry != null) {
+      viewExpiry.cancel(false);
+    }
+  }
+
+  private void releaseView() {
+    ReadView held = view;
+    view = null;
+    if (held != null) {
+      held.close();
+    }
+  }
+}
