@@ -2,6 +2,7 @@ package io.kvorum.suite.hostile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -27,6 +28,7 @@ import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Pacing;
+import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -231,7 +233,7 @@ final class OverloadIT {
   }
 
   @Test
-  void manyLists_waitForEachOther() throws Exception {
+  void manyLists_andLargeOnes_areServed() throws Exception {
     try (var pod = new Pod(256);
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       pod.fill(Demand.LARGE, 1_000, 4_000);
@@ -241,7 +243,38 @@ final class OverloadIT {
       assertThat(threads.invokeAll(Collections.nCopies(60, list)))
           .extracting(Future::get)
           .containsOnly(1_000);
+      requireListsLargerThanTheAccount(pod);
     }
+  }
+
+  /// Clients that read the same lists slowly are not closed meanwhile.
+  private static void requireListsLargerThanTheAccount(Pod pod) throws Exception {
+    pod.fill(Demand.PASSING, 40, 500_000);
+    RangeRequest.Builder range = Demand.range(Demand.PASSING);
+    for (var protocol : List.of(Demand.Protocol.GRPC, Demand.Protocol.JSON)) {
+      pod.crowds.add(
+          new Crowd(
+              pod.member.address(), Demand.read(range.build()), protocol, Crowd.Pace.SLOW, 3, 1));
+    }
+    var all = pod.kv().range(range.build()).getKvsList();
+    assertThat(all).hasSize(40).allMatch(kv -> kv.getValue().size() == 500_000);
+    var txn = TxnRequest.newBuilder();
+    txn.addSuccessBuilder()
+        .setRequestRange(range.setSortOrder(RangeRequest.SortOrder.DESCEND).setLimit(10_000));
+    assertThat(pod.kv().txn(txn.build()).getResponses(0).getResponseRange().getKvsList())
+        .isEqualTo(all.reversed());
+    String json =
+        Program.command(
+                "curl",
+                "-sS",
+                "-d",
+                "{\"key\": \"L2Qv\", \"range_end\": \"L2Qw\"}",
+                pod.member.endpoint() + "/v3/kv/range")
+            .run(BOUND)
+            .output();
+    assertThat(new ObjectMapper().readTree(json).path("kvs").size()).isEqualTo(40);
+    assertThat(pod.closings()).isBlank();
+    pod.requireRecovery();
   }
 
   @Test

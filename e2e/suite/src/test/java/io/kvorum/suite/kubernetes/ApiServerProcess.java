@@ -14,24 +14,28 @@ import java.util.Map;
 final class ApiServerProcess implements AutoCloseable {
   private static final int API_PORT = 6443;
   private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final String[] TLS_FLAGS = {
+    "--etcd-cafile=ca.crt", "--etcd-certfile=tls.crt", "--etcd-keyfile=tls.key"
+  };
+
   private final Path folder;
   private final String host = Loopback.next(API_PORT);
-  final Program program;
+  private final Program.Launch launch;
+  Program program;
 
   /// @param own its folder, whose name is also the prefix of its keys
+  /// @param secret empty for a store without TLS
   ApiServerProcess(Path own, Map<String, String> secret, String store) throws IOException {
     folder = Files.createDirectory(own);
     for (var file : secret.entrySet()) {
       Files.writeString(own.resolve(file.getKey()), file.getValue());
     }
     Files.writeString(own.resolve("tokens"), "secret,admin,1,system:masters");
-    program =
+    Kubernetes.mustSucceed(Program.command("openssl", "genrsa", "-out", "accounts.key").in(own));
+    launch =
         Program.command(
                 KubernetesTools.folder().resolve("kube-apiserver").toString(),
-                "--etcd-servers=https://" + store,
-                "--etcd-cafile=ca.crt",
-                "--etcd-certfile=tls.crt",
-                "--etcd-keyfile=tls.key",
+                "--etcd-servers=" + (secret.isEmpty() ? "http://" : "https://") + store,
                 "--etcd-prefix=/" + own.getFileName(),
                 "--etcd-compaction-interval=0",
                 "--bind-address=" + host,
@@ -41,10 +45,21 @@ final class ApiServerProcess implements AutoCloseable {
                 "--token-auth-file=tokens",
                 "--service-cluster-ip-range=10.0.0.0/24",
                 "--service-account-issuer=test",
-                "--service-account-key-file=tls.crt",
-                "--service-account-signing-key-file=tls.key")
-            .in(own)
-            .start();
+                "--service-account-key-file=accounts.key",
+                "--service-account-signing-key-file=accounts.key")
+            .with(secret.isEmpty() ? new String[0] : TLS_FLAGS)
+            .in(own);
+    program = launch.start();
+    awaitReady();
+  }
+
+  void restart() {
+    close();
+    program = launch.start();
+    awaitReady();
+  }
+
+  private void awaitReady() {
     try {
       program.awaitWhileAlive(
           "it listens", BOUND, () -> program.errors().contains("Serving securely"));
@@ -57,6 +72,22 @@ final class ApiServerProcess implements AutoCloseable {
       program.close();
       throw new AssertionError(program.errors(), e);
     }
+  }
+
+  /// Creates an object, with a fraction of the CPU time that kubectl takes.
+  Program.Launch post(String path, Path json) {
+    return Program.command(
+        "curl",
+        "-fksS",
+        "--noproxy",
+        "*",
+        "-o/dev/null",
+        "-HAuthorization: Bearer secret",
+        "-HAccept: application/vnd.kubernetes.protobuf",
+        "-HContent-Type: application/json",
+        "--data-binary",
+        "@" + json,
+        "https://" + host + ":" + API_PORT + path);
   }
 
   Program.Launch kubectl(String... arguments) {

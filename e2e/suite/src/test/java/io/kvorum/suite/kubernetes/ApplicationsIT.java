@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -106,6 +108,50 @@ final class ApplicationsIT {
         new BackupTrial(red).awaitReason("storeusers/apiserver", "NotAllowed");
         assertThat(hostile.get("/red/0")).isEqualTo("etcdserver: permission denied");
       }
+    }
+  }
+
+  /// It fills its cache with one page of up to 10,000 objects, here larger than a member's heap.
+  @Test
+  @Tag("nightly")
+  void apiServerWithLargeSecrets_restarts_andServesWatches() throws Exception {
+    int secrets = Integer.getInteger("suite.secrets", 1_000);
+    kubernetes.applyCluster("large", "");
+    kubernetes.awaitSettled("large", 3, BOUND);
+    try (var api =
+        new ApiServerProcess(folder.resolve("registry"), Map.of(), kubernetes.service("large"))) {
+      byte[] value = new byte[500_000];
+      new SplittableRandom(1).nextBytes(value);
+      Path file =
+          Files.writeString(
+              folder.resolve("secret.json"),
+"""
+{"metadata": {"generateName": "s"}, "data": {"v": "%s"}}
+"""
+                  .formatted(Base64.getEncoder().encodeToString(value)));
+      String path = "/api/v1/namespaces/default/secrets";
+      Kubernetes.mustSucceed(api.kubectl("create", "secret", "generic", "small"));
+      for (int i = 0; i < secrets; i++) {
+        Kubernetes.mustSucceed(api.post(path, file));
+      }
+
+      api.restart();
+
+      // Only the cache serves a watch from version 0.
+      try (Program watch =
+          api.kubectl(
+                  "get",
+                  "--raw=" + path + "?watch=1&resourceVersion=0&fieldSelector=metadata.name=small")
+              .start()) {
+        watch.awaitLine("ADDED", BOUND);
+        Kubernetes.mustSucceed(api.kubectl("delete", "secret", "small"));
+        watch.awaitLine("DELETED", BOUND);
+      }
+      assertThat(Kubernetes.mustSucceed(api.kubectl("get", "secrets", "--no-headers")).lines())
+          .hasSize(secrets);
+      assertThat(api.program.errors()).doesNotContain("ResourceExhausted");
+    } finally {
+      kubernetes.patch("large", "{\"storage\": {\"retention\": {\"whenDeleted\": \"Delete\"}}}");
     }
   }
 

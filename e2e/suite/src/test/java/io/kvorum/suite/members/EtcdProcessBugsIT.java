@@ -181,10 +181,10 @@ final class EtcdProcessBugsIT {
   }
 
   /// etcd builds an answer in memory whatever its size, and for every client that asks and does not
-  /// read. Here an answer that can never fit is refused, and says how to read instead. `OverloadIT`
+  /// read. Here it is sent in pieces, and refused only if its values must be sorted. `OverloadIT`
   /// has the clients that do not read.
   @Test
-  void answersLargerThanMemory_areRefused_andStreamed() throws Exception {
+  void answersLargerThanMemory_areSentInPieces() throws Exception {
     try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).withSmallHeaps().start();
         var client = new StoreClient(cluster.endpoints())) {
       var value = ByteString.copyFrom(new byte[LARGE_VALUE_BYTES]);
@@ -199,7 +199,7 @@ final class EtcdProcessBugsIT {
         streamed += pieces.next().getRangeResponse().getKvsCount();
       }
       assertThat(streamed).isEqualTo(LARGE_KEYS);
-      assertThat(kv.range(range(40)).getKvsCount()).isEqualTo(40);
+      assertThat(kv.range(range(10_000)).getKvsCount()).isEqualTo(LARGE_KEYS);
 
       cluster.assertNoCrash();
     }
@@ -207,7 +207,9 @@ final class EtcdProcessBugsIT {
 
   private static String refusal(KVGrpc.KVBlockingStub kv) {
     try {
-      return "answered: " + kv.range(range(0)).getKvsCount();
+      return "answered: "
+          + kv.range(range(0).toBuilder().setSortTarget(RangeRequest.SortTarget.VALUE).build())
+              .getKvsCount();
     } catch (StatusRuntimeException refused) {
       return refused.getStatus().getCode() + " " + refused.getStatus().getDescription();
     }

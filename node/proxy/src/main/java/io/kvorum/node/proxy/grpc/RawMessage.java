@@ -40,7 +40,12 @@ record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
     @Override
     public RawMessage parse(InputStream stream) {
       try {
-        return of(stream.readAllBytes());
+        if (!(stream instanceof KnownLength)) {
+          return of(stream.readAllBytes());
+        }
+        byte[] bytes = new byte[stream.available()];
+        stream.readNBytes(bytes, 0, bytes.length);
+        return of(bytes);
       } catch (IOException e) {
         throw new UncheckedIOException("reading from memory failed", e);
       }

@@ -69,7 +69,9 @@ final class Upstream implements AutoCloseable {
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .withOption(ChannelOption.TCP_NODELAY, true)
             .flowControlWindow(FLOW_WINDOW_BYTES)
-            .maxInboundMessageSize(dialling.maxAnswerBytes())
+            // A member sends ranges of any size, and the proxy holds each whole.
+            .maxInboundMessageSize(
+                (int) Math.min(dialling.maxAnswerBytes(), Runtime.getRuntime().maxMemory() / 2))
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .idleTimeout(Long.MAX_VALUE, TimeUnit.DAYS);
     if (!dialling.keepAliveTime().isZero()) {

@@ -42,6 +42,9 @@ public final class ClientMemory {
   /// A connection that holds no more than this is not to blame for an overdraft.
   private static final long MODEST_BYTES = 512 << 10;
 
+  /// See [#hasItsShare].
+  private static final int SHARES = 64;
+
   private static final long CHECK_MILLIS = 100;
 
   private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("front"));
@@ -59,12 +62,17 @@ public final class ClientMemory {
   /// The same reservations, oldest first.
   private final LinkedHashSet<Reservation> waiting = new LinkedHashSet<>();
 
-  /// Those of them that are too large beside what connections keep just now. They hold up nobody.
+  /// Those of them that are too large just now, or whose connections have their share. They hold up
+  /// nobody.
   private final LinkedHashSet<Reservation> parked = new LinkedHashSet<>();
 
   private long reserved;
   private long unsent;
   private long kept;
+
+  /// What slow connections held at the last check; 0 while no work waits.
+  private long slow;
+
   private long closedConnections;
   private boolean isCheckScheduled;
   private volatile boolean full;
@@ -154,20 +162,22 @@ public final class ClientMemory {
     return Math.max(capacity - allKept(), capacity / 4);
   }
 
-  /// The largest reservation. It fits even while small work goes on.
+  /// The largest reservation. It fits even beside small work and slow clients.
   synchronized long largest() {
-    return room() / 8 * 7;
+    return Math.max(room() - slow, room() / 8) / 8 * 7;
   }
 
   // ---- Reservations
 
   /// @param hadTurn whether the work may pass those that wait
-  synchronized boolean maybeTake(ConnectionMemory connection, long bytes, boolean hadTurn) {
+  synchronized boolean maybeTake(Reservation work, long bytes, boolean hadTurn) {
+    ConnectionMemory connection = work.connection;
     boolean taken =
         !connection.isGone
-            && (isFree(connection, bytes) || ((hadTurn || waiting.isEmpty()) && fits(bytes)));
+            && (isFree(connection, bytes)
+                || ((hadTurn || line.size() == 0) && fits(bytes) && !hasItsShare(connection)));
     if (taken) {
-      take(connection, bytes);
+      take(work, bytes);
     }
     return taken;
   }
@@ -176,11 +186,22 @@ public final class ClientMemory {
     return connection.reserved + connection.reportedUnsent + bytes <= FREE_BYTES;
   }
 
+  /// Once half of the room is used, a connection's backlog may grow only to a small part of what is
+  /// left. However slow some clients are, there is then room for the others.
+  private boolean hasItsShare(ConnectionMemory connection) {
+    long free = room() - reserved - unsent;
+    return free < room() / 2
+        && connection.reportedUnsent + connection.reservedForPieces
+            > Math.max(FREE_BYTES, free / SHARES);
+  }
+
   private boolean fits(long bytes) {
     return reserved + unsent + bytes <= room();
   }
 
-  synchronized void take(ConnectionMemory connection, long bytes) {
+  synchronized void take(Reservation work, long bytes) {
+    ConnectionMemory connection = work.connection;
+    connection.reservedForPieces += work.isForPieces ? bytes : 0;
     connection.reserved += bytes;
     reserved += bytes;
     Invariant.check(connection.reserved >= 0, "memory is given back once", bytes);
@@ -194,11 +215,23 @@ public final class ClientMemory {
   void enqueue(Reservation reservation) {
     if (!reservation.connection.isGone) {
       waiting.add(reservation);
-      if (reservation.leastBytes() > largest()) {
+      if (mustStandAside(reservation)) {
         parked.add(reservation);
       } else {
         line.add(reservation.connection, reservation);
       }
+    }
+  }
+
+  private boolean mustStandAside(Reservation reservation) {
+    return hasItsShare(reservation.connection)
+        || (reservation.leastBytes() > largest() && !reservation.waitedForRoom);
+  }
+
+  private void maybeUnpark(Reservation reservation) {
+    if (!mustStandAside(reservation)) {
+      parked.remove(reservation);
+      line.add(reservation.connection, reservation);
     }
   }
 
@@ -214,8 +247,13 @@ public final class ClientMemory {
     synchronized (this) {
       change.run();
       for (Reservation next = line.peek(); next != null; next = line.peek()) {
+        if (mustStandAside(next)) {
+          line.cancel(next.connection, next);
+          parked.add(next);
+          continue;
+        }
         long bytes = Math.min(next.wanted(), largest());
-        if (!maybeTake(next.connection, bytes, true) && !next.connection.isGone) {
+        if (!maybeTake(next, bytes, true) && !next.connection.isGone) {
           break;
         }
         waiting.remove(line.remove());
@@ -224,6 +262,7 @@ public final class ClientMemory {
         }
       }
       full = !fits(0);
+      slow = waiting.isEmpty() ? 0 : slow;
       if (!waiting.isEmpty() && !isCheckScheduled) {
         isCheckScheduled = true;
         later.execute(this::check);
@@ -250,30 +289,37 @@ public final class ClientMemory {
             });
       }
       for (Reservation large : List.copyOf(parked)) {
-        if (large.leastBytes() <= largest() || now - large.sinceNanos() >= MAX_WAIT.toNanos()) {
-          large.waitedForRoom = large.leastBytes() > largest();
-          parked.remove(large);
-          line.add(large.connection, large);
-        }
+        large.waitedForRoom =
+            large.leastBytes() > largest() && now - large.sinceNanos() >= MAX_WAIT.toNanos();
+        maybeUnpark(large);
       }
       if (!waiting.isEmpty()) {
         closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos());
       }
+      slow =
+          connections.stream()
+              .filter(each -> each.progress.isSlow())
+              .mapToLong(ConnectionMemory::inTransit)
+              .sum();
     });
     refused.forEach(Runnable::run);
   }
 
-  /// Stalled connections may stay if the largest reservation fits beside them.
+  /// Stalled connections may keep a quarter of the room, if all waiting work fits beside them. A
+  /// client that works through its own buffers looks stalled from here.
   private void closeStalled(boolean isUrgent) {
     List<ConnectionMemory> stalled =
         connections.stream()
-            .filter(each -> each.isStalled(isUrgent))
-            .sorted(Comparator.comparingLong(ConnectionMemory::inTransit).reversed())
+            .filter(each -> each.progress.isStalled(isUrgent))
+            .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
             .toList();
+    long room = room();
+    long wanted = waiting.stream().mapToLong(Reservation::wanted).max().orElse(0);
     long excess =
-        stalled.stream().mapToLong(ConnectionMemory::inTransit).sum() - (room() - largest()) / 2;
+        stalled.stream().mapToLong(ConnectionMemory::blocked).sum()
+            - Math.clamp((room - wanted) / 2, room / 16, room / 4);
     for (int i = 0; excess > 0; i++) {
-      excess -= stalled.get(i).inTransit();
+      excess -= stalled.get(i).blocked();
       close(stalled.get(i), "it has stopped reading or sending while others wait");
     }
   }
@@ -284,7 +330,14 @@ public final class ClientMemory {
   void report(ConnectionMemory connection, long keptNow, long unsentNow) {
     change(() -> {
       if (!connection.isGone) {
+        boolean hadItsShare = !parked.isEmpty() && hasItsShare(connection);
         set(connection, keptNow, unsentNow);
+        if (hadItsShare && !hasItsShare(connection)) {
+          parked.stream()
+              .filter(each -> each.connection.equals(connection))
+              .findFirst()
+              .ifPresent(this::maybeUnpark);
+        }
       }
       while (unsent + allKept() > capacity / 3 * 4 && kept + unsent > capacity / 3) {
         closeHeaviestOrNewest();
@@ -313,6 +366,7 @@ public final class ClientMemory {
     kept += keptNow - connection.reportedKept;
     unsent += unsentNow - connection.reportedUnsent;
     connection.reportedKept = keptNow;
+
     connection.reportedUnsent = unsentNow;
   }
 

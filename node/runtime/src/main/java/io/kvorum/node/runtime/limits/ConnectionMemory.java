@@ -9,6 +9,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -38,19 +39,8 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Longer writes are split, so that a slow client's progress shows.
   private static final int SLICE_BYTES = 128 << 10;
 
-  /// A stall is counted in ticks of the connection's event loop, so a busy member blames no client
-  /// for its own delay.
-  static final long TICK_MILLIS = 100;
-
-  /// A client may pause this long, for example for its garbage collector or on a busy machine.
-  private static final int STALL_TICKS = 100;
-
-  /// The limit once work has waited long. Many stalled clients in a row would otherwise keep it
-  /// waiting until it is rejected.
-  private static final int URGENT_STALL_TICKS = 20;
-
-  /// A client that has moved this much always gets the longer limit.
-  private static final long PROVEN_BYTES = 8 << 20;
+  /// Thousands of clients may be stalled for days.
+  private static final long STALLED_TICK_MILLIS = 1_000;
 
   private static final long RETRY_MILLIS = 10;
   private static final long KEPT_BYTES_PER_MILLI = 64 << 10;
@@ -75,20 +65,17 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// The part of `kept` that is no reason to close this connection.
   private final AtomicLong excused = new AtomicLong();
 
-  private long movedBytes;
-
-  private long movedInAll;
+  final ClientProgress progress = new ClientProgress();
   private boolean isTicking;
+  private long tickBeganNanos;
 
-  /// The ticks in which it was the client's turn to move bytes, since it last moved a tenth of
-  /// them.
-  private volatile int stalledTicks;
-
-  private volatile int urgentStallTicks = URGENT_STALL_TICKS;
+  /// Whether `kept` may include a part of a large request.
+  private volatile boolean isUploading;
 
   /// Guarded by the account's lock.
   long reserved;
 
+  long reservedForPieces;
   long reportedKept;
   volatile long reportedUnsent;
   boolean isGone;
@@ -120,6 +107,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return memory.isAmple();
   }
 
+  /// Whether the client has stopped, as judged when others cannot wait much longer. Thread-safe.
+  public boolean isStalled() {
+    return progress.isStalled(true);
+  }
+
   public ByteBufAllocator allocator() {
     return channel == null ? ByteBufAllocator.DEFAULT : channel.alloc();
   }
@@ -137,6 +129,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Counts reserved memory that the client has yet to fill. A negative number ends that.
   void expect(long bytes) {
     awaited += bytes;
+    isUploading = awaited > 0;
     changed();
   }
 
@@ -148,22 +141,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// Notes that the client has sent or taken bytes.
   void moved(long bytes) {
-    movedBytes += bytes;
-    if (movedInAll < PROVEN_BYTES) {
-      movedInAll += bytes;
-      urgentStallTicks = movedInAll < PROVEN_BYTES ? URGENT_STALL_TICKS : STALL_TICKS;
-    }
-    if (movedBytes >= (unsent + awaited) / 10) {
-      restartStall();
-      followStall();
-    }
-  }
-
-  private void restartStall() {
-    movedBytes = 0;
-    if (stalledTicks > 0) {
-      stalledTicks = 0;
-    }
+    progress.moved(bytes, unsent + awaited);
   }
 
   /// A short response that is not taken keeps its request's memory.
@@ -173,17 +151,32 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   private void tick() {
     isTicking = false;
-    int ticks = stalledTicks;
-    stalledTicks = ticks + 1;
+    progress.tick();
+    if (unsent > 0 && hasJustSent()) {
+      moved(0);
+    }
     followStall();
+  }
+
+  /// On a slow link a write ends only after many seconds, so this asks the kernel. It sends data
+  /// only while the client's TCP and HTTP/2 windows let it.
+  private boolean hasJustSent() {
+    return channel instanceof EpollSocketChannel socket
+        && socket.isOpen()
+        && socket.tcpInfo().lastDataSent()
+            <= TimeUnit.NANOSECONDS.toMillis(memory.now() - tickBeganNanos);
   }
 
   private void followStall() {
     if (!isClientsTurn()) {
-      restartStall();
-    } else if (!isTicking && stalledTicks < STALL_TICKS) {
+      progress.endTurn();
+    } else if (!isTicking && channel != null && channel.isOpen()) {
       isTicking = true;
-      var _ = schedule(this::tick, TICK_MILLIS);
+      tickBeganNanos = memory.now();
+      var _ =
+          schedule(
+              this::tick,
+              progress.isStalled(false) ? STALLED_TICK_MILLIS : ClientProgress.TICK_MILLIS);
     }
   }
 
@@ -271,15 +264,14 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return reserved + reportedUnsent;
   }
 
-  boolean isStalled(boolean isUrgent) {
-    return stalledTicks >= (isUrgent ? urgentStallTicks : STALL_TICKS);
+  /// What its stall keeps from the others.
+  long blocked() {
+    return inTransit() + (isUploading ? reportedKept : 0);
   }
 
-  /// How much closing this connection would help. What a client is taking leaves by itself.
+  /// How much closing this connection would help.
   double weight() {
-    return reportedKept
-        - excused.get()
-        + reportedUnsent * Math.clamp(4.0 * stalledTicks / urgentStallTicks, 0.01, 4.0);
+    return reportedKept - excused.get() + reportedUnsent * progress.blame();
   }
 
   /// Bypasses the handlers, which would wait for the streams to end.

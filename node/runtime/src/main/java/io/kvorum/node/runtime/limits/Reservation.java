@@ -42,6 +42,8 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   /// Whether other clients have left too little room for as long as work waits.
   volatile boolean waitedForRoom;
 
+  volatile boolean isForPieces;
+
   private record Wait(
       long leastBytes, long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {}
 
@@ -95,7 +97,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   private boolean maybeGrow(long bytes) {
     isKnownToAccount = true;
     synchronized (memory) {
-      boolean grown = !closed && wait == null && memory.maybeTake(connection, bytes, hadTurn);
+      boolean grown = !closed && wait == null && memory.maybeTake(this, bytes, hadTurn);
       granted.addAndGet(grown ? bytes : 0);
       return grown;
     }
@@ -115,7 +117,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
       isKnownToAccount = true;
       synchronized (memory) {
         if (!closed) {
-          memory.take(connection, needed - granted.get());
+          memory.take(this, needed - granted.get());
           granted.set(needed);
         }
       }
@@ -126,7 +128,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   public void shrinkTo(long bytes) {
     memory.change(() -> {
       long spare = Math.max(0, granted.get() - bytes);
-      memory.take(connection, -spare);
+      memory.take(this, -spare);
       granted.addAndGet(-spare);
     });
   }
@@ -172,6 +174,13 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     release();
   }
 
+  /// Like [#reset], before the next piece of a response. That counts as the connection's backlog at
+  /// once, or a slow client's streams would all get memory before the first has written.
+  public void resetForPiece() {
+    reset();
+    isForPieces = true;
+  }
+
   @Override
   public void close() {
     closed = true;
@@ -195,7 +204,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
 
   private void giveBack() {
     memory.dequeue(this);
-    memory.take(connection, -granted.get());
+    memory.take(this, -granted.get());
     wait = null;
     granted.set(0);
     hadTurn = false;

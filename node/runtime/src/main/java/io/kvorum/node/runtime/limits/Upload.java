@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
 /// The memory of one request while it arrives, and until it is answered. A small request is only
 /// counted. A large one has a reservation, and stays unread while it waits for that. It is confined
 /// to the connection's event loop.
+///
+/// A request that arrives slowly yields its reservation, and only what has come is counted. It
+/// needs a new one before it is parsed.
 public final class Upload {
   /// A request is in memory as it was received, parsed, proposed and applied.
   public static final int COPIES = 4;
@@ -17,6 +20,7 @@ public final class Upload {
   private @Nullable Reservation reservation;
   private @Nullable Future<?> expiry;
   private @Nullable Future<?> pardon;
+  private @Nullable Future<?> paceCheck;
   private long length;
   private long kept;
   private long awaited;
@@ -35,20 +39,62 @@ public final class Upload {
       return reservation == null || awaited > 0;
     }
     long bytes = COPIES * maxLength;
+    expect(0);
     Reservation room = connection.reservation();
     reservation = room;
     if (room.maybeTake(bytes)) {
-      expect(bytes);
+      granted(bytes);
       return true;
     }
     room.await(
         bytes,
         () -> {
-          expect(bytes);
+          granted(bytes);
           onTurn.run();
         },
         onDeadline);
     return false;
+  }
+
+  private void granted(long bytes) {
+    keep(0);
+    expect(bytes);
+    checkPaceLater();
+  }
+
+  private void checkPaceLater() {
+    long least = length + awaited / COPIES / 10;
+    paceCheck =
+        connection.schedule(
+            () -> {
+              if (length >= least) {
+                checkPaceLater();
+              } else {
+                closeReservation();
+                keep(length);
+              }
+            },
+            ClientProgress.SLOW_TICKS * ClientProgress.TICK_MILLIS);
+  }
+
+  /// Whether it must pass [#mayRead] again before it is completed.
+  public boolean hasYielded() {
+    return reservation == null && awaited > 0;
+  }
+
+  private void endArrival() {
+    if (paceCheck != null) {
+      paceCheck.cancel(false);
+      paceCheck = null;
+      expect(0);
+    }
+  }
+
+  private void closeReservation() {
+    if (reservation != null) {
+      reservation.close();
+      reservation = null;
+    }
   }
 
   private void expect(long bytes) {
@@ -66,7 +112,8 @@ public final class Upload {
     length += bytes;
     if (awaited > 0) {
       connection.moved(COPIES * bytes);
-    } else {
+    }
+    if (awaited == 0 || hasYielded()) {
       keep(kept + bytes);
     }
   }
@@ -77,7 +124,7 @@ public final class Upload {
       if (COPIES * length < awaited) {
         reservation.shrinkTo(COPIES * length);
       }
-      expect(0);
+      endArrival();
       connection.countArrived(1);
       expiry = connection.schedule(this::expire, RESERVED_MILLIS);
     }
@@ -98,7 +145,7 @@ public final class Upload {
 
   /// The received bytes that are counted here already.
   public long reservedBytes() {
-    return reservation == null ? 0 : length;
+    return reservation == null && !hasYielded() ? 0 : length;
   }
 
   /// Gives the memory back. The next request can follow.
@@ -110,11 +157,8 @@ public final class Upload {
       pardon = null;
       excuse(0);
     }
-    if (reservation != null) {
-      expect(0);
-      reservation.close();
-      reservation = null;
-    }
+    endArrival();
+    closeReservation();
     if (expiry != null) {
       connection.countArrived(-1);
       expiry.cancel(false);

@@ -12,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,21 +68,26 @@ final class GrpcPieces implements ResponsePieces {
       channel.eventLoop().execute(this::writeQueued);
       return;
     } else {
-      queued.forEach(piece ->
-          ConnectionMemory.of(channel)
-              .write(
-                  piece.getKey(),
-                  ctx.newPromise()
-                      .addListener(done -> {
-                        if (done.isSuccess()) {
-                          piece.getValue().run();
-                        }
-                      }),
-                  (slice, done) -> {
-                    var _ = handler.encoder().writeData(ctx, streamId, slice, 0, false, done);
-                  }));
+      queued.forEach(piece -> writeData(ctx, piece.getKey(), piece.getValue()));
     }
     queued.clear();
     channel.flush();
+  }
+
+  private void writeData(ChannelHandlerContext ctx, ByteBuf piece, Runnable sent) {
+    ChannelPromise written = ctx.newPromise();
+    ConnectionMemory.of(channel)
+        .write(
+            piece,
+            written,
+            (slice, done) -> {
+              var _ = handler.encoder().writeData(ctx, streamId, slice, 0, false, done);
+            });
+    var _ =
+        written.addListener(done -> {
+          if (done.isSuccess()) {
+            sent.run();
+          }
+        });
   }
 }

@@ -100,6 +100,11 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       while (at < data.writerIndex()) {
         if (bodyBytes > 0) {
           int some = (int) Math.min(bodyBytes, data.writerIndex() - at);
+          if (some == bodyBytes
+              && upload.hasYielded()
+              && !upload.mayRead(length, this::goOn, this::giveUp)) {
+            return holdFrom(data, at);
+          }
           at += some;
           arrived(some);
           continue;
@@ -117,12 +122,16 @@ final class MessageLengths extends Http2FrameListenerDecorator {
             return read;
           }
           if (!maybeBegin()) {
-            held = Unpooled.buffer().writeBytes(data, at, data.writerIndex() - at);
-            return passOn(data.slice(data.readerIndex(), at - data.readerIndex()), false);
+            return holdFrom(data, at);
           }
         }
       }
       return passOn(data, last);
+    }
+
+    private int holdFrom(ByteBuf data, int at) throws Http2Exception {
+      held = Unpooled.buffer().writeBytes(data, at, data.writerIndex() - at);
+      return passOn(data.slice(data.readerIndex(), at - data.readerIndex()), false);
     }
 
     private int passOn(ByteBuf data, boolean last) throws Http2Exception {

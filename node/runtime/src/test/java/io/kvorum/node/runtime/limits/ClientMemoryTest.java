@@ -9,6 +9,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.Test;
 final class ClientMemoryTest {
   private static final int MEBIBYTE = 1 << 20;
   private static final long CAPACITY = 16 * MEBIBYTE;
+
+  private static final byte[] ZEROS = new byte[16 * MEBIBYTE];
 
   private long nowNanos;
   private final List<Runnable> checks = new ArrayList<>();
@@ -50,10 +53,23 @@ final class ClientMemoryTest {
 
     Client send(int bytes) {
       connection.write(
-          Unpooled.wrappedBuffer(new byte[bytes]),
+          Unpooled.wrappedBuffer(ZEROS, 0, bytes),
           channel.newPromise(),
           (_, written) -> unread.add(written));
       return this;
+    }
+
+    void sendInTurn(int bytes) {
+      Reservation piece = connection.reservation();
+      var _ = channel.closeFuture().addListener(_ -> piece.close());
+      piece.resetForPiece();
+      piece.await(
+          bytes,
+          () -> {
+            send(bytes);
+            piece.close();
+          },
+          null);
     }
 
     void read(int slices) {
@@ -65,11 +81,11 @@ final class ClientMemoryTest {
 
   private void pass(Duration time) {
     nowNanos += time.toNanos();
-    for (long tick = Math.min(200, time.toMillis() / ConnectionMemory.TICK_MILLIS);
+    for (long tick = Math.min(200, time.toMillis() / ClientProgress.TICK_MILLIS);
         tick > 0;
         tick--) {
       for (Client client : clients) {
-        client.channel.advanceTimeBy(ConnectionMemory.TICK_MILLIS, TimeUnit.MILLISECONDS);
+        client.channel.advanceTimeBy(ClientProgress.TICK_MILLIS, TimeUnit.MILLISECONDS);
         client.channel.runPendingTasks();
       }
     }
@@ -173,19 +189,64 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void upload_mayPause_whileOthersWaitBriefly() {
+  void pausedUpload_yieldsItsReservation_andIsClosedOnlyIfItsBytesBlockOthers() {
     var writer = new Client();
-    assertThat(new Upload(writer.connection).mayRead(MEBIBYTE, () -> {}, () -> {})).isTrue();
+    var upload = new Upload(writer.connection);
+    assertThat(upload.mayRead(3 * MEBIBYTE, () -> {}, () -> {})).isTrue();
+    upload.arrived(2 * MEBIBYTE);
     new Client().ask("waiter", CAPACITY);
+    new Client().ask("second", CAPACITY);
 
     pass(Duration.ofSeconds(9));
+    assertThat(upload.hasYielded()).isTrue();
+    assertThat(events).containsExactly("waiter");
     assertThat(writer.channel.isOpen()).isTrue();
     pass(Duration.ofSeconds(1));
     assertThat(writer.channel.isOpen()).isFalse();
   }
 
   @Test
-  void tricklingUploads_areClosed_beforeOtherWorkIsRejected() {
+  void clientsThatMoveBytes_areNeverClosed_andOthersAreServed() {
+    Seeds.forEach(20, random -> new ClientMemoryTest().slowCrowd(random));
+  }
+
+  /// Slow and deaf readers ask for far more than there is, and slow writers send a byte at a time.
+  private void slowCrowd(RandomGenerator random) {
+    var moves = new LinkedHashMap<Client, Runnable>();
+    for (int i = random.nextInt(1, 12); i > 0; i--) {
+      var reader = new Client();
+      for (int stream = random.nextInt(1, 100); stream > 0; stream--) {
+        reader.sendInTurn(MEBIBYTE / 4);
+      }
+      if (random.nextInt(4) > 0) {
+        int slices = random.nextInt(2);
+        moves.put(
+            reader,
+            () -> {
+              reader.connection.moved(1);
+              reader.read(slices);
+            });
+      }
+      var writer = new Client();
+      var upload = new Upload(writer.connection);
+      var _ = upload.mayRead(random.nextInt(MEBIBYTE), () -> {}, () -> {});
+      moves.put(writer, () -> upload.arrived(1));
+    }
+    var polite = new Client();
+    for (int served = 0; served < 20; served++) {
+      try (var _ = polite.ask("served", random.nextInt(16 * MEBIBYTE))) {
+        do {
+          pass(Duration.ofMillis(random.nextInt(100, 2_000)));
+          moves.values().forEach(Runnable::run);
+        } while (events.size() == served);
+      }
+      assertThat(events).containsOnly("served");
+      assertThat(moves.keySet()).allMatch(client -> client.channel.isOpen());
+    }
+  }
+
+  @Test
+  void tricklingUploads_yield_beforeOtherWorkIsRejected() {
     var reading = new ArrayList<Upload>();
     for (int i = 0; i < 60; i++) {
       var client = new Client();
@@ -211,7 +272,9 @@ final class ClientMemoryTest {
     proven.read(Integer.MAX_VALUE);
     proven.send(7 * MEBIBYTE);
     Client fresh = new Client().send(7 * MEBIBYTE);
-    new Client().ask("waiter", 12 * MEBIBYTE);
+    Reservation large = new Client().connection.reservation();
+    assertThat(large.maybeTake(12 * MEBIBYTE)).isFalse();
+    large.awaitMore(() -> events.add("waiter"), null);
 
     // The event loop gets no turn in this time.
     nowNanos += Duration.ofSeconds(30).toNanos();
@@ -222,6 +285,8 @@ final class ClientMemoryTest {
     assertThat(fresh.channel.isOpen()).isFalse();
     assertThat(proven.channel.isOpen()).isTrue();
     pass(Duration.ofSeconds(2));
+    assertThat(proven.channel.isOpen()).isFalse();
+    pass(Duration.ZERO);
     assertThat(events).containsExactly("waiter");
   }
 

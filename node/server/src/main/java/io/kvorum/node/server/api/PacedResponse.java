@@ -70,7 +70,7 @@ final class PacedResponse {
       return;
     }
     if (!holdsMemory) {
-      call.memory.reset();
+      call.memory.resetForPiece();
     }
     if (remainingBytes == 0 && unsentPieces == 0) {
       end();

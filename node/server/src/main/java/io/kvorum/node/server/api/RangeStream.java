@@ -96,7 +96,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
 
   /// Has the next chunk read, once the connection has room and there is memory for it.
   private void takeTurn() {
-    memory.reset();
+    memory.resetForPiece();
     if (!call.isReady()) {
       idle.set(true);
       // The call may have become ready before idle was set. No callback would follow then.

@@ -47,6 +47,10 @@ final class ResponseScan {
 
   /// Measures the next range of the response.
   Outcome measure(ReadView view, RangeQuery query) {
+    if (!room.maybeTake(
+        (long) ResponseBudget.OVERHEAD_BYTES + query.key().length() + query.rangeEnd().length())) {
+      return new Outcome.AnswerTooLarge();
+    }
     var scan = new RangeScan(query, view.revisionOf(query));
     Outcome outcome = scan.measure(view, counts, room);
     measured.add(scan);

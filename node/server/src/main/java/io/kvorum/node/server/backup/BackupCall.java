@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -30,10 +31,8 @@ final class BackupCall<T> {
   /// A client that reads nothing for this long is considered gone.
   private static final long STALL_SECONDS = 300;
 
-  /// The same while other streams wait for its place.
-  private static final long BUSY_STALL_SECONDS = 2;
-
   private final ServerCallStreamObserver<T> call;
+  private final @Nullable ConnectionMemory connection = ConnectionMemory.OF_CALL.get();
   private final Semaphore wakeUp = new Semaphore(0);
 
   /// The thread that waits for a place.
@@ -111,8 +110,7 @@ final class BackupCall<T> {
       }
       try {
         if (!wakeUp.tryAcquire(1, TimeUnit.SECONDS)
-            && ++stalledSeconds
-                >= (othersWait.getAsBoolean() ? BUSY_STALL_SECONDS : STALL_SECONDS)) {
+            && (++stalledSeconds >= STALL_SECONDS || blocksOthers())) {
           throw new ReaderGoneException("the client stopped reading");
         }
       } catch (InterruptedException _) {
@@ -121,6 +119,10 @@ final class BackupCall<T> {
       }
     }
     call.onNext(message);
+  }
+
+  private boolean blocksOthers() {
+    return othersWait.getAsBoolean() && connection != null && connection.isStalled();
   }
 
   /// The client has cancelled or stalled.

@@ -156,7 +156,11 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   public void piece(byte[] bytes) {
     upload.arrived(bytes.length);
     frames.add(bytes);
-    deliver();
+    if (!upload.hasYielded()
+        || upload.mayRead(
+            request.bodyBytes(), this::deliver, () -> fail(ApiError.TOO_MANY_REQUESTS.status()))) {
+      deliver();
+    }
   }
 
   @Override

@@ -8,23 +8,30 @@ import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
+import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.testkit.Seeds;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Retained views and reading ahead change no byte of a response, and give back what they hold.
@@ -130,6 +137,70 @@ final class ListingsTest {
             }
           }
         });
+  }
+
+  @Test
+  void piecesFromLaterViews_makeUpTheWholeResponse() {
+    Seeds.forEach(
+        10,
+        random -> {
+          try (var member = new Member(64 << 20, NEVER)) {
+            member.apply(
+                List.of(
+                    new Command.LeaseGrant(7, 60),
+                    new Command.Put(key(500), key(0), 7, false, false, false)));
+            for (int step = 0; step < 20; step++) {
+              compareWithPieces(member, anyTxn(member.view, random), random);
+            }
+          }
+        });
+  }
+
+  private static void compareWithPieces(Member member, Command.Txn txn, RandomGenerator random) {
+    var scan = new ResponseScan(new PageCounts(), ResponseBudget.ENDLESS);
+    Outcome measured = member.view.txn(txn, scan::measure);
+    Outcome whole = member.view.txn(txn, new PageCounts(), ResponseBudget.ENDLESS);
+    if (!(whole instanceof Outcome.TxnDone done)) {
+      assertThat(measured).isEqualTo(whole);
+      return;
+    }
+    byte[] expected = ResponseWriter.txn(header(1), done).toByteArray();
+    scan.arrange(header(1), (Outcome.Success) measured);
+    assertThat(scan.remainingBytes()).isEqualTo(expected.length);
+    long compacted = member.view.compactRevision();
+    ByteBuf all = Unpooled.buffer();
+    while (scan.remainingBytes() > 0) {
+      ByteBuf piece = Unpooled.buffer(Math.max(scan.largestBytes(), random.nextInt(100_000)));
+      if (!scan.maybeFill(member.view, piece)) {
+        assertThat(member.view.compactRevision()).isGreaterThan(compacted);
+        return;
+      }
+      all.writeBytes(piece);
+      member.apply(List.of(change(member.view, random)));
+    }
+    assertThat(Arrays.mismatch(ByteBufUtil.getBytes(all), expected)).as("%s", txn).isNegative();
+  }
+
+  private static Command.Txn anyTxn(ReadView view, RandomGenerator random) {
+    List<Operation> reads =
+        Stream.<Operation>generate(
+                () -> random.nextInt(4) == 0 ? anyTxn(view, random) : anyRange(view, random))
+            .limit(random.nextInt(4))
+            .toList();
+    return new Command.Txn(List.of(), reads, List.of());
+  }
+
+  private static RangeQuery anyRange(ReadView view, RandomGenerator random) {
+    return new RangeQuery(
+        key(random.nextInt(KEYS / 2)),
+        random.nextInt(8) == 0 ? Bytes.EMPTY : key(random.nextInt(KEYS)),
+        random.nextInt(2) * random.nextLong(300),
+        random.nextInt(2) * (view.revision() - random.nextInt(5)),
+        RangeQuery.SortOrder.values()[random.nextInt(3)],
+        RangeQuery.SortTarget.values()[random.nextInt(2) * random.nextInt(5)],
+        random.nextInt(5) == 0,
+        random.nextInt(10) == 0,
+        new RangeQuery.RevisionFilter(random.nextInt(2) * random.nextLong(KEYS), 0, 0, 0));
   }
 
   /// Mostly the next page, and sometimes a request that only resembles it.
