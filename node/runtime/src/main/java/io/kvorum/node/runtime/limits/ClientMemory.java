@@ -14,6 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /// The one account of the memory that a process holds for its clients, whatever their protocol.
@@ -296,13 +297,19 @@ public final class ClientMemory {
       if (!waiting.isEmpty()) {
         closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos());
       }
-      slow =
-          connections.stream()
-              .filter(each -> each.progress.isSlow())
-              .mapToLong(ConnectionMemory::inTransit)
-              .sum();
+      slow = heldBySlowClients();
     });
     refused.forEach(Runnable::run);
+  }
+
+  /// A connection with waiting pieces counts too, because it fills again what it frees.
+  private long heldBySlowClients() {
+    return Stream.concat(
+            connections.stream().filter(each -> each.progress.isSlow()),
+            waiting.stream().filter(each -> each.isForPieces).map(each -> each.connection))
+        .distinct()
+        .mapToLong(ConnectionMemory::inTransit)
+        .sum();
   }
 
   /// Stalled connections may keep a quarter of the room, if all waiting work fits beside them. A

@@ -7,6 +7,8 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.ResponsePieces;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// waits. The slow readers fill the pieces, one at a time. All else runs on the call's event loop.
 final class PacedResponse {
   static final int PIECE_BYTES = 256 << 10;
+
+  /// The size while memory is ample. Each piece wakes two threads.
+  private static final int AMPLE_PIECE_BYTES = 1 << 20;
 
   /// One is read while the other is sent.
   private static final int MAX_PIECES = 2;
@@ -25,26 +30,34 @@ final class PacedResponse {
   private final UnaryCall<?> call;
   private final ResponseScan scan;
   private final ResponsePieces out;
-  private final int pieceBytes;
 
   /// Whether the call holds the keys of a sorted range. It then has the memory for its pieces too,
   /// because work that holds memory must not wait for more.
   private final boolean holdsMemory;
 
+  /// Buffers that are used again while memory is ample. Netty would unmap them after each piece.
+  private final List<ByteBuf> buffers = new ArrayList<>();
+
   private volatile @Nullable ReadView view;
   private @Nullable Future<?> viewExpiry;
   private long remainingBytes;
+  private int pieceBytes;
   private int unsentPieces;
   private boolean isReading;
-  private boolean ended;
+  private volatile boolean ended;
 
   PacedResponse(UnaryCall<?> call, ResponseScan scan, ResponsePieces out) {
     this.call = call;
     this.scan = scan;
     this.out = out;
     remainingBytes = scan.remainingBytes();
-    pieceBytes = (int) Math.min(remainingBytes, Math.max(PIECE_BYTES, scan.largestBytes()));
+    pieceBytes = nextPieceBytes();
     holdsMemory = call.memory.needed() > Reservation.SMALL_BYTES;
+  }
+
+  private int nextPieceBytes() {
+    int usual = call.connection.isMemoryAmple() ? AMPLE_PIECE_BYTES : PIECE_BYTES;
+    return (int) Math.min(remainingBytes, Math.max(usual, scan.largestBytes()));
   }
 
   /// Whether it has the memory that it needs to start.
@@ -69,18 +82,23 @@ final class PacedResponse {
     if (ended || isReading) {
       return;
     }
+    boolean isAmple = call.connection.isMemoryAmple();
+    if (!isAmple) {
+      releaseBuffers();
+    }
     if (!holdsMemory) {
       call.memory.resetForPiece();
+      pieceBytes = nextPieceBytes();
     }
     if (remainingBytes == 0 && unsentPieces == 0) {
       end();
       call.complete();
-    } else if (remainingBytes > 0
-        && unsentPieces < (call.connection.isMemoryAmple() ? MAX_PIECES : 1)) {
+    } else if (remainingBytes > 0 && unsentPieces < (isAmple ? MAX_PIECES : 1)) {
       isReading = true;
       if (holdsMemory || call.memory.maybeTake(pieceBytes)) {
         queueRead();
       } else {
+        releaseBuffers();
         call.memory.await(pieceBytes, this::queueRead, null);
       }
     }
@@ -93,11 +111,29 @@ final class PacedResponse {
     }
   }
 
+  private synchronized ByteBuf emptyBuffer() {
+    for (ByteBuf buffer : buffers) {
+      if (buffer.refCnt() == 1 && buffer.capacity() >= pieceBytes) {
+        return buffer.retain().clear();
+      }
+    }
+    ByteBuf buffer = call.connection.allocator().ioBuffer(pieceBytes, pieceBytes);
+    if (!ended && buffers.size() < MAX_PIECES && call.connection.isMemoryAmple()) {
+      buffers.add(buffer.retain());
+    }
+    return buffer;
+  }
+
+  private synchronized void releaseBuffers() {
+    buffers.forEach(ByteBuf::release);
+    buffers.clear();
+  }
+
   private void read() {
-    if (!call.isOpen()) {
+    if (ended) {
       return;
     }
-    ByteBuf piece = call.connection.allocator().ioBuffer(pieceBytes, pieceBytes);
+    ByteBuf piece = emptyBuffer();
     ReadView first = view;
     try (ReadView from = first != null && first.maybeRetain() ? first : call.backend.retainView()) {
       if (scan.maybeFill(from, piece)) {
@@ -129,6 +165,7 @@ final class PacedResponse {
   void end() {
     ended = true;
     call.memory.close();
+    releaseBuffers();
     releaseView();
     if (viewExpiry != null) {
       viewExpiry.cancel(false);
