@@ -107,6 +107,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return memory.isAmple();
   }
 
+  /// How much of this a response may hold just to be faster. Its client may turn out to be slow.
+  public long affordable(long bytes) {
+    return isMemoryAmple() ? Math.min(bytes, memory.capacity() / 16) : ClientMemory.FREE_BYTES;
+  }
+
   /// Whether the client has stopped, as judged when others cannot wait much longer. Thread-safe.
   public boolean isStalled() {
     return progress.isStalled(true);
@@ -152,19 +157,22 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private void tick() {
     isTicking = false;
     progress.tick();
-    if (unsent > 0 && hasJustSent()) {
+    if (hasJustMoved()) {
       moved(0);
     }
     followStall();
   }
 
-  /// On a slow link a write ends only after many seconds, so this asks the kernel. It sends data
+  /// On a slow link a write or a frame takes many seconds, so this asks the kernel. It sends data
   /// only while the client's TCP and HTTP/2 windows let it.
-  private boolean hasJustSent() {
-    return channel instanceof EpollSocketChannel socket
-        && socket.isOpen()
-        && socket.tcpInfo().lastDataSent()
-            <= TimeUnit.NANOSECONDS.toMillis(memory.now() - tickBeganNanos);
+  private boolean hasJustMoved() {
+    if (!(channel instanceof EpollSocketChannel socket) || !socket.isOpen()) {
+      return false;
+    }
+    var tcp = socket.tcpInfo();
+    long millis = TimeUnit.NANOSECONDS.toMillis(memory.now() - tickBeganNanos);
+    return (unsent > 0 && tcp.lastDataSent() <= millis)
+        || (awaited > 0 && tcp.lastDataRecv() <= millis);
   }
 
   private void followStall() {

@@ -15,10 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// Sends a [ResponseScan] at its client's pace. It holds two pieces at most, and no thread while it
 /// waits. The slow readers fill the pieces, one at a time. All else runs on the call's event loop.
 final class PacedResponse {
-  static final int PIECE_BYTES = 256 << 10;
-
-  /// The size while memory is ample. Each piece wakes two threads.
-  private static final int AMPLE_PIECE_BYTES = 1 << 20;
+  /// Each piece wakes two threads, so it is large while memory is ample.
+  private static final int MAX_PIECE_BYTES = 1 << 20;
 
   /// One is read while the other is sent.
   private static final int MAX_PIECES = 2;
@@ -56,7 +54,7 @@ final class PacedResponse {
   }
 
   private int nextPieceBytes() {
-    int usual = call.connection.isMemoryAmple() ? AMPLE_PIECE_BYTES : PIECE_BYTES;
+    long usual = call.connection.affordable(MAX_PIECE_BYTES);
     return (int) Math.min(remainingBytes, Math.max(usual, scan.largestBytes()));
   }
 

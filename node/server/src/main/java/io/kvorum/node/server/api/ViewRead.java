@@ -180,7 +180,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     }
     Reservation room = memory.upTo(maxBytes);
     if (slowly && pieces != null) {
-      room.upTo(connection.isMemoryAmple() ? MAX_WHOLE_BYTES : PacedResponse.PIECE_BYTES);
+      room.upTo(connection.affordable(MAX_WHOLE_BYTES));
     }
     Outcome outcome = slowly ? readSlowly(view, room) : read(view, room);
     if (slowly && pieces != null && outcome instanceof Outcome.AnswerTooLarge) {
