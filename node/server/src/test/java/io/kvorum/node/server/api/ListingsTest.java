@@ -196,8 +196,8 @@ final class ListingsTest {
         random.nextInt(8) == 0 ? Bytes.EMPTY : key(random.nextInt(KEYS)),
         random.nextInt(2) * random.nextLong(300),
         random.nextInt(2) * (view.revision() - random.nextInt(5)),
-        RangeQuery.SortOrder.values()[random.nextInt(3)],
-        RangeQuery.SortTarget.values()[random.nextInt(2) * random.nextInt(5)],
+        List.of(RangeQuery.SortOrder.values()).get(random.nextInt(3)),
+        List.of(RangeQuery.SortTarget.values()).get(random.nextInt(2) * random.nextInt(5)),
         random.nextInt(5) == 0,
         random.nextInt(10) == 0,
         new RangeQuery.RevisionFilter(random.nextInt(2) * random.nextLong(KEYS), 0, 0, 0));
