@@ -14,6 +14,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
@@ -22,6 +23,8 @@ import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.kvorum.node.server.api.EncodedRange;
 import io.kvorum.node.server.api.EncodedResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -114,12 +117,16 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     this.reply = reply;
     this.frames = new JsonFrames(limits.maxBodyBytes());
     this.upload = new Upload(reply.memory());
+    this.prototype = prototype(method.getMethodDescriptor());
     this.context =
         tracer
             .filterContext(Context.ROOT)
             .withValue(ConnectionMemory.OF_CALL, reply.memory())
+            .withValue(
+                ResponsePieces.OF_CALL,
+                prototype instanceof RangeRequest ? new RangePieces() : null)
             .withCancellation();
-    this.prototype = prototype(method.getMethodDescriptor());
+
     this.deadline = deadline(request.timeout());
     reply.bodyWithin(BODY_MILLIS);
     reply.readMore();
@@ -151,7 +158,11 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   public void piece(byte[] bytes) {
     upload.arrived(bytes.length);
     frames.add(bytes);
-    deliver();
+    if (!upload.hasYielded()
+        || upload.mayRead(
+            request.bodyBytes(), this::deliver, () -> fail(ApiError.TOO_MANY_REQUESTS.status()))) {
+      deliver();
+    }
   }
 
   @Override
@@ -380,6 +391,33 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     onLoop(() -> send(text));
   }
 
+  /// The pieces of a range consist of whole fields, so each can be converted alone.
+  private final class RangePieces implements ResponsePieces {
+    private final MessageWriter writer = new MessageWriter(reply.memory().allocator());
+    private int remainingBytes;
+
+    @Override
+    public void begin(int bytes) {
+      remainingBytes = bytes;
+      tracer.outboundMessage(0);
+    }
+
+    @Override
+    public void write(ByteBuf piece, Runnable written) {
+      remainingBytes -= piece.readableBytes();
+      ByteBuf text = writer.next(EncodedRange.parse(piece.nioBuffer()), remainingBytes == 0);
+      piece.release();
+      onLoop(() -> {
+        if (closed) {
+          text.release();
+        } else {
+          GatewayCall.this.begin();
+          reply.write(text, written);
+        }
+      });
+    }
+  }
+
   private boolean isUnaryResponse() {
     return method.getMethodDescriptor().getType().serverSendsOneMessage();
   }
@@ -449,7 +487,9 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   }
 
   private void answerFailure(Status status) {
-    if (begun) {
+    if (begun && isUnaryResponse()) {
+      reply.breakOff();
+    } else if (begun) {
       reply.write(Unpooled.wrappedBuffer(HttpErrors.line(status).toByteArray()), () -> {});
       reply.end();
     } else if (isUnaryResponse()) {

@@ -1,0 +1,180 @@
+package io.kvorum.node.server.api;
+
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.netty.buffer.ByteBuf;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Sends a [ResponseScan] at its client's pace. It holds two pieces at most, and no thread while it
+/// waits. The slow readers fill the pieces, one at a time. All else runs on the call's event loop.
+final class PacedResponse {
+  /// Each piece wakes two threads, so it is large while memory is ample.
+  private static final int MAX_PIECE_BYTES = 1 << 20;
+
+  /// One is read while the other is sent.
+  private static final int MAX_PIECES = 2;
+
+  /// A view keeps the store from dropping overwritten rows. After this time the pieces come from
+  /// the newest view, and a compaction can end the response.
+  private static final Duration MAX_VIEW_TIME = Duration.ofMinutes(5);
+
+  private final UnaryCall<?> call;
+  private final ResponseScan scan;
+  private final ResponsePieces out;
+
+  /// Whether the call holds the keys of a sorted range. It then has the memory for its pieces too,
+  /// because work that holds memory must not wait for more.
+  private final boolean holdsMemory;
+
+  /// Buffers that are used again while memory is ample. Netty would unmap them after each piece.
+  private final List<ByteBuf> buffers = new ArrayList<>();
+
+  private volatile @Nullable ReadView view;
+  private Timers.@Nullable Timer viewExpiry;
+  private long remainingBytes;
+  private int pieceBytes;
+  private int unsentPieces;
+  private boolean isReading;
+  private volatile boolean ended;
+
+  PacedResponse(UnaryCall<?> call, ResponseScan scan, ResponsePieces out) {
+    this.call = call;
+    this.scan = scan;
+    this.out = out;
+    remainingBytes = scan.remainingBytes();
+    pieceBytes = nextPieceBytes();
+    holdsMemory = call.memory.needed() > Reservation.SMALL_BYTES;
+  }
+
+  private int nextPieceBytes() {
+    long usual = call.connection.affordable(MAX_PIECE_BYTES);
+    return (int) Math.min(remainingBytes, Math.max(usual, scan.largestBytes()));
+  }
+
+  /// Whether it has the memory that it needs to start.
+  boolean maybeReserve() {
+    return !holdsMemory || call.memory.maybeTake((long) MAX_PIECES * pieceBytes);
+  }
+
+  /// Takes over the retained view in which the response was measured.
+  void start(ReadView measured) {
+    view = measured;
+    if (!call.isOpen()) {
+      end();
+      return;
+    }
+    viewExpiry = call.connection.schedule(this::releaseView, MAX_VIEW_TIME.toMillis());
+    out.begin(Math.toIntExact(remainingBytes));
+    call.memory.shrinkTo(call.memory.needed());
+    goOn();
+  }
+
+  private void goOn() {
+    if (ended || isReading) {
+      return;
+    }
+    boolean isAmple = call.connection.isMemoryAmple();
+    if (!isAmple) {
+      releaseBuffers();
+    }
+    if (!holdsMemory) {
+      call.memory.resetForPiece();
+      pieceBytes = nextPieceBytes();
+    }
+    if (remainingBytes == 0 && unsentPieces == 0) {
+      end();
+      call.complete();
+    } else if (remainingBytes > 0 && unsentPieces < (isAmple ? MAX_PIECES : 1)) {
+      isReading = true;
+      if (holdsMemory || call.memory.maybeTake(pieceBytes)) {
+        queueRead();
+      } else {
+        releaseBuffers();
+        call.memory.await(pieceBytes, this::queueRead, null);
+      }
+    }
+  }
+
+  private void queueRead() {
+    unsentPieces++;
+    if (!call.maybeQueue(call.backend.slowReaders(), 0, this::read)) {
+      end();
+    }
+  }
+
+  private synchronized ByteBuf emptyBuffer() {
+    for (ByteBuf buffer : buffers) {
+      if (buffer.refCnt() == 1 && buffer.capacity() >= pieceBytes) {
+        return buffer.retain().clear();
+      }
+    }
+    ByteBuf buffer = call.connection.allocator().ioBuffer(pieceBytes, pieceBytes);
+    if (!ended && buffers.size() < MAX_PIECES && call.connection.isMemoryAmple()) {
+      buffers.add(buffer.retain());
+    }
+    return buffer;
+  }
+
+  private synchronized void releaseBuffers() {
+    buffers.forEach(ByteBuf::release);
+    buffers.clear();
+  }
+
+  private void read() {
+    if (ended) {
+      return;
+    }
+    ByteBuf piece = emptyBuffer();
+    ReadView first = view;
+    try (ReadView from = first != null && first.maybeRetain() ? first : call.backend.retainView()) {
+      if (scan.maybeFill(from, piece)) {
+        int bytes = piece.readableBytes();
+        out.write(
+            piece.retain(),
+            () -> {
+              unsentPieces--;
+              goOn();
+            });
+        call.connection.execute(() -> {
+          remainingBytes -= bytes;
+          isReading = false;
+          goOn();
+        });
+      } else {
+        ApiError error = ApiErrors.of(new Outcome.RevisionCompacted(from.compactRevision()));
+        call.connection.execute(() -> {
+          end();
+          call.fail(error);
+        });
+      }
+    } finally {
+      piece.release();
+    }
+  }
+
+  /// Gives back all that it holds.
+  void end() {
+    ended = true;
+    call.memory.close();
+    releaseBuffers();
+    releaseView();
+    if (viewExpiry != null) {
+      viewExpiry.cancel();
+    }
+  }
+
+  private void releaseView() {
+    ReadView held = view;
+    view = null;
+    if (held != null) {
+      held.close();
+    }
+  }
+}
