@@ -12,7 +12,6 @@ import io.kvorum.node.core.kv.model.StandbyCommand.Part;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.MetaRows;
-import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayList;
