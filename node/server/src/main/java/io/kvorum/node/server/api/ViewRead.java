@@ -31,7 +31,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   private static final long SLOW_READ_NANOS = 500_000_000;
 
   /// A read of more rows than this leaves the event loop: about 100 µs of scanning and writing.
-  private static final int MAX_ROWS_ON_EVENT_LOOP = 64;
+  protected static final int MAX_ROWS_ON_EVENT_LOOP = 64;
 
   /// A read that reaches this size starts again on the slow readers.
   private static final long MAX_BYTES_ON_EVENT_LOOP = 512 << 10;

@@ -170,10 +170,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       }
     }
 
-    /// A lease may have any number of keys.
     @Override
     protected long maxRows(ReadView view) {
-      return Long.MAX_VALUE;
+      return view.countAttached(request.getID(), MAX_ROWS_ON_EVENT_LOOP + 1);
     }
 
     @Override
