@@ -7,16 +7,22 @@ import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeQuery.SortOrder;
 import io.kvorum.node.core.kv.model.RangeQuery.SortTarget;
+import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.read.RangeScan;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -34,12 +40,14 @@ final class ReadWorkTest {
       ALL.withSort(SortOrder.ASCEND, SortTarget.CREATE).withLimit(1);
 
   private final Random random = new Random(1);
+  private final PageCounts pageCounts = new PageCounts();
   private final RocksStore store;
   private final KvStateMachine kv;
 
   /// @param bytes what was read from files
   /// @param rows the steps from one unflushed row to the next, dead or not
-  private record Work(long bytes, long rows) {}
+  /// @param lookups the reads of single rows
+  private record Work(long bytes, long rows, long lookups) {}
 
   ReadWorkTest(@TempDir Path folder) {
     store = RocksStore.open(folder, StoreSettings.DEFAULT, _ -> {});
@@ -90,6 +98,14 @@ final class ReadWorkTest {
   }
 
   @Test
+  void pastRange_passesNoMoreDeletedKeysThanThereAreRevisionsSince() {
+    putAll(6_000, 0);
+    long revision = apply(List.of(new Command.DeleteRange(ALL.key(), ALL.rangeEnd(), false)));
+    apply(Collections.nCopies(2_100, put(Bytes.utf8("other"), 0)));
+    assertThat(read(ALL.withRevision(revision), 0).rows()).isLessThan(2 * 2_100 + 100);
+  }
+
+  @Test
   void count_passesNoKeyOutsideItsRange() {
     putAll(2_000, 10);
     for (int first = 0; first < 2_000; first += 50) {
@@ -99,28 +115,91 @@ final class ReadWorkTest {
   }
 
   @Test
+  void nextCountOfARange_passesNoKey_alsoAfterWrites() {
+    putAll(2_000, 10);
+    read(ALL.withCountOnly(), 2_000);
+    apply(
+        List.of(
+            put(key(1), 10),
+            put(key(2_000), 10),
+            put(key(2_001), 10),
+            put(Bytes.utf8("other"), 10),
+            new Command.DeleteRange(key(7), Bytes.EMPTY, false)));
+    assertThat(read(ALL.withCountOnly(), 2_001).rows()).isZero();
+    assertThat(read(ALL.withLimit(1), 2_001).rows()).isOne();
+  }
+
+  @Test
+  void laterPages_doNotCountAgain_alsoWithTheLongestKeys() {
+    List<Bytes> keys =
+        IntStream.range(0, 20)
+            .mapToObj(i -> Bytes.wrap(Arrays.copyOf(key(i).array(), KeyValue.MAX_KEY_BYTES)))
+            .toList();
+    apply(keys.stream().map(key -> put(key, 10)).toList());
+    read(ALL.withLimit(1), 20);
+    assertThat(read(ALL.withLimit(1).withKey(keys.getFirst().next()), 19).rows()).isOne();
+  }
+
+  @Test
+  void lastKey_isTheOnlyOneWhoseVersionIsRead() {
+    putAll(100, 10);
+    putAll(100, 10);
+    RangeQuery last = ALL.withSort(SortOrder.DESCEND, SortTarget.KEY).withLimit(1);
+    assertThat(read(last.withRevision(101), 100).lookups()).isOne();
+  }
+
+  @Test
+  void sortedRange_looksUpNoEmptyValue() {
+    putAll(100, 0);
+    assertThat(read(OLDEST.withLimit(0), 100).lookups()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"VALUE, 0", "MOD, 100"})
+  void sortedRangeInPieces_looksUpOnlyTheValuesThatItDropped(SortTarget target, long lookups) {
+    putAll(100, 10);
+    Work work =
+        work(
+            100,
+            view -> {
+              var scan = new RangeScan(ALL.withSort(SortOrder.ASCEND, target), view.revision());
+              Outcome outcome = scan.measure(view, pageCounts, ResponseBudget.ENDLESS);
+              assertThat(scan.maybeWrite(view, Integer.MAX_VALUE, (_, _, _) -> {})).isTrue();
+              return outcome;
+            });
+    assertThat(work.lookups()).isEqualTo(lookups);
+  }
+
+  @Test
   void overwrittenRows_askForAFlush_onceTheyHaveCostAsMuch() {
     putAll(1_000, 10);
-    IntStream.range(0, 300).forEach(_ -> read(ALL.withCountOnly(), 1_000));
+    IntStream.range(0, 300).forEach(_ -> read(ALL, 1_000));
     assertThat(store.isSlowedByDeadRows()).as("no row is dead").isFalse();
     IntStream.range(0, 5).forEach(_ -> putAll(1_000, 10));
     read(ALL, 1_000);
     assertThat(store.isSlowedByDeadRows()).as("one read").isFalse();
-    IntStream.range(0, 60).forEach(_ -> read(ALL.withCountOnly(), 1_000));
+    IntStream.range(0, 60).forEach(_ -> read(ALL, 1_000));
     assertThat(store.isSlowedByDeadRows()).isTrue();
     store.requestFlush();
     assertThat(store.isSlowedByDeadRows()).isFalse();
   }
 
   private Work read(RangeQuery query, long count) {
+    return work(count, view -> view.range(query, pageCounts));
+  }
+
+  private Work work(long count, Function<ReadView, Outcome> read) {
     PerfContext counters = store.db().getPerfContext();
     long bytes = counters.getBlockReadByte();
+    long lookups = counters.getFromMemtableCount();
     long rows = counters.getNextOnMemtableCount();
     try (ReadView view = kv.view()) {
-      assertThat(((Outcome.Ranged) view.range(query, new PageCounts())).result().count())
-          .isEqualTo(count);
+      assertThat(((Outcome.Ranged) read.apply(view)).result().count()).isEqualTo(count);
     }
-    return new Work(counters.getBlockReadByte() - bytes, counters.getNextOnMemtableCount() - rows);
+    return new Work(
+        counters.getBlockReadByte() - bytes,
+        counters.getNextOnMemtableCount() - rows,
+        counters.getFromMemtableCount() - lookups);
   }
 
   private void putAll(int keys, int valueBytes) {

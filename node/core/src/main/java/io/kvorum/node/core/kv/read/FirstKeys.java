@@ -1,25 +1,26 @@
 package io.kvorum.node.core.kv.read;
 
-import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
 
 /// Selects the first keys in a query's sort order, up to its limit. Ties stay in key order.
 final class FirstKeys {
 
   /// A key from the walk. `place` is the number of keys before it.
-  private record Found(KeyValue kv, long place) {
+  record Found(Bytes key, StoredVersion head, long place) {
     long bytes() {
-      return (long) kv.key().length() + kv.value().length();
+      return (long) key.length() + head.value().length();
     }
   }
 
   private final RangeQuery query;
-  private final Comparator<Found> order;
 
   /// Without a limit: all keys, in walk order.
   private final List<Found> all = new ArrayList<>();
@@ -31,47 +32,69 @@ final class FirstKeys {
 
   FirstKeys(RangeQuery query) {
     this.query = query;
-    order = order(query);
-    first = new PriorityQueue<>(order.reversed());
+    first = new PriorityQueue<>((a, b) -> compare(b, a));
   }
 
-  private static Comparator<Found> order(RangeQuery query) {
-    Comparator<Found> byPlace = Comparator.comparingLong(Found::place);
-    if (query.isInKeyOrder()) {
-      return byPlace;
+  /// Walks the range. The result lists no key-values, and is null if they exceed the budget.
+  @Nullable RangeResult select(Keyspace keys, ResponseBudget room) {
+    long skipped = wantsLastKeys() ? Math.max(0, keys.count(query.range()) - query.limit()) : 0;
+    long count = 0;
+    try (KeyWalk walk = keys.walk(query.range())) {
+      while (walk.next()) {
+        if (++count > skipped) {
+          Bytes key = walk.key();
+          StoredVersion head = comparesValues() ? walk.stored() : walk.head();
+          if (query.filter().passes(head.of(key)) && !maybeAdd(key, head, room)) {
+            return null;
+          }
+        }
+      }
     }
-    Comparator<KeyValue> ascending =
+    return new RangeResult(List.of(), query.limit() > 0 && skipped + places > query.limit(), count);
+  }
+
+  private boolean wantsLastKeys() {
+    return query.target() == RangeQuery.SortTarget.KEY
+        && query.order() == RangeQuery.SortOrder.DESCEND
+        && query.limit() > 0
+        && query.filter().isNone();
+  }
+
+  private boolean comparesValues() {
+    return query.target() == RangeQuery.SortTarget.VALUE;
+  }
+
+  private int compare(Found a, Found b) {
+    int ascending =
         switch (query.target()) {
-          case KEY -> Comparator.comparing(KeyValue::key);
-          case VERSION -> Comparator.comparingLong(KeyValue::version);
-          case CREATE -> Comparator.comparingLong(KeyValue::createRevision);
-          case MOD -> Comparator.comparingLong(KeyValue::modRevision);
-          case VALUE -> Comparator.comparing(KeyValue::value);
+          case KEY -> Long.compare(a.place, b.place);
+          case VERSION -> Long.compare(a.head.version(), b.head.version());
+          case CREATE -> Long.compare(a.head.create(), b.head.create());
+          case MOD -> Long.compare(a.head.mod(), b.head.mod());
+          case VALUE -> a.head.value().compareTo(b.head.value());
         };
-    Comparator<KeyValue> wanted =
-        switch (query.order()) {
-          case NONE, ASCEND -> ascending;
-          case DESCEND -> ascending.reversed();
-        };
-    return Comparator.comparing(Found::kv, wanted).thenComparing(byPlace);
+    if (ascending == 0) {
+      return Long.compare(a.place, b.place);
+    }
+    return query.order() == RangeQuery.SortOrder.DESCEND ? -ascending : ascending;
   }
 
   /// Adds the walk's next key; false if it does not fit in the budget.
   ///
   /// A key that evicts another reuses its reservation, so with a limit the total is about the size
   /// of the response.
-  boolean maybeAdd(KeyValue kv, ResponseBudget room) {
-    var found = new Found(kept(kv), places++);
+  private boolean maybeAdd(Bytes key, StoredVersion head, ResponseBudget room) {
+    var found = new Found(key, kept(head), places++);
     if (query.limit() <= 0) {
       all.add(found);
-      return room.maybeTake(found.kv());
+      return room.maybeTake(ResponseBudget.OVERHEAD_BYTES + found.bytes());
     }
     if (first.size() < query.limit()) {
       first.add(found);
-      return room.maybeTake(found.kv());
+      return room.maybeTake(ResponseBudget.OVERHEAD_BYTES + found.bytes());
     }
     Found last = first.element();
-    if (order.compare(found, last) >= 0) {
+    if (compare(found, last) >= 0) {
       return true;
     }
     first.remove();
@@ -80,17 +103,15 @@ final class FirstKeys {
     return more <= 0 || room.maybeTake(more);
   }
 
-  /// Drops the value if it is neither returned nor used for sorting.
-  private KeyValue kept(KeyValue kv) {
-    boolean compared = query.target() == RangeQuery.SortTarget.VALUE;
-    return query.keysOnly() && !compared ? kv.withoutValue() : kv;
+  /// Drops the trail, and the value if it is neither returned nor used for sorting.
+  private StoredVersion kept(StoredVersion head) {
+    return (query.keysOnly() && !comparesValues() ? head.withoutValue() : head)
+        .withTrail(Bytes.EMPTY);
   }
 
-  List<KeyValue> inOrder() {
+  List<Found> inOrder() {
     List<Found> found = query.limit() <= 0 ? all : new ArrayList<>(first);
-    if (query.limit() > 0 || !query.isInKeyOrder()) {
-      found.sort(order);
-    }
-    return found.stream().map(Found::kv).toList();
+    found.sort(this::compare);
+    return found;
   }
 }

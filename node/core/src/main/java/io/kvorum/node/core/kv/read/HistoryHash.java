@@ -41,11 +41,13 @@ record HistoryHash(ReadView view, long upTo, long visibleAt) {
         if (walk.main() > view.compactRevision()
             || (!walk.isDeletion() && view.past(visibleAt).shows(walk, live))) {
           int keySize = KeyValueFormat.revisionKeySize(walk);
-          int size = keySize + KeyValueFormat.size(walk);
+          int size = keySize + KeyValueFormat.size(walk) - walk.valueLength();
           row = row.length < size ? new byte[size] : row;
           KeyValueFormat.writeRevisionKey(walk, row, 0);
-          KeyValueFormat.write(walk, row, keySize);
-          hash.update(row, 0, size);
+          hash.update(row, 0, KeyValueFormat.writeBeforeValue(walk, row, keySize));
+          hash.update(walk.upTo(walk.length), walk.length - walk.valueLength(), walk.valueLength());
+          hash.update(
+              row, 0, KeyValueFormat.writeField(KeyValueFormat.LEASE_TAG, walk.lease(), row, 0));
         }
       }
     }

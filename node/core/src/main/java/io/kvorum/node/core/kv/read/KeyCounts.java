@@ -12,14 +12,15 @@ import io.kvorum.node.core.kv.store.SortedTree;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// The number of keys in buckets of adjacent keys. An exact count of a range scans at most the two
-/// buckets at its ends.
+/// buckets at its ends. Each keeps its last result up to date, so the next count of that range
+/// scans nothing.
 ///
 /// A bucket extends from its boundary to the next one. Immutable: each view has its own counts. A
 /// changed bucket is written as a META row in the same batch, so startup reads buckets and no keys.
@@ -49,12 +50,44 @@ public final class KeyCounts {
   /// Beyond this the indexes are dropped. Buckets that still see deletions soon get theirs back.
   static final long MAX_INDEX_BYTES = 2 << 20;
 
+  /// A bucket does not remember a range with longer bounds.
+  private static final int MAX_COUNTED_KEY_BYTES = 256;
+
+  /// The number of keys in a part of one bucket.
+  private record Counted(KeyRange part, long count) {
+    static final Counted NONE = new Counted(new KeyRange(Bytes.EMPTY, Bytes.EMPTY), 0);
+  }
+
   /// @param deletions those since the last attempt to build an index
-  private record Bucket(long count, long deletions) {
-    static final Bucket EMPTY = new Bucket(0, 0);
+  /// @param counted what the last walk found. Any reader may set it, because all who share this
+  ///   object see the same keys in the bucket.
+  private record Bucket(long count, long deletions, AtomicReference<Counted> counted) {
+    Bucket(long count, long deletions) {
+      this(count, deletions, new AtomicReference<>(Counted.NONE));
+    }
 
     Bucket plus(Bucket other) {
       return new Bucket(count + other.count, deletions + other.deletions);
+    }
+
+    Bucket with(Bytes key, long delta, long moreDeletions) {
+      Counted last = counted.get();
+      Counted next = last.part.wants(key) ? new Counted(last.part, last.count + delta) : last;
+      return new Bucket(count + delta, deletions + moreDeletions, new AtomicReference<>(next));
+    }
+
+    long countIn(KeyRange part, Counter walk) {
+      Counted last = counted.get();
+      if (last.part.equals(part)) {
+        return last.count;
+      }
+      long found = walk.count(part);
+      Bytes end = part.end();
+      if (Math.max(part.start().length(), end == null ? 0 : end.length())
+          <= MAX_COUNTED_KEY_BYTES) {
+        counted.set(new Counted(part, found));
+      }
+      return found;
     }
   }
 
@@ -79,7 +112,7 @@ public final class KeyCounts {
 
   public static KeyCounts read(KvStore.Reader reader) {
     KeyCounts counts =
-        new KeyCounts(SortedTree.empty(), SortedTree.empty()).with(Rows.NOTHING, Bucket.EMPTY);
+        new KeyCounts(SortedTree.empty(), SortedTree.empty()).with(Rows.NOTHING, new Bucket(0, 0));
     byte[] from = Rows.meta('n', Rows.NOTHING);
     try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.prefixEnd(from))) {
       while (cursor.next()) {
@@ -143,7 +176,9 @@ public final class KeyCounts {
 
   private long countInBucket(KeyRange part, Counter walk) {
     List<Bytes> keys = firstStretch(part).keys();
-    return keys != null ? keys.size() : part.isEmpty() ? 0 : walk.count(part);
+    return keys != null
+        ? keys.size()
+        : part.isEmpty() ? 0 : bucket(floor(part.start())).countIn(part, walk);
   }
 
   private byte[] floor(Bytes key) {
@@ -156,7 +191,7 @@ public final class KeyCounts {
 
   private Bucket bucket(byte[] boundary) {
     Bucket bucket = buckets.get(boundary);
-    return bucket == null ? Bucket.EMPTY : bucket;
+    return bucket == null ? new Bucket(0, 0) : bucket;
   }
 
   private long countOf(byte[] boundary) {
@@ -186,8 +221,8 @@ public final class KeyCounts {
 
     private KeyCounts counts;
 
-    /// Changes not yet in `counts`, by boundary. Most batches change a bucket many times.
-    private final TreeMap<byte[], Bucket> deltas = new TreeMap<>(Arrays::compareUnsigned);
+    /// Buckets not yet in `counts`, by boundary. Most batches change a bucket many times.
+    private final TreeMap<byte[], Bucket> pending = new TreeMap<>(Arrays::compareUnsigned);
 
     /// The buckets whose stored rows are out of date.
     private final TreeSet<byte[]> changed = new TreeSet<>(Arrays::compareUnsigned);
@@ -202,17 +237,20 @@ public final class KeyCounts {
       if (index != null) {
         setIndex(boundary, index.with(key, delta));
       }
-      deltas.merge(boundary, new Bucket(delta, delta < 0 && index == null ? 1 : 0), Bucket::plus);
+      pending.compute(
+          boundary,
+          (_, bucket) ->
+              (bucket == null ? counts.bucket(boundary) : bucket)
+                  .with(key, delta, delta < 0 && index == null ? 1 : 0));
     }
 
     public KeyCounts counts() {
-      for (Map.Entry<byte[], Bucket> delta : deltas.entrySet()) {
-        Bucket bucket = counts.bucket(delta.getKey()).plus(delta.getValue());
+      pending.forEach((boundary, bucket) -> {
         Invariant.check(
             bucket.count() >= 0, "no bucket holds less than nothing", bucket.count(), 0);
-        set(delta.getKey(), bucket);
-      }
-      deltas.clear();
+        set(boundary, bucket);
+      });
+      pending.clear();
       return counts;
     }
 

@@ -120,18 +120,22 @@ public final class KeyValueFormat {
   }
 
   public static void write(HistoryWalk change, byte[] into, int at) {
+    int end = writeBeforeValue(change, into, at);
+    change.copyValue(into, end);
+    writeField(LEASE_TAG, change.lease(), into, end + change.valueLength());
+  }
+
+  static int writeBeforeValue(HistoryWalk change, byte[] into, int at) {
     int end = writeField(KEY_TAG, change.keyLength(), into, at);
     change.copyKey(into, end);
     end += change.keyLength();
     if (change.isDeletion()) {
-      return;
+      return end;
     }
     end = writeField(CREATE_TAG, change.createRevision(), into, end);
     end = writeField(MOD_TAG, change.main(), into, end);
     end = writeField(VERSION_TAG, change.version(), into, end);
-    end = writeField(VALUE_TAG, change.valueLength(), into, end);
-    change.copyValue(into, end);
-    writeField(LEASE_TAG, change.lease(), into, end + change.valueLength());
+    return writeField(VALUE_TAG, change.valueLength(), into, end);
   }
 
   /// Writes what comes before the bytes of the value, and returns the offset after it.

@@ -1,6 +1,7 @@
 package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyValue;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -10,10 +11,10 @@ import java.util.Map;
 public final class PageCounts {
 
   /// Clients that page at the same time are few; each needs one entry.
-  private static final int CAPACITY = 1_024;
+  private static final int CAPACITY = 256;
 
   /// A client may send keys of a megabyte, and the cache must not hold those.
-  public static final int MAX_KEY_BYTES = 4 << 10;
+  public static final int MAX_KEY_BYTES = 2 * KeyValue.MAX_KEY_BYTES + 1;
 
   private record Page(long revision, Bytes key, Bytes rangeEnd) {}
 

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// @param revision the revision that is read, not below the compact revision
 /// @param current the revision that `present` shows
 public record PastKeys(PresentKeys present, long revision, long current) implements Keyspace {
+  /// Bounds the memory of [#closedSince].
+  private static final int MAX_KEPT_STEPS = 2_000;
+
   @Override
   public @Nullable StoredVersion get(Bytes key) {
     StoredVersion live = present.head(key);
@@ -97,19 +100,24 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
         present.reader().cursor(Space.HISTORY, Rows.historyKey(revision + 1, 0), null), _ -> true);
   }
 
-  /// The keys with a trail that was closed after the revision; null if that takes more steps.
-  private @Nullable NavigableSet<Bytes> closedSince(long maxSteps) {
+  /// The keys in the range with a trail that was closed after the revision; null if that takes more
+  /// steps, or too much memory.
+  private @Nullable NavigableSet<Bytes> closedSince(KeyRange range, long maxSteps) {
     var keys = new TreeSet<Bytes>();
     long steps = 0;
+    long keptSteps = 0;
     try (HistoryWalk change = changesSince()) {
-      while (steps <= maxSteps && change.next()) {
+      while (change.next()) {
         steps += change.steps();
-        if (change.movesTrail()) {
-          keys.add(change.key());
+        if (change.movesTrail() && range.wants(change.key()) && keys.add(change.key())) {
+          keptSteps += change.steps();
+        }
+        if (steps > maxSteps || keptSteps > MAX_KEPT_STEPS) {
+          return null;
         }
       }
     }
-    return steps <= maxSteps ? keys : null;
+    return keys;
   }
 
   /// Merges the live keys with those that have closed trails; both come in key order.
@@ -122,9 +130,7 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
 
     private static final int MIN_MISSES = 16;
 
-    /// Bounds the memory of `wanted`.
-    private static final int MAX_HISTORY_STEPS = 2_000;
-
+    private final KeyRange range;
     private final KeyWalk live;
     private final KvStore.Cursor trails;
     private boolean begun;
@@ -145,6 +151,7 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
     private @Nullable ChangePosition found;
 
     PastWalk(KeyRange range) {
+      this.range = range;
       live = present.walk(range);
       Bytes end = range.end();
       trails =
@@ -179,10 +186,8 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
         if (found == null && skipTrailsUpTo(revision)) {
           found = inTrail(trails);
         }
-        if (found == null
-            && ++misses == MIN_MISSES + current - revision
-            && misses < MAX_HISTORY_STEPS) {
-          wanted = closedSince(MAX_HISTORY_STEPS);
+        if (found == null && ++misses == MIN_MISSES + current - revision) {
+          wanted = closedSince(range, misses + MAX_KEPT_STEPS);
         }
         if (wanted == null) {
           var _ = skipTrailsUpTo(Long.MAX_VALUE - 1);

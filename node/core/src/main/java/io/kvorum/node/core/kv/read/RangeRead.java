@@ -137,33 +137,21 @@ public final class RangeRead {
   /// their large values are read.
   private @Nullable RangeResult whole() {
     var first = new FirstKeys(query);
-    boolean needsValues = query.target() == RangeQuery.SortTarget.VALUE;
-    long count = 0;
-    long passed = 0;
-    try (KeyWalk walk = keys.walk(query.range())) {
-      while (walk.next()) {
-        count++;
-        KeyValue kv = (needsValues ? walk.stored() : walk.head()).of(walk.key());
-        if (query.filter().passes(kv)) {
-          passed++;
-          if (!first.maybeAdd(kv, room)) {
-            return null;
-          }
-        }
-      }
+    RangeResult result = first.select(keys, room);
+    if (result == null) {
+      return null;
     }
-    boolean more = query.limit() > 0 && passed > query.limit();
-    for (KeyValue head : first.inOrder()) {
-      KeyValue kv = head;
-      if (!query.keysOnly() && head.value().isEmpty()) {
-        kv = Objects.requireNonNull(keys.get(head.key())).of(head.key());
+    for (FirstKeys.Found found : first.inOrder()) {
+      KeyValue kv = found.head().of(found.key());
+      if (!query.keysOnly() && found.head().lacksValue()) {
+        kv = Objects.requireNonNull(keys.get(found.key())).of(found.key());
         if (!room.maybeTake(kv.value().length())) {
           return null;
         }
       }
       sink.accept(shape(kv));
     }
-    return new RangeResult(List.of(), more, count);
+    return result;
   }
 
   private KeyValue shape(KeyValue kv) {

@@ -12,12 +12,11 @@ import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Objects;
 
 /// The field `kvs` of a range response, which is measured first and then written in pieces.
 ///
 /// Measuring reads no large value that is still current. Between pieces it holds only a position,
-/// or the keys of a sorted range. Any view that can read the revision gives the same bytes.
+/// or what it has sorted. Any view that can read the revision gives the same bytes.
 public final class RangeScan {
   /// The most that the tags and numbers of one key-value take.
   private static final int FIELD_BYTES = 64;
@@ -26,7 +25,7 @@ public final class RangeScan {
   private final long revision;
 
   /// The keys that are still to be written, unless they come in key order.
-  private final ArrayDeque<Bytes> sorted = new ArrayDeque<>();
+  private final ArrayDeque<FirstKeys.Found> sorted = new ArrayDeque<>();
 
   private Bytes nextKey;
   private long remainingBytes;
@@ -49,17 +48,12 @@ public final class RangeScan {
   public Outcome measure(ReadView view, PageCounts counts, ResponseBudget room) {
     Keyspace keys = view.keysOf(revision);
     if (query.countOnly()
-        || !query.isInKeyOrder()
         || query.range().isEmpty()
         || view.readable().refusal(query.revision()) != null) {
-      return view.range(
-          query.withKeysOnly(),
-          counts,
-          room,
-          kv -> {
-            sorted.add(kv.key());
-            count(kv.key(), Objects.requireNonNull(keys.head(kv.key())));
-          });
+      return view.range(query, counts, room);
+    }
+    if (!query.isInKeyOrder()) {
+      return measureSorted(view, room);
     }
     long left = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
     long walked = 0;
@@ -77,6 +71,17 @@ public final class RangeScan {
     return new Outcome.Ranged(
         view.revision(),
         new RangeResult(List.of(), more, more ? keys.count(query.range()) : walked));
+  }
+
+  private Outcome measureSorted(ReadView view, ResponseBudget room) {
+    var first = new FirstKeys(query.withKeysOnly());
+    RangeResult result = first.select(view.keysOf(revision), room);
+    if (result == null) {
+      return new Outcome.AnswerTooLarge();
+    }
+    sorted.addAll(first.inOrder());
+    sorted.forEach(found -> count(found.key(), found.head()));
+    return new Outcome.Ranged(view.revision(), result);
   }
 
   private void count(Bytes key, StoredVersion head) {
@@ -108,8 +113,7 @@ public final class RangeScan {
     if (query.isInKeyOrder()) {
       writeInKeyOrder(keys, piece);
     }
-    while (!sorted.isEmpty()
-        && piece.maybeAdd(sorted.element(), Objects.requireNonNull(keys.head(sorted.element())))) {
+    while (!sorted.isEmpty() && piece.maybeAdd(sorted.element().key(), sorted.element().head())) {
       sorted.remove();
     }
     return true;

@@ -245,8 +245,7 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     return shown + Math.min(2 * KeyCounts.MAX_BUCKET, inRange);
   }
 
-  /// Guesses the size of the values of a plain range from its first current keys; 0 for other
-  /// queries.
+  /// Guesses the memory that a plain range takes from its first current keys; 0 for other queries.
   public long estimateBytes(RangeQuery query) {
     if (query.countOnly()
         || query.keysOnly()
@@ -261,7 +260,9 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     long least = keys > SAMPLED_KEYS ? Integer.MAX_VALUE : 0;
     try (KeyWalk walk = present.walk(query.range())) {
       for (int i = 0; i < SAMPLED_KEYS && least > 0; i++) {
-        least = Math.min(least, walk.next() ? walk.head().valueLength() : 0);
+        least =
+            Math.min(
+                least, walk.next() ? ResponseBudget.OVERHEAD_BYTES + walk.head().valueLength() : 0);
       }
     }
     return keys * least;
@@ -363,6 +364,13 @@ public final class ReadView implements AutoCloseable, Access.Leases {
             lease,
             key -> keys.add(key) && room.maybeTake(ResponseBudget.OVERHEAD_BYTES + key.length()));
     return all ? new Outcome.Attached(revision(), keys) : new Outcome.AnswerTooLarge();
+  }
+
+  /// The number of keys attached to a lease. It stops counting at a positive limit.
+  public long countAttached(long lease, long limit) {
+    long[] count = {0};
+    boolean _ = allAttached(lease, _ -> ++count[0] < limit);
+    return count[0];
   }
 
   /// Whether all keys attached to a lease match the predicate.

@@ -32,6 +32,10 @@ public record StoredVersion(
     return value.length() < valueLength;
   }
 
+  public StoredVersion withoutValue() {
+    return new StoredVersion(mod, sub, create, version, lease, Bytes.EMPTY, valueLength, trail);
+  }
+
   public StoredVersion withTrail(Bytes next) {
     return new StoredVersion(mod, sub, create, version, lease, value, valueLength, next);
   }

@@ -97,6 +97,28 @@ final class KeyCountsTest {
   }
 
   @Test
+  void repeatedCount_followsWritesSplitsAndMerges_andLeavesOlderViewsAlone() {
+    Seeds.forEach(
+        2,
+        random -> {
+          var pair = new Pair();
+          var range =
+              new KeyRange(key(random.nextInt(KEYS / 2)), key(random.nextInt(KEYS / 2, KEYS)));
+          for (int i = 0; i < BATCHES; i++) {
+            long before = pair.keys.stream().filter(range::wants).count();
+            try (ReadView older = pair.kv.view();
+                ReadView view = pair.apply(pair.randomCommands(random))) {
+              assertThat(older.present().count(range)).isEqualTo(before);
+              if (random.nextBoolean()) {
+                assertThat(view.present().count(range))
+                    .isEqualTo(pair.keys.stream().filter(range::wants).count());
+              }
+            }
+          }
+        });
+  }
+
+  @Test
   void bigBatch_splitsABucketIntoMany_andDeletingAllMergesThem() {
     var pair = new Pair();
     List<Command> puts = puts(0, 10 * KeyCounts.MAX_BUCKET);
