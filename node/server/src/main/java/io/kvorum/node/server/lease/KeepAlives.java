@@ -30,22 +30,35 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
   private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
   private final Executor home;
-  private final AtomicInteger pendingOfAll;
+  private final Backlog backlog;
   private final ArrayDeque<CompletableFuture<LeaseKeepAliveResponse>> pending = new ArrayDeque<>();
   private Runnable unregister = () -> {};
   private boolean requestHeldBack;
   private boolean halfClosed;
   private boolean ended;
 
+  /// The renewals that are under way on a member, and the streams that have some. Thread-safe.
+  static final class Backlog {
+    final AtomicInteger renewals = new AtomicInteger();
+    final AtomicInteger streams = new AtomicInteger();
+
+    /// Streams get equal shares. Otherwise the first few would keep all the room for themselves.
+    boolean hasRoomAfter(int pending) {
+      return pending < MAX_PENDING
+          && (pending + 1L) * streams.get() <= MAX_PENDING_OF_ALL
+          && renewals.get() < MAX_PENDING_OF_ALL;
+    }
+  }
+
   KeepAlives(
       ServerCallStreamObserver<LeaseKeepAliveResponse> call,
       LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew,
       Executor home,
-      AtomicInteger pendingOfAll) {
+      Backlog backlog) {
     this.call = call;
     this.renew = renew;
     this.home = home;
-    this.pendingOfAll = pendingOfAll;
+    this.backlog = backlog;
   }
 
   void start(OpenStreams streams) {
@@ -60,10 +73,11 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   public void onNext(LeaseKeepAliveRequest request) {
     CompletableFuture<LeaseKeepAliveResponse> renewal = renew.apply(request.getID());
     pending.add(renewal);
-    pendingOfAll.incrementAndGet();
+    backlog.renewals.incrementAndGet();
     // A refusal ends the stream, so nothing behind it is renewed.
     requestHeldBack = !renewal.isCompletedExceptionally();
     if (pending.size() == 1) {
+      backlog.streams.incrementAndGet();
       answerFinished();
     } else {
       maybeRead();
@@ -75,9 +89,11 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     while (!pending.isEmpty() && pending.element().isDone()) {
       answer(pending.element());
       var _ = pending.remove();
-      pendingOfAll.decrementAndGet();
+      backlog.renewals.decrementAndGet();
     }
-    if (!pending.isEmpty()) {
+    if (pending.isEmpty()) {
+      backlog.streams.decrementAndGet();
+    } else {
       var _ = pending.element().whenComplete((_, _) -> home.execute(this::answerFinished));
     }
     maybeComplete();
@@ -93,9 +109,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   }
 
   private void maybeRead() {
-    boolean hasRoom =
-        pending.isEmpty()
-            || (pending.size() < MAX_PENDING && pendingOfAll.get() < MAX_PENDING_OF_ALL);
+    boolean hasRoom = pending.isEmpty() || backlog.hasRoomAfter(pending.size());
     if (requestHeldBack && hasRoom && !ended && call.isReady()) {
       requestHeldBack = false;
       call.request(1);

@@ -42,7 +42,6 @@ import io.netty.util.internal.ThreadExecutorMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +56,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final Lessor lessor;
   private final LeaseRequests leaseRequests;
   private final OpenStreams streams;
-  private final AtomicInteger pendingRenewals = new AtomicInteger();
+  private final KeepAlives.Backlog backlog = new KeepAlives.Backlog();
 
   public LeaseService(
       Backend backend,
@@ -286,7 +285,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
             id -> renew(id, credentials),
             home(),
-            pendingRenewals);
+            backlog);
     stream.start(streams);
     return stream;
   }

@@ -13,7 +13,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,7 @@ final class KeepAlivesTest {
   private static final long FORBIDDEN = -2;
 
   private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
-  private final AtomicInteger pending = new AtomicInteger();
+  private final KeepAlives.Backlog backlog = new KeepAlives.Backlog();
   private final FakeLeader leader = new FakeLeader();
   private final RenewalBatches batches = new RenewalBatches(leader, () -> 1, loop::add);
 
@@ -85,14 +84,28 @@ final class KeepAlivesTest {
         Stream.generate(() -> new Client(new long[KeepAlives.MAX_PENDING])).limit(10).toList();
     var modest = new Client(1);
     runLoop();
-    assertThat(pending).hasValueLessThanOrEqualTo(KeepAlives.MAX_PENDING_OF_ALL + 11);
+    assertThat(backlog.renewals).hasValueLessThanOrEqualTo(KeepAlives.MAX_PENDING_OF_ALL + 11);
 
     clients.forEach(client -> client.stream.onError(Status.CANCELLED.asException()));
     while (!leader.replies.isEmpty()) {
       roundTrip();
     }
     assertThat(modest.answered).containsExactly(1L);
-    assertThat(pending).hasValue(0);
+    assertThat(backlog.renewals).hasValue(0);
+    assertThat(backlog.streams).hasValue(0);
+  }
+
+  @Test
+  void backlogOfOtherStreams_leavesANewOneItsShare() {
+    for (int i = 0; i < 7; i++) {
+      var _ = new Client(new long[20_000]);
+    }
+    roundTrip();
+    var late = new Client(new long[1_000]);
+    for (int i = 0; i < 8; i++) {
+      roundTrip();
+    }
+    assertThat(late.answered.size()).isEqualTo(1_000);
   }
 
   private void roundTrip() {
@@ -140,7 +153,7 @@ final class KeepAlivesTest {
   private final class Client extends ServerCallStreamObserver<LeaseKeepAliveResponse> {
     final ArrayDeque<Long> unread = new ArrayDeque<>();
     final List<Long> answered = new ArrayList<>();
-    final KeepAlives stream = new KeepAlives(this, KeepAlivesTest.this::renew, loop::add, pending);
+    final KeepAlives stream = new KeepAlives(this, KeepAlivesTest.this::renew, loop::add, backlog);
     Status.@Nullable Code end;
     Runnable onReady = () -> {};
     boolean ready = true;
