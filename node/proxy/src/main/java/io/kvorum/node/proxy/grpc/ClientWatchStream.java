@@ -587,6 +587,11 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     return watches.values().stream().anyMatch(watch -> watch.place() instanceof Place.Own);
   }
 
+  boolean hasWatchStartingAfter(long revision) {
+    return watches.values().stream()
+        .anyMatch(watch -> watch.request().getStartRevision() > revision);
+  }
+
   void askShared() {
     SharedWatchStream sharedStream = shared.findSharedStream(identity);
     if (sharedStream != null) {

@@ -198,6 +198,25 @@ final class SharedWatchesTest {
     }
   }
 
+  /// The client would resume there, and get events from before its start.
+  @Test
+  void progressFromBeforeAWatchStarts_isNotTold() {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      ProxyFixture.Watching client = proxy.new Watching();
+      client.watch(watchOf("k").setStartRevision(9));
+      WatchTalk ownStream = created(member, 5);
+      WatchTalk shared = created(member, 5);
+      ownStream.awaitLeft();
+      assertThat(client.next().getCreated()).isTrue();
+      client.askProgress();
+      shared.awaitProgressRequest();
+      shared.progress(7);
+      shared.event(0, 9, 9);
+      assertThat(client.next().getHeader().getRevision()).isEqualTo(9);
+    }
+  }
+
   /// A watch moves from the shared one to the stream of its client, which a member has been asked
   /// about before: what it answers then does not hold for that watch.
   @Test

@@ -45,12 +45,16 @@ final class ProgressNotifier {
   private boolean isUpToDate(WatchStream stream) {
     long next = watchers.revision() + 1;
     if (stream.synced < stream.watchers().size()
-        || (stream.latestStart > next
-            && stream.watchers().stream().anyMatch(watcher -> watcher.next() > next))) {
+        || (stream.latestStart > next && stream.watchers().stream().anyMatch(this::isAhead))) {
       return false;
     }
     stream.latestStart = next;
     return true;
+  }
+
+  /// Its client would resume at the hub's revision, and get events from before its position.
+  private boolean isAhead(Watcher watcher) {
+    return watcher.next() > watchers.revision() + 1;
   }
 
   void notifyIdle() {
@@ -71,6 +75,7 @@ final class ProgressNotifier {
     for (Watcher watcher : stream.watchersFrom(stream.notifyFrom)) {
       if (watcher.wantsProgress()
           && watcher.isSynced()
+          && !isAhead(watcher)
           && now - watcher.lastSentNanos() > intervalNanos) {
         if (!watcher.hasRoom()) {
           stream.notifyFrom = watcher.id();

@@ -183,6 +183,22 @@ final class WatchBugsTest {
     assertThat(client.revisions()).isEqualTo(revisions(10, 13));
   }
 
+  /// A client resumes after a notification's revision, and would get events a second time.
+  @Test
+  void watcherAheadOfItsMember_isToldNoEarlierRevision() {
+    HandDrivenHub.Client client = hub.new Client();
+    client.watch("k", "l", 4);
+    for (int i = 0; i < 2; i++) {
+      hub.put("other");
+      hub.hub.notifyProgress();
+      hub.settle();
+    }
+    assertThat(client.responses)
+        .filteredOn(response -> !response.getCreated())
+        .extracting(response -> response.getHeader().getRevision())
+        .containsExactly(3L);
+  }
+
   /// A stream that was not read while history was compacted lost events in silence.
   @Test
   void issue17529_starvedWatcher_getsAllEventsOrIsToldOfTheCompaction() {
