@@ -31,6 +31,7 @@ import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.AuthUserListRequest;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.HashRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
@@ -53,10 +54,13 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
+import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
+import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -215,6 +219,32 @@ class AuthTest {
       assertThat(put(node, signIn(node, "root", "root"), "election/1")).isEqualTo("OK");
 
       assertThat(errorOf(leaders::next)).isEqualTo("UNKNOWN etcdserver: user name is empty");
+    }
+  }
+
+  @Test
+  void observerWithASignedToken_outlastsOtherChanges() throws Exception {
+    Path secret = Files.writeString(folder.resolve("secret"), "secret");
+    var tokens = TokenSpec.parse("jwt,sign-method=HS256,priv-key=" + secret);
+    var settings = new AuthSettings(tokens, TokenSpec.DEFAULT_TTL, 4, false);
+    try (var cluster = LocalCluster.of(folder, 1).withAuth(settings).start()) {
+      var node = cluster.node(1);
+      Calls.put(node, "election/1", "first");
+      Calls.put(node, "election/2", "second");
+      enable(node);
+      String token = signIn(node, "root", "root");
+      var elections =
+          with(token, ElectionGrpc.newBlockingStub(node.channel()))
+              .withDeadlineAfter(2, TimeUnit.MINUTES);
+      var request = LeaderRequest.newBuilder().setName(bytes("election")).build();
+      var leaders = elections.observe(request);
+      var first = DeleteRangeRequest.newBuilder().setKey(leaders.next().getKv().getKey()).build();
+
+      grant(auth(node, token), "root", "k");
+      var _ = kv(node, signIn(node, "root", "root")).deleteRange(first);
+
+      assertThat(leaders.next().getKv().getValue()).isEqualTo(bytes("second"));
+      assertThat(errorOf(() -> elections.leader(request))).endsWith("auth store is old");
     }
   }
 

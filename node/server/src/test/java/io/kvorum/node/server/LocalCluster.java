@@ -106,7 +106,7 @@ public final class LocalCluster implements AutoCloseable {
     return cluster.start();
   }
 
-  private LocalCluster start() {
+  LocalCluster start() {
     nodes.forEach(Node::found);
     nodes.forEach(Node::awaitOpen);
     return this;

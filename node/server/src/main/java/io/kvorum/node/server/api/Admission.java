@@ -57,7 +57,7 @@ public final class Admission {
     }
     switch (credentials.caller()) {
       case ClientIdentity.BadToken _ -> call.fail(ApiError.INVALID_AUTH_TOKEN);
-      case ClientIdentity.Known(Identity identity) -> {
+      case ClientIdentity.Known(Identity identity, _) -> {
         if (identity.equals(Identity.NOBODY)) {
           call.fail(ApiError.USER_EMPTY);
         } else {
@@ -102,7 +102,7 @@ public final class Admission {
     return command instanceof Command.AlarmRequest
         || command instanceof ArchiveCommand
         || (command instanceof Command.Compact
-            && credentials.caller() instanceof ClientIdentity.Known(Identity caller)
+            && credentials.caller() instanceof ClientIdentity.Known(Identity caller, _)
             && caller.isCluster());
   }
 }

@@ -12,8 +12,14 @@ import org.jspecify.annotations.Nullable;
 /// The user behind a call, according to its token or certificate at the time of the check.
 public sealed interface ClientIdentity {
   /// A user, or an anonymous caller.
-  record Known(Identity identity) implements ClientIdentity {
+  ///
+  /// @param certificateRole the role that its certificate depends on; empty if there is none
+  record Known(Identity identity, String certificateRole) implements ClientIdentity {
     public static final Known NOBODY = new Known(Identity.NOBODY);
+
+    public Known(Identity identity) {
+      this(identity, "");
+    }
   }
 
   /// The token is invalid or has expired.
@@ -41,7 +47,7 @@ public sealed interface ClientIdentity {
     }
     return switch (this) {
       case BadToken _ -> ApiError.INVALID_AUTH_TOKEN;
-      case Known(Identity identity) -> {
+      case Known(Identity identity, _) -> {
         AuthRefusal reason = want.apply(Access.of(accounts, identity));
         yield reason == null ? null : ApiErrors.of(reason);
       }

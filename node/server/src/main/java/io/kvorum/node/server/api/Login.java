@@ -11,7 +11,7 @@ import io.kvorum.node.core.kv.model.Identity;
 public record Login(ClientIdentity caller, String passwordHash) {
 
   public static Login of(ClientIdentity caller, Accounts accounts) {
-    return caller instanceof ClientIdentity.Known(Identity(String user, long since, _))
+    return caller instanceof ClientIdentity.Known(Identity(String user, long since, _), _)
             && accounts.isTokenValid(user, since)
         ? new Login(caller, hashOf(user, accounts))
         : new Login(caller, "");
@@ -19,13 +19,14 @@ public record Login(ClientIdentity caller, String passwordHash) {
 
   /// Who the caller is under later accounts.
   public ClientIdentity under(Accounts accounts) {
-    if (!(caller instanceof ClientIdentity.Known(Identity(String user, long since, _)))
+    if (!(caller instanceof ClientIdentity.Known(Identity(String user, long since, _), String role))
         || user.isEmpty()) {
       return caller;
     }
     boolean samePassword = !passwordHash.isEmpty() && passwordHash.equals(hashOf(user, accounts));
-    return samePassword || accounts.isTokenValid(user, since)
-        ? new ClientIdentity.Known(new Identity(user, accounts.revision(), true))
+    boolean isRevoked = !role.isEmpty() && accounts.role(role).isEmpty();
+    return !isRevoked && (samePassword || accounts.isTokenValid(user, since))
+        ? new ClientIdentity.Known(new Identity(user, accounts.revision(), true), role)
         : new ClientIdentity.BadToken();
   }
 

@@ -64,7 +64,7 @@ final class AccountsRead<T> extends UnaryCall<T> {
     Accounts accounts = backend.accounts();
     ApiError refusal = caller.refusal(accounts, Access::root);
     if (refusal != null
-        && caller instanceof ClientIdentity.Known(Identity identity)
+        && caller instanceof ClientIdentity.Known(Identity identity, _)
         && !identity.user().isEmpty()
         && accounts.user(identity.user()).isPresent()
         && isOwn.test(identity, accounts)) {

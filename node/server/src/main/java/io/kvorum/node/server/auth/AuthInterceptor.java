@@ -125,7 +125,7 @@ final class AuthInterceptor implements ServerInterceptor {
     return name.isEmpty()
         ? ClientIdentity.Known.NOBODY
         : new ClientIdentity.Known(
-            new Identity(isRevoked ? role : name, accounts.revision(), true));
+            new Identity(isRevoked ? role : name, accounts.revision(), true), role);
   }
 
   /// Identifies the caller of an HTTP page that is not part of the gateway.

@@ -5,6 +5,8 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
@@ -58,10 +60,15 @@ final class LocalKvClient {
   /// A call may wait for longer than its token lasts. Like a watch, it then goes on as its login.
   private static ClientIdentity.Credentials lasting(Backend backend) {
     var credentials = ClientIdentity.Credentials.current();
-    var login = Login.of(credentials.caller(), backend.accounts());
+    ClientIdentity caller = credentials.caller();
+    Accounts accounts = backend.accounts();
+    if (!accounts.enabled() || caller.refusal(accounts, Access::anyUser) != null) {
+      return credentials;
+    }
+    var login = Login.of(caller, accounts);
     return () -> {
-      ClientIdentity caller = credentials.caller();
-      return caller instanceof ClientIdentity.BadToken ? login.under(backend.accounts()) : caller;
+      ClientIdentity lasting = login.under(backend.accounts());
+      return lasting instanceof ClientIdentity.BadToken ? credentials.caller() : lasting;
     };
   }
 

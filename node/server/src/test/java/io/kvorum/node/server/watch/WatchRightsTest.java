@@ -133,6 +133,18 @@ final class WatchRightsTest {
   }
 
   @Test
+  void revokedCertificate() {
+    addUsers();
+    apply(new AuthCommand.RoleAdd("certificate"));
+    var alice = new Identity("alice", hub.accounts().revision(), true);
+    client.watchAs(new ClientIdentity.Known(alice, "certificate"), "k");
+    hub.settle();
+    apply(PUT, new AuthCommand.RoleDelete("certificate"), PUT);
+    assertThat(client.revisions()).containsExactly(2L);
+    assertThat(client.end.getDescription()).isEqualTo(ENDED);
+  }
+
+  @Test
   void authOffAndOnAgain() {
     assertThat(endAfter(new AuthCommand.Disable(), new AuthCommand.Enable())).isEmpty();
   }
