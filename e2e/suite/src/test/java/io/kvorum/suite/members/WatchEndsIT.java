@@ -93,6 +93,35 @@ final class WatchEndsIT {
     }
   }
 
+  @Test
+  @Tag("nightly")
+  void ourOwnClient_logsInAgain() {
+    startCluster();
+    ctl("user add root:pw", "user grant-role root root", "put held/first 1");
+    Program watch = ourCtl("watch a");
+    Program lock = ourCtl("lock held");
+    ourCtl("make-mirror --prefix=b --dest-prefix=a --dest-user=root:pw " + cluster.endpoints());
+    awaitWatchers(3);
+    ctl("auth enable");
+    cluster.identify("root", "--user=root:pw");
+    ctl("put b mirrored", "del held/first");
+    watch.awaitLine("mirrored", BOUND);
+    lock.awaitLine("held/", BOUND);
+
+    Program renewer =
+        ourCtl("lease keep-alive " + cluster.succeed("lease", "grant", "15").split(" ", -1)[1]);
+    renewer.awaitLine("keepalived", BOUND);
+    setPassword("root", "pw");
+    Await.until("two more renewals", BOUND, () -> lines(renewer, "lease").size() > 2);
+  }
+
+  private Program ourCtl(String command) {
+    Program.Launch launch =
+        Program.kvorum("ctl", "--endpoints=" + cluster.endpoints(), "--user=root:pw");
+    clients.add(launch.with(command.split(" ")).start());
+    return clients.getLast();
+  }
+
   private void startCluster() {
     cluster = MemberCluster.plain(Product.KVORUM, folder, 1, false);
     startMember();

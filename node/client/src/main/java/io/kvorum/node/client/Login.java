@@ -66,7 +66,7 @@ public final class Login implements ClientInterceptor {
   }
 
   /// Whether a new token may cure an error. Authentication may have been enabled since the login.
-  boolean mayCure(ErrorType error) {
+  public boolean mayCure(ErrorType error) {
     return !user.isEmpty()
         && (error == ErrorType.STALE_TOKEN || (error.isDenied() && user().isEmpty()));
   }

@@ -156,8 +156,8 @@ public final class ChangeFeed implements AutoCloseable {
 
   private void takeCancel(String reason) throws CtlFailure, IOException {
     ErrorType type = ErrorType.ofReason(reason);
-    if (type == ErrorType.STALE_TOKEN) {
-      // The call gets a new token, which the next stream carries.
+    if (type == ErrorType.STALE_TOKEN || type == ErrorType.NO_USER) {
+      // The call gets a new token, which the next stream carries, or it fails.
       var _ = store.revision();
     } else if (type != ErrorType.UNAVAILABLE) {
       throw CtlFailure.error("the watch was canceled: " + reason);

@@ -207,6 +207,16 @@ public final class Client implements AutoCloseable {
     return connections.get(current.get()).as(login).stream();
   }
 
+  /// Gets a new token if that may cure a stream's error, and returns whether it has. Only a new
+  /// stream carries it.
+  public boolean maybeLogInAgain(ErrorType error) throws CtlFailure, ConsoleOutput.Closed {
+    boolean mayCure = login.mayCure(error);
+    if (mayCure) {
+      logIn();
+    }
+    return mayCure;
+  }
+
   private void logInIfEnabled() throws CtlFailure, ConsoleOutput.Closed {
     try {
       logIn();

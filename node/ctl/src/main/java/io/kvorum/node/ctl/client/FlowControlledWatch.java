@@ -54,7 +54,7 @@ public final class FlowControlledWatch
     requests().request(1);
   }
 
-  void cancel() {
+  public void cancel() {
     requests().cancel("no longer needed", null);
   }
 

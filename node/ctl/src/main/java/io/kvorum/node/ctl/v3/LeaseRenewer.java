@@ -2,6 +2,7 @@ package io.kvorum.node.ctl.v3;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.command.Invocation;
@@ -81,7 +82,8 @@ final class LeaseRenewer {
         }
         case Signal.Ended ended -> {
           last = ended.status();
-          if (last.getCode() != Status.Code.UNAVAILABLE) {
+          if (last.getCode() != Status.Code.UNAVAILABLE
+              && !client.maybeLogInAgain(ErrorType.of(last))) {
             throw CtlFailure.of(ExitStatus.BAD_CONNECTION, RpcErrors.text(last));
           }
           client.next();
@@ -104,7 +106,7 @@ final class LeaseRenewer {
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
       switch (await(Long.MAX_VALUE)) {
         case Signal.Ended ended -> {
-          if (!retriable(ended.status())) {
+          if (!retriable(ended.status()) && !client.maybeLogInAgain(ErrorType.of(ended.status()))) {
             throw CtlFailure.error(RpcErrors.text(ended.status()));
           }
           return null;

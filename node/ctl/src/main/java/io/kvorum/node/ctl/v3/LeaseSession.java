@@ -3,6 +3,7 @@ package io.kvorum.node.ctl.v3;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.command.Invocation;
@@ -109,7 +110,8 @@ final class LeaseSession implements AutoCloseable {
   ///
   /// @throws CtlFailure if the error is not retriable
   void failOver(StatusRuntimeException broken) throws CtlFailure, IOException {
-    if (broken.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+    if (broken.getStatus().getCode() != Status.Code.UNAVAILABLE
+        && !invocation.client().maybeLogInAgain(ErrorType.of(broken.getStatus()))) {
       throw CtlFailure.error(RpcErrors.text(broken.getStatus()));
     }
     LockSupport.parkNanos(RECONNECT_PAUSE.toNanos());

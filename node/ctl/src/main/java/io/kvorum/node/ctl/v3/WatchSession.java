@@ -1,6 +1,7 @@
 package io.kvorum.node.ctl.v3;
 
 import io.grpc.Status;
+import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.FlowControlledWatch;
 import io.kvorum.node.ctl.client.FlowControlledWatch.Delivery;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -213,7 +215,13 @@ final class WatchSession {
       throw CtlFailure.error("the server created a watch that was not requested");
     }
     if (response.getCanceled()) {
-      handleCanceled(response);
+      if (invocation.client().maybeLogInAgain(ErrorType.ofReason(response.getCancelReason()))) {
+        asked.addFirst(watcher);
+        Objects.requireNonNull(stream).cancel();
+        handleBroken(Status.UNAVAILABLE);
+      } else {
+        handleCanceled(response);
+      }
       return;
     }
     if (watcher.nextRevision == 0) {
