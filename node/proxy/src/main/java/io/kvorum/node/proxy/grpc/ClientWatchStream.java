@@ -587,11 +587,6 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     return watches.values().stream().anyMatch(watch -> watch.place() instanceof Place.Own);
   }
 
-  boolean hasWatchStartingAfter(long revision) {
-    return watches.values().stream()
-        .anyMatch(watch -> watch.request().getStartRevision() > revision);
-  }
-
   void askShared() {
     SharedWatchStream sharedStream = shared.findSharedStream(identity);
     if (sharedStream != null) {
@@ -609,7 +604,22 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  void sendProgress(ResponseHeader reached) {
-    sendControl(WatchResponse.newBuilder().setHeader(reached).setWatchId(NO_WATCH));
+  /// Answers progress requests. A watch that is past the revision must not hear of it, because its
+  /// client would resume there and get events twice. The others are then told one by one.
+  void sendProgress(ResponseHeader reached, int requests) {
+    var progressed = WatchResponse.newBuilder().setHeader(reached).setWatchId(NO_WATCH);
+    List<ClientWatch> due =
+        watches.values().stream()
+            .filter(
+                watch -> watch.through() <= reached.getRevision() && !watch.isBetweenFragments())
+            .toList();
+    if (due.size() == watches.size()) {
+      for (int i = 0; i < requests; i++) {
+        sendControl(progressed);
+      }
+    } else {
+      var reply = WatchReply.of(progressed.build());
+      due.stream().takeWhile(_ -> client.isReady()).forEach(watch -> send(watch, reply));
+    }
   }
 }

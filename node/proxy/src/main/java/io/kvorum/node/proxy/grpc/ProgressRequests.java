@@ -108,12 +108,7 @@ final class ProgressRequests {
       goOn();
       return;
     }
-    if (stream.hasWatchStartingAfter(lowest.getRevision() + 1)) {
-      // A member would not answer either: the client would resume before that start.
-      owed = 0;
-    }
-    for (; owed > 0; owed--) {
-      stream.sendProgress(lowest);
-    }
+    stream.sendProgress(lowest, owed);
+    owed = 0;
   }
 }

@@ -217,6 +217,32 @@ final class SharedWatchesTest {
     }
   }
 
+  @Test
+  void progressThatAnEventHasPassed_goesOnlyToTheOtherWatches() {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      ProxyFixture.Watching client = proxy.new Watching();
+      client.watch(watchOf("far behind").setStartRevision(1));
+      WatchTalk ownStream = created(member, 5_000);
+      client.watch(watchOf("k"));
+      ownStream.nextCreate();
+      ownStream.created(1, 5_000);
+      WatchTalk shared = created(member, 5_000);
+      assertThat(ownStream.next().hasCancelRequest()).isTrue();
+      long idle = client.next().getWatchId();
+      assertThat(client.next().getCreated()).isTrue();
+      client.askProgress();
+      ownStream.awaitProgressRequest();
+      shared.awaitProgressRequest();
+
+      shared.event(0, 5_001, 5_001);
+      shared.progress(5_001);
+      ownStream.progress(5_000);
+      assertThat(client.next().getEventsCount()).isOne();
+      assertThat(client.next().getWatchId()).isEqualTo(idle);
+    }
+  }
+
   /// A watch moves from the shared one to the stream of its client, which a member has been asked
   /// about before: what it answers then does not hold for that watch.
   @Test
