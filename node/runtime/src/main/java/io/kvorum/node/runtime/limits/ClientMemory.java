@@ -75,6 +75,9 @@ public final class ClientMemory {
   /// What slow connections held at the last check; 0 while no work waits.
   private long slow;
 
+  /// When the line last moved, or began.
+  private long lineMovedNanos;
+
   private long closedConnections;
   private boolean isCheckScheduled;
   private volatile boolean full;
@@ -246,6 +249,7 @@ public final class ClientMemory {
   void change(Runnable change) {
     var granted = new ArrayList<Runnable>();
     synchronized (this) {
+      boolean wasEmpty = line.size() == 0;
       change.run();
       for (Reservation next = line.peek(); next != null; next = line.peek()) {
         if (mustStandAside(next)) {
@@ -261,6 +265,9 @@ public final class ClientMemory {
         if (!next.connection.isGone) {
           granted.add(next.grant(bytes));
         }
+      }
+      if (line.size() > 0 && (wasEmpty || !granted.isEmpty())) {
+        lineMovedNanos = now();
       }
       full = !fits(0);
       slow = waiting.isEmpty() ? 0 : slow;
@@ -278,6 +285,7 @@ public final class ClientMemory {
     change(() -> {
       isCheckScheduled = false;
       long now = now();
+      boolean isStuck = line.size() > 0 && now - lineMovedNanos >= URGENT_WAIT.toNanos();
       for (Reservation overdue :
           waiting.stream()
               .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
@@ -295,7 +303,7 @@ public final class ClientMemory {
         maybeUnpark(large);
       }
       if (!waiting.isEmpty()) {
-        closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos());
+        closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos(), isStuck);
       }
       slow = heldBySlowClients();
     });
@@ -314,10 +322,10 @@ public final class ClientMemory {
 
   /// Stalled connections may keep a quarter of the room, if all waiting work fits beside them. A
   /// client that works through its own buffers looks stalled from here.
-  private void closeStalled(boolean isUrgent) {
+  private void closeStalled(boolean isUrgent, boolean isStuck) {
     List<ConnectionMemory> stalled =
         connections.stream()
-            .filter(each -> each.progress.isStalled(isUrgent))
+            .filter(each -> each.progress.isStalled(isUrgent) || (isStuck && each.progress.isCrawling()))
             .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
             .toList();
     long room = room();

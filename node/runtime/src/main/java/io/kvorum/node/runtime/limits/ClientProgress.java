@@ -3,8 +3,9 @@ package io.kvorum.node.runtime.limits;
 /// Whether a client moves the bytes that it has to take or send. Time passes in ticks of its event
 /// loop, so a busy member blames no client for its own delay.
 ///
-/// Only a client that moves nothing is *stalled*, and may be closed. One that moves little is
-/// *slow*: other work does not count on its memory. One thread reports, and any may ask.
+/// A client that moves nothing is *stalled*, and may be closed. One that moves little is *slow*:
+/// other work does not count on its memory. One that *crawls* is closed only if all work is stuck.
+/// One thread reports, and any may ask.
 final class ClientProgress {
   static final long TICK_MILLIS = 100;
 
@@ -15,6 +16,9 @@ final class ClientProgress {
   /// long, an unproven client may pause only this long: a queue of them would outlast the work's
   /// deadline.
   static final int SLOW_TICKS = 20;
+
+  /// A client crawls if it has not moved a tenth in this time. A ping or a byte is then no progress.
+  private static final int CRAWL_TICKS = 200;
 
   /// Buffers take the first bytes even if nobody reads them. A client is proven once it has moved
   /// more than they hold, or has moved bytes after they had time to fill.
@@ -67,6 +71,10 @@ final class ClientProgress {
 
   boolean isStalled(boolean isUrgent) {
     return silentTicks >= (isUrgent && !isProven ? SLOW_TICKS : STALL_TICKS);
+  }
+
+  boolean isCrawling() {
+    return ticksSinceTenth >= CRAWL_TICKS;
   }
 
   boolean isSlow() {

@@ -210,6 +210,25 @@ final class ClientMemoryTest {
     Seeds.forEach(20, random -> new ClientMemoryTest().slowCrowd(random));
   }
 
+  @Test
+  void crawlingReaders_areClosed_onceNoWorkGetsMemory() {
+    Client steady = new Client().send(2 * MEBIBYTE);
+    for (int i = 0; i < 14; i++) {
+      new Client().send(MEBIBYTE);
+    }
+    new Client().ask("served", 4 * MEBIBYTE);
+
+    for (int i = 0; i < 12; i++) {
+      pass(Duration.ofSeconds(1));
+      clients.forEach(client -> client.connection.moved(1));
+      pass(Duration.ofSeconds(1));
+      steady.read(1);
+    }
+
+    assertThat(events).containsExactly("served");
+    assertThat(steady.channel.isOpen()).isTrue();
+  }
+
   /// Slow and deaf readers ask for far more than there is, and slow writers send a byte at a time.
   private void slowCrowd(RandomGenerator random) {
     var moves = new LinkedHashMap<Client, Runnable>();

@@ -31,6 +31,9 @@ final class BackupCall<T> {
   /// A client that reads nothing for this long is considered gone.
   private static final long STALL_SECONDS = 300;
 
+  /// The same while others wait for its place. Pings or other calls may keep its connection moving.
+  private static final long BUSY_STALL_SECONDS = 30;
+
   private final ServerCallStreamObserver<T> call;
   private final @Nullable ConnectionMemory connection = ConnectionMemory.OF_CALL.get();
   private final Semaphore wakeUp = new Semaphore(0);
@@ -110,7 +113,7 @@ final class BackupCall<T> {
       }
       try {
         if (!wakeUp.tryAcquire(1, TimeUnit.SECONDS)
-            && (++stalledSeconds >= STALL_SECONDS || blocksOthers())) {
+            && (++stalledSeconds >= STALL_SECONDS || blocksOthers(stalledSeconds))) {
           throw new ReaderGoneException("the client stopped reading");
         }
       } catch (InterruptedException _) {
@@ -121,8 +124,8 @@ final class BackupCall<T> {
     call.onNext(message);
   }
 
-  private boolean blocksOthers() {
-    return othersWait.getAsBoolean() && connection != null && connection.isStalled();
+  private boolean blocksOthers(long stalledSeconds) {
+    return othersWait.getAsBoolean() && (stalledSeconds >= BUSY_STALL_SECONDS || (connection != null && connection.isStalled()));
   }
 
   /// The client has cancelled or stalled.
