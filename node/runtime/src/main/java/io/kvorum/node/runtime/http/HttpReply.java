@@ -19,6 +19,16 @@ public interface HttpReply {
   /// Sets the timeout for the rest of the body; 0 means none.
   void bodyWithin(long millis);
 
+  /// Starts that timeout again with each 64 KiB, so that a long body can come over a slow link.
+  ///
+  /// @param bodyBytes all that has come, with the newest piece
+  default void maybeExtendBodyTimeout(long millis, int bodyBytes, int pieceBytes) {
+    int step = 64 << 10;
+    if (bodyBytes >= step && bodyBytes % step < pieceBytes) {
+      bodyWithin(millis);
+    }
+  }
+
   /// Sends a complete response. Any remaining request body is discarded.
   void answer(HttpAnswer answer);
 
@@ -49,6 +59,11 @@ public interface HttpReply {
 
   /// Writes a chunk and takes over its buffer. Runs `written` when the write completes.
   void write(ByteBuf piece, Runnable written);
+
+  /// Like [#write], for a part of one message.
+  default void writePart(ByteBuf part, boolean isLast, Runnable written) {
+    write(part, written);
+  }
 
   /// Ends the streamed response.
   void end();

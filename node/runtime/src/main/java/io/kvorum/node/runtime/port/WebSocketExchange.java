@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.port;
 
+import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
@@ -43,6 +44,7 @@ final class WebSocketExchange implements HttpReply {
   private final ChannelHandlerContext ctx;
   private final HttpRequestHandler bodyHandler;
   private boolean ended;
+  private boolean isInMessage;
 
   /// Accepts the upgrade and starts the call.
   WebSocketExchange(
@@ -157,6 +159,13 @@ final class WebSocketExchange implements HttpReply {
       line.writerIndex(line.writerIndex() - 1);
     }
     ctx.writeAndFlush(new TextWebSocketFrame(line)).addListener(_ -> written.run());
+  }
+
+  @Override
+  public void writePart(ByteBuf part, boolean isLast, Runnable written) {
+    var frame = isInMessage ? new ContinuationWebSocketFrame(isLast, 0, part) : new TextWebSocketFrame(isLast, 0, part);
+    isInMessage = !isLast;
+    ctx.writeAndFlush(frame).addListener(_ -> written.run());
   }
 
   @Override

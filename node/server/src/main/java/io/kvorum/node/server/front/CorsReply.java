@@ -47,6 +47,11 @@ record CorsReply(HttpReply reply, List<Map.Entry<String, String>> headers) imple
   }
 
   @Override
+  public void writePart(ByteBuf part, boolean isLast, Runnable written) {
+    reply.writePart(part, isLast, written);
+  }
+
+  @Override
   public void end() {
     reply.end();
   }

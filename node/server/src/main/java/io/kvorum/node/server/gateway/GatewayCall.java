@@ -158,6 +158,9 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   public void piece(byte[] bytes) {
     upload.arrived(bytes.length);
     frames.add(bytes);
+    if (listener == null) {
+      reply.maybeExtendBodyTimeout(BODY_MILLIS, frames.length(), bytes.length);
+    }
     if (!upload.hasYielded()
         || upload.mayRead(
             request.bodyBytes(), this::deliver, () -> fail(ApiError.TOO_MANY_REQUESTS.status()))) {
@@ -405,14 +408,15 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     @Override
     public void write(ByteBuf piece, Runnable written) {
       remainingBytes -= piece.readableBytes();
-      ByteBuf text = writer.next(EncodedRange.parse(piece.nioBuffer()), remainingBytes == 0);
+      boolean isLast = remainingBytes == 0;
+      ByteBuf text = writer.next(EncodedRange.parse(piece.nioBuffer()), isLast);
       piece.release();
       onLoop(() -> {
         if (closed) {
           text.release();
         } else {
           GatewayCall.this.begin();
-          reply.write(text, written);
+          reply.writePart(text, isLast, written);
         }
       });
     }

@@ -54,6 +54,7 @@ abstract class BufferedBody implements HttpRequestHandler {
     }
     upload.arrived(piece.length);
     bytes.writeBytes(piece);
+    reply.maybeExtendBodyTimeout(BODY_MILLIS, bytes.size(), piece.length);
     if (bytes.size() > maxBytes) {
       end();
       tooLong();
