@@ -101,10 +101,9 @@ final class HostileClientsIT {
             for (int i = 0; i < UNREADABLE; i++) {
               assertThat(unreadable(channel)).isEqualTo(told.getLast());
             }
-            // A known difference: etcd accepts gzip.
             CallOptions gzip = CallOptions.DEFAULT.withCompression("gzip");
-            assertThat(answer(channel, KVGrpc.getRangeMethod(), new byte[0], gzip))
-                .startsWith("UNIMPLEMENTED");
+            assertThat(answer(channel, KVGrpc.getRangeMethod(), new byte[] {0x18, 1}, gzip))
+                .contains("key is not provided");
             leave(cluster);
             assertGoesOn(cluster);
             String logged = cluster.member(0).program().errors().substring(before);

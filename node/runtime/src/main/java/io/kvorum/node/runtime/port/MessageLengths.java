@@ -32,6 +32,9 @@ final class MessageLengths extends Http2FrameListenerDecorator {
   /// gRPC's memory overhead per frame.
   private static final int FRAME_BYTES = 128;
 
+  /// The most that gzip makes of one byte.
+  private static final int MAX_INFLATION = 1_032;
+
   private final GrpcHttp2ConnectionHandler handler;
   private final int maxMessageBytes;
   private final boolean mayWait;
@@ -68,6 +71,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     private final Http2Stream stream;
     private final Upload upload;
     private int headBytes;
+    private boolean isCompressed;
 
     /// The unsigned length, from the prefix bytes read so far.
     private long length;
@@ -102,7 +106,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
           int some = (int) Math.min(bodyBytes, data.writerIndex() - at);
           if (some == bodyBytes
               && upload.hasYielded()
-              && !upload.mayRead(length, this::goOn, this::giveUp)) {
+              && !upload.mayRead(inflatedLength(), this::goOn, this::giveUp)) {
             return holdFrom(data, at);
           }
           at += some;
@@ -110,6 +114,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
           continue;
         }
         int next = data.getUnsignedByte(at++);
+        isCompressed = headBytes == 0 ? next != 0 : isCompressed;
         length = headBytes == 0 ? 0 : length << Byte.SIZE | next;
         if (++headBytes == HEAD_BYTES) {
           if (length > maxMessageBytes) {
@@ -129,6 +134,11 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       return passOn(data, last);
     }
 
+    /// A compressed message counts as the longest that it could be.
+    private long inflatedLength() {
+      return isCompressed ? Math.min(maxMessageBytes, MAX_INFLATION * length) : length;
+    }
+
     private int holdFrom(ByteBuf data, int at) throws Http2Exception {
       held = Unpooled.buffer().writeBytes(data, at, data.writerIndex() - at);
       return passOn(data.slice(data.readerIndex(), at - data.readerIndex()), false);
@@ -142,7 +152,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       upload.release();
       headBytes = 0;
       bodyBytes = length;
-      if (mayWait && !upload.mayRead(length, this::goOn, this::giveUp)) {
+      if (mayWait && !upload.mayRead(inflatedLength(), this::goOn, this::giveUp)) {
         return false;
       }
       widenWindow();
@@ -164,6 +174,9 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       bodyBytes -= bytes;
       upload.arrived(FRAME_BYTES + bytes);
       if (bodyBytes == 0) {
+        if (isCompressed) {
+          upload.arrived(inflatedLength() - length);
+        }
         upload.completed();
       }
     }

@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.port;
 
+import io.grpc.Codec;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
@@ -150,7 +151,7 @@ public final class Ports {
             // HTTP/1.1 connections never complete gRPC's handshake. They have their own timeouts.
             .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
             .maxInboundMessageSize(limits.maxMessageBytes())
-            .decompressorRegistry(NoCompression.MESSAGES)
+            .decompressorRegistry(NoCompression.MESSAGES.with(new Codec.Gzip(), false))
             .maxInboundMetadataSize(MAX_METADATA_BYTES)
             .flowControlWindow(FLOW_WINDOW_BYTES)
             .permitKeepAliveTime(nanos(limits.calls().pingMinTime()), TimeUnit.NANOSECONDS)

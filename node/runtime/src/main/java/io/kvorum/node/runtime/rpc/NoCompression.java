@@ -3,7 +3,7 @@ package io.kvorum.node.runtime.rpc;
 import io.grpc.Codec;
 import io.grpc.DecompressorRegistry;
 
-/// Turns message compression off. Two compressed kilobytes could be two megabytes of work.
+/// Accepts no compression. Two compressed kilobytes could be two megabytes of work.
 public final class NoCompression {
   public static final DecompressorRegistry MESSAGES =
       DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
