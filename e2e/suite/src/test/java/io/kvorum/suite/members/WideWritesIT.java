@@ -94,7 +94,11 @@ final class WideWritesIT {
       assertThat(count(kv)).isEqualTo(KEYS - KEYS / ATTACHED);
       cluster.member(2).start(cluster.initialCluster(), "new");
 
-      assertThat(refusal(() -> kv.deleteRange(deletion()))).isEqualTo(APPLIED_UNANSWERED);
+      var before = kv.range(all());
+      var deleted = kv.deleteRange(deletion());
+      assertThat(deleted.getPrevKvsList().equals(before.getKvsList())).isTrue();
+      assertThat(deleted.getDeleted()).isEqualTo(before.getCount());
+      assertThat(deleted.getHeader().getRevision()).isEqualTo(before.getHeader().getRevision() + 1);
       assertThat(count(kv)).isZero();
       cluster.member(2).awaitHealthy();
 

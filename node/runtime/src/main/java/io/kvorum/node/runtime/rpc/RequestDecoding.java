@@ -24,7 +24,7 @@ public final class RequestDecoding {
   /// The methods that may use [ResponsePieces]. grpc-java is told that they stream: only then does
   /// it send the headers at once, and let a call succeed without a message.
   private static final Set<String> IN_PIECES =
-      Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn");
+      Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn", "etcdserverpb.KV/DeleteRange");
 
   private RequestDecoding() {}
 

@@ -145,9 +145,21 @@ public final class KvService implements BindableService {
   }
 
   public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> client) {
+    Command.DeleteRange command = CommandReader.delete(request);
+    DeletedValues values = request.getPrevKv() ? new DeletedValues(backend, command, client) : null;
     propose(
-        CommandReader.delete(request),
+        command,
         new Writing<>(backend, client) {
+          @Override
+          protected void answered(Answer answer) {
+            if (values != null && answer instanceof Answer.Applied(Outcome.AnswerLeftOut(long revision))) {
+              memory.close();
+              values.send(revision);
+            } else {
+              super.answered(answer);
+            }
+          }
+
           @Override
           DeleteRangeResponse response(Outcome.Success success) {
             if (success instanceof Outcome.Deleted done) {

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.api;
 
+import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
@@ -22,7 +23,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The response to a range or a read-only transaction, whose key-values are still in the store.
+/// The response to a range, a delete or a read-only transaction, with key-values from the store.
 final class ResponseScan {
   /// The ranges that are measured, and not yet among the parts.
   private final ArrayDeque<RangeScan> measured = new ArrayDeque<>();
@@ -47,11 +48,15 @@ final class ResponseScan {
 
   /// Measures the next range of the response.
   Outcome measure(ReadView view, RangeQuery query) {
+    return measure(view, query, RangeResponse.KVS_FIELD_NUMBER);
+  }
+
+  Outcome measure(ReadView view, RangeQuery query, int field) {
     if (!room.maybeTake(
         (long) ResponseBudget.OVERHEAD_BYTES + query.key().length() + query.rangeEnd().length())) {
       return new Outcome.AnswerTooLarge();
     }
-    var scan = new RangeScan(query, view.revisionOf(query));
+    var scan = new RangeScan(query, view.revisionOf(query), tag(field));
     Outcome outcome = scan.measure(view, counts, room);
     measured.add(scan);
     largestBytes = Math.max(largestBytes, scan.largestBytes());
@@ -69,6 +74,11 @@ final class ResponseScan {
           fields(RangeResponse.newBuilder().setHeader(header)),
           new KeyValues(measured.remove()),
           fields(RangeResponse.newBuilder().setMore(result.more()).setCount(result.count())));
+    }
+    if (outcome instanceof Outcome.Deleted(long revision, long count, _)) {
+      return List.of(
+          fields(DeleteRangeResponse.newBuilder().setHeader(header.toBuilder().setRevision(revision)).setDeleted(count)),
+          new KeyValues(measured.remove()));
     }
     var done = (Outcome.TxnDone) outcome;
     var all = new ArrayList<Part>();
@@ -93,9 +103,13 @@ final class ResponseScan {
     long length = bytesOf(message);
     byte[] head = new byte[KeyValueFormat.fieldSize(length)];
     KeyValueFormat.writeField(
-        (byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED), length, head, 0);
+        tag(field), length, head, 0);
     return Stream.concat(Stream.of(new Fields(ByteString.copyFrom(head))), message.stream())
         .toList();
+  }
+
+  private static byte tag(int field) {
+    return (byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
   }
 
   private static long bytesOf(Collection<Part> parts) {

@@ -24,6 +24,7 @@ public final class RangeScan {
 
   private final RangeQuery query;
   private final long revision;
+  private final byte tag;
 
   /// The keys that are still to be written, unless they come in key order.
   private final ArrayDeque<Bytes> sorted = new ArrayDeque<>();
@@ -39,7 +40,9 @@ public final class RangeScan {
   }
 
   /// @param revision the one that the query reads
-  public RangeScan(RangeQuery query, long revision) {
+  /// @param tag that of the field in its response
+  public RangeScan(RangeQuery query, long revision, byte tag) {
+    this.tag = tag;
     this.query = query;
     this.revision = revision;
     nextKey = query.key();
@@ -153,7 +156,7 @@ public final class RangeScan {
       if (fields.length < FIELD_BYTES + key.length()) {
         fields = new byte[FIELD_BYTES + key.length()];
       }
-      int at = KeyValueFormat.writeField(KeyValueFormat.KVS_TAG, size, fields, 0);
+      int at = KeyValueFormat.writeField(tag, size, fields, 0);
       sink.write(fields, 0, KeyValueFormat.writeBeforeValue(key, head, valueLength, fields, at));
       // A row of the history ends with the value.
       byte[] row =
