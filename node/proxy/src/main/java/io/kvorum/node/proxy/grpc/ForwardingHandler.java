@@ -1,5 +1,8 @@
 package io.kvorum.node.proxy.grpc;
 
+import java.util.concurrent.CompletableFuture;
+import io.netty.buffer.Unpooled;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -20,15 +23,18 @@ import org.jspecify.annotations.Nullable;
 final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessage> {
 
   private final Channel members;
+  private final ResponseLimits limits;
   private final MethodDescriptor<RawMessage, RawMessage> method;
   private final Function<Metadata, MessageRewriter> rewriting;
 
   /// @param rewriting picks the rewriter for a call, by its headers
   ForwardingHandler(
       Channel members,
+      ResponseLimits limits,
       MethodDescriptor<RawMessage, RawMessage> method,
       Function<Metadata, MessageRewriter> rewriting) {
     this.members = members;
+    this.limits = limits;
     this.method = method;
     this.rewriting = rewriting;
   }
@@ -45,7 +51,10 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private final ServerCall<RawMessage, RawMessage> client;
     private final Metadata headers;
     private final MessageRewriter rewriting;
-    private @Nullable ClientCall<RawMessage, RawMessage> member;
+    private volatile @Nullable ClientCall<RawMessage, RawMessage> member;
+
+    /// Null if the response must come whole.
+    private final @Nullable ResponsePieces pieces = limits.maySplit(method) ? ResponsePieces.OF_CALL.get() : null;
 
     /// Whether the call is closed or cancelled.
     private final AtomicBoolean over = new AtomicBoolean();
@@ -66,7 +75,11 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private ClientCall<RawMessage, RawMessage> member() {
       ClientCall<RawMessage, RawMessage> open = member;
       if (open == null) {
-        open = members.newCall(method, CallOptions.DEFAULT);
+        headers.discardAll(ResponsePieces.SPLIT);
+        if (pieces != null) {
+          headers.put(ResponsePieces.SPLIT, "true");
+        }
+        open = members.newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(limits.counter(method, this::end)));
         member = open;
         open.start(new Answers(open), headers);
         open.request(1);
@@ -167,20 +180,44 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private final class Answers extends ClientCall.Listener<RawMessage> {
       private final ClientCall<RawMessage, RawMessage> open;
 
+      /// Takes the messages, if they are the pieces of one.
+      private @Nullable ResponsePieces joined;
+
+      /// The trailers must not overtake the last piece.
+      private CompletableFuture<Boolean> lastSent = CompletableFuture.completedFuture(true);
+
       Answers(ClientCall<RawMessage, RawMessage> open) {
         this.open = open;
       }
 
       @Override
       public void onHeaders(Metadata answered) {
-        if (!over.get()) {
+        if (over.get()) {
+          return;
+        }
+        String length = answered.get(ResponsePieces.SPLIT);
+        if (pieces == null || length == null) {
           client.sendHeaders(answered);
+        } else if (Integer.parseInt(length) > limits.maxBytes()) {
+          end(Status.RESOURCE_EXHAUSTED.withDescription("gRPC message exceeds maximum size %d: %s".formatted(limits.maxBytes(), length)));
+        } else {
+          joined = pieces;
+          pieces.begin(Integer.parseInt(length));
         }
       }
 
       @Override
       public void onMessage(RawMessage answer) {
         if (over.get()) {
+          return;
+        }
+        if (joined != null) {
+          var sent = new CompletableFuture<Boolean>();
+          lastSent = sent;
+          joined.write(Unpooled.wrappedBuffer(answer.bytes()), () -> {
+            sent.complete(true);
+            open.request(1);
+          });
           return;
         }
         try {
@@ -201,7 +238,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
 
       @Override
       public void onClose(Status status, Metadata trailers) {
-        close(forClient(status), trailers);
+        var _ = lastSent.thenRun(() -> close(forClient(status), trailers));
       }
 
       @Override

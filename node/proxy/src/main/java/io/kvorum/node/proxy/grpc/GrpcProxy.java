@@ -52,12 +52,6 @@ public final class GrpcProxy implements AutoCloseable {
     var dependencies =
         new MemberWatchStream.Dependencies(
             upstream.channel(), loops.group().next(), namespace, metrics, nanoTime);
-    var keys = new KeyCalls(namespace, cache, metrics);
-    List<ServerServiceDefinition> services =
-        ProxiedServices.of(
-            own(config, dependencies),
-            method -> new ForwardingHandler(upstream.channel(), method, keys.of(method)));
-    metrics.grpc().register(services);
     this.ports =
         new Ports(
             loops,
@@ -65,6 +59,13 @@ public final class GrpcProxy implements AutoCloseable {
             tls,
             new Ports.Limits(
                 config.maxRequestBytes() + Ports.GRPC_OVERHEAD_BYTES, config.calls(), false));
+    var limits = new ResponseLimits(ports.memory(), namespace, config.dialling().maxAnswerBytes());
+    var keys = new KeyCalls(namespace, cache, metrics);
+    List<ServerServiceDefinition> services =
+        ProxiedServices.of(
+            own(config, dependencies),
+            method -> new ForwardingHandler(upstream.channel(), limits, method, keys.of(method)));
+    metrics.grpc().register(services);
     var pages = new ProxyPages(upstream, config.dialling(), metrics);
     ports.listen(
         new Listener(

@@ -69,7 +69,7 @@ final class Upstream implements AutoCloseable {
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .withOption(ChannelOption.TCP_NODELAY, true)
             .flowControlWindow(FLOW_WINDOW_BYTES)
-            // A member sends ranges of any size, and the proxy holds each whole.
+            // The proxy holds each message whole.
             .maxInboundMessageSize(
                 (int) Math.min(dialling.maxAnswerBytes(), Runtime.getRuntime().maxMemory() / 2))
             .maxInboundMetadataSize(MAX_METADATA_BYTES)

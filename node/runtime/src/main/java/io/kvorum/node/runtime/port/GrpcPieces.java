@@ -26,24 +26,36 @@ final class GrpcPieces implements ResponsePieces {
   private final ServerCall<?, ?> call;
   private final Context context = Context.current();
   private final int streamId;
+  private final boolean isSplit;
 
   /// The pieces that wait for the headers. Confined to the event loop.
   private final List<Map.Entry<ByteBuf, Runnable>> queued = new ArrayList<>();
 
   /// With a direct executor, a call starts while its headers are read. So its stream is the newest.
-  GrpcPieces(GrpcHttp2ConnectionHandler handler, Channel channel, ServerCall<?, ?> call) {
+  GrpcPieces(GrpcHttp2ConnectionHandler handler, Channel channel, ServerCall<?, ?> call, Metadata headers) {
     Invariant.check(channel.eventLoop().inEventLoop(), "a call starts on its event loop");
     this.handler = handler;
     this.channel = channel;
     this.call = call;
+    isSplit = headers.containsKey(SPLIT);
     streamId = handler.connection().remote().lastStreamCreated();
   }
 
   @Override
   public void begin(int bytes) {
     GrpcMetrics.sent(context, bytes);
-    call.sendHeaders(new Metadata());
-    write(Unpooled.buffer().writeBoolean(false).writeInt(bytes), () -> {});
+    var headers = new Metadata();
+    if (isSplit) {
+      headers.put(SPLIT, Integer.toString(bytes));
+    }
+    call.sendHeaders(headers);
+    if (!isSplit) {
+      write(prefix(bytes), () -> {});
+    }
+  }
+
+  private static ByteBuf prefix(int messageBytes) {
+    return Unpooled.buffer().writeBoolean(false).writeInt(messageBytes);
   }
 
   @Override
@@ -81,7 +93,8 @@ final class GrpcPieces implements ResponsePieces {
             piece,
             written,
             (slice, done) -> {
-              var _ = handler.encoder().writeData(ctx, streamId, slice, 0, false, done);
+              ByteBuf data = isSplit ? Unpooled.wrappedBuffer(prefix(slice.readableBytes()), slice) : slice;
+              var _ = handler.encoder().writeData(ctx, streamId, data, 0, false, done);
             });
     var _ =
         written.addListener(done -> {

@@ -239,7 +239,7 @@ final class PortProtocols {
               .set(ConnectionMemory.OF_TRANSPORT, ConnectionMemory.of(ctx.channel()))
               .set(
                   ResponsePieces.OF_TRANSPORT,
-                  call -> new GrpcPieces(grpcHandler, ctx.channel(), call))
+                  (call, headers) -> new GrpcPieces(grpcHandler, ctx.channel(), call, headers))
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
               .set(

@@ -51,7 +51,7 @@ public final class RequestDecoding {
           Context context = Context.current().withValue(ConnectionMemory.OF_CALL, connection);
           var pieces = call.getAttributes().get(ResponsePieces.OF_TRANSPORT);
           if (inPieces && pieces != null) {
-            context = context.withValue(ResponsePieces.OF_CALL, pieces.apply(inner));
+            context = context.withValue(ResponsePieces.OF_CALL, pieces.apply(inner, headers));
           }
           return new Listener<>(inner, Contexts.interceptCall(context, inner, headers, handler));
         });

@@ -1,5 +1,7 @@
 package io.kvorum.node.runtime.rpc;
 
+import java.util.function.BiFunction;
+import io.grpc.Metadata;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ServerCall;
@@ -13,8 +15,12 @@ public interface ResponsePieces {
   Context.Key<ResponsePieces> OF_CALL = Context.key("pieces");
 
   /// Makes one for the call that a connection is just starting.
-  Attributes.Key<Function<ServerCall<?, ?>, ResponsePieces>> OF_TRANSPORT =
+  Attributes.Key<BiFunction<ServerCall<?, ?>, Metadata, ResponsePieces>> OF_TRANSPORT =
       Attributes.Key.create("pieces");
+
+  /// With this header a proxy asks for a large response as many short messages, so that it need not
+  /// hold it whole. A response that comes so has the header too, with the length of them all.
+  Metadata.Key<String> SPLIT = Metadata.Key.of("kvorum-split", Metadata.ASCII_STRING_MARSHALLER);
 
   /// Announces the length of all pieces together.
   void begin(int bytes);

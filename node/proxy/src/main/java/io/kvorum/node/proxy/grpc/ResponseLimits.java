@@ -1,0 +1,95 @@
+package io.kvorum.node.proxy.grpc;
+
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.runtime.limits.ClientMemory;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/// Keeps the members' responses within the proxy's memory. A large read passes in pieces if it can.
+/// Other responses are held whole, and fail their calls if too much arrives at once.
+final class ResponseLimits {
+  /// A message up to this size always passes, and so does every piece.
+  private static final int SMALL_BYTES = 256 << 10;
+
+  private static final Status NO_ROOM = Status.RESOURCE_EXHAUSTED.withDescription(
+      "kvorum: the request was served, but the proxy has no memory for its response");
+
+  private final ClientMemory memory;
+  private final Namespace namespace;
+  private final long maxBytes;
+  private final AtomicLong arrivingBytes = new AtomicLong();
+
+  ResponseLimits(ClientMemory memory, Namespace namespace, long maxBytes) {
+    this.memory = memory;
+    this.namespace = namespace;
+    this.maxBytes = maxBytes;
+  }
+
+  long maxBytes() {
+    return maxBytes;
+  }
+
+  /// Pieces are not parsed. A namespace needs that, and so does the cache after a write.
+  boolean maySplit(MethodDescriptor<?, ?> method) {
+    return namespace.isEmpty()
+        && !method.getFullMethodName().equals(KVGrpc.getDeleteRangeMethod().getFullMethodName());
+  }
+
+  /// Counts the responses of one call while they arrive.
+  ClientStreamTracer.Factory counter(MethodDescriptor<?, ?> method, Consumer<Status> refuse) {
+    // A parsed response is on the heap up to three times: as received, parsed and rewritten.
+    boolean isParsed = !namespace.isEmpty() || !method.getFullMethodName().equals(KVGrpc.getRangeMethod().getFullMethodName());
+    long room = isParsed ? memory.capacity() / 2 : memory.capacity();
+    return new ClientStreamTracer.Factory() {
+      @Override
+      public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+        return new Arrival(room, refuse);
+      }
+    };
+  }
+
+  private final class Arrival extends ClientStreamTracer {
+    private final long room;
+    private final Consumer<Status> refuse;
+    private long bytes;
+    private boolean isRefused;
+
+    Arrival(long room, Consumer<Status> refuse) {
+ this.room = room;
+      this.refuse = refuse;
+    }
+
+    @Override
+    public void inboundWireSize(long more) {
+      if (isRefused) {
+        return;
+      }
+      bytes += more;
+      long all = arrivingBytes.addAndGet(more);
+      if (bytes > SMALL_BYTES && (all > room || all + memory.usage().unsent() > memory.capacity() / 3 * 4)) {
+        isRefused = true;
+        release();
+        refuse.accept(NO_ROOM);
+      }
+    }
+
+    @Override
+    public void inboundMessageRead(int number, long wireBytes, long plainBytes) {
+      release();
+    }
+
+    @Override
+    public void streamClosed(Status status) {
+      release();
+    }
+
+    private void release() {
+      arrivingBytes.addAndGet(-bytes);
+      bytes = 0;
+    }
+  }
+}
