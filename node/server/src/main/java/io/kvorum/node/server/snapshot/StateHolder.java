@@ -1,5 +1,6 @@
 package io.kvorum.node.server.snapshot;
 
+import java.time.Duration;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -23,9 +24,9 @@ import org.slf4j.LoggerFactory;
 public final class StateHolder {
   private static final Logger LOG = LoggerFactory.getLogger(StateHolder.class);
 
-  /// How long to wait for the readers of a replaced state. They hold a view for one request or one
-  /// page of a watch.
-  private static final long RETIRE_TIMEOUT_MILLIS = 120_000;
+  /// How long to wait for the readers of a replaced state. A slow client holds its view for minutes
+  /// in a range, and for hours in a backup.
+  private static final long RETIRE_TIMEOUT_MILLIS = Duration.ofDays(1).toMillis();
 
   private static final ApplyBounds BOUNDS = ApplyBounds.within(Runtime.getRuntime().maxMemory());
 
