@@ -1,5 +1,12 @@
 package io.kvorum.suite.hostile;
 
+import io.kvorum.suite.members.ProxyProcess;
+import io.grpc.StatusRuntimeException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CompletableFuture;
+import java.net.http.WebSocket;
+import java.net.http.HttpClient;
+import java.net.URI;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -263,18 +270,64 @@ final class OverloadIT {
         .setRequestRange(range.setSortOrder(RangeRequest.SortOrder.DESCEND).setLimit(10_000));
     assertThat(pod.kv().txn(txn.build()).getResponses(0).getResponseRange().getKvsList())
         .isEqualTo(all.reversed());
+    String request = "{\"key\": \"L2Qv\", \"range_end\": \"L2Qw\"}";
     String json =
         Program.command(
                 "curl",
                 "-sS",
                 "-d",
-                "{\"key\": \"L2Qv\", \"range_end\": \"L2Qw\"}",
+                request,
                 pod.member.endpoint() + "/v3/kv/range")
             .run(BOUND)
             .output();
     assertThat(new ObjectMapper().readTree(json).path("kvs").size()).isEqualTo(40);
+    assertThat(new ObjectMapper().readTree(firstWebSocketMessage(pod, request)).path("kvs").size()).isEqualTo(40);
     assertThat(pod.closings()).isBlank();
     pod.requireRecovery();
+  }
+
+  private static String firstWebSocketMessage(Pod pod, String range) throws Exception {
+    var message = new CompletableFuture<String>();
+    var text = new StringBuilder();
+    var listener = new WebSocket.Listener() {
+      @Override
+      public @Nullable CompletionStage<?> onText(WebSocket from, CharSequence part, boolean isLast) {
+        text.append(part);
+        if (isLast) {
+          message.complete(text.toString());
+        }
+        from.request(1);
+        return null;
+      }
+    };
+    try (var http = HttpClient.newHttpClient()) {
+      URI url = URI.create("ws://" + pod.member.endpoint() + "/v3/kv/range");
+      var _ = http.newWebSocketBuilder().buildAsync(url, listener).join().sendText(range, true);
+      return message.get(BOUND.toSeconds(), TimeUnit.SECONDS);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', 60", "/, 60|.*the proxy has no memory.*"})
+  @Tag("nightly")
+  void largeLists_doNotEndAProxy(String namespace, String outcomes) throws Exception {
+    try (var pod = new Pod(256);
+        var proxy = new ProxyProcess(folder).withMemory(256).start(pod.member.endpoint(), "--namespace=" + namespace);
+        var client = new StoreClient(proxy.endpoint());
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      pod.fill(namespace + Demand.LARGE, 60, 500_000);
+      var kv = KVGrpc.newBlockingStub(client.channel()).withMaxInboundMessageSize(1 << 30);
+      Callable<String> list = () -> {
+        try {
+          return Integer.toString(kv.range(Demand.range(Demand.LARGE).build()).getKvsCount());
+        } catch (StatusRuntimeException refused) {
+          return refused.toString();
+        }
+      };
+
+      assertThat(threads.invokeAll(Collections.nCopies(6, list))).extracting(Future::get).allMatch(outcome -> outcome.matches(outcomes));
+      assertThat(kv.range(Demand.range(Demand.LARGE).setLimit(10).build()).getKvsCount()).isEqualTo(10);
+    }
   }
 
   @Test

@@ -32,6 +32,11 @@ public final class ProxyProcess implements AutoCloseable {
     return this;
   }
 
+  public ProxyProcess withMemory(int megabytes) {
+    javaFlags = "-XX:MaxRAM=" + megabytes + "m";
+    return this;
+  }
+
   String address() {
     return address;
   }
