@@ -1,17 +1,11 @@
 package io.kvorum.suite.hostile;
 
-import io.kvorum.suite.members.ProxyProcess;
-import io.grpc.StatusRuntimeException;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import java.net.http.WebSocket;
-import java.net.http.HttpClient;
-import java.net.URI;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.kvorum.node.proto.etcd.CompactionRequest;
@@ -31,12 +25,16 @@ import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.suite.members.ProxyProcess;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.WebSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -47,6 +45,8 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -272,16 +272,12 @@ final class OverloadIT {
         .isEqualTo(all.reversed());
     String request = "{\"key\": \"L2Qv\", \"range_end\": \"L2Qw\"}";
     String json =
-        Program.command(
-                "curl",
-                "-sS",
-                "-d",
-                request,
-                pod.member.endpoint() + "/v3/kv/range")
+        Program.command("curl", "-sS", "-d", request, pod.member.endpoint() + "/v3/kv/range")
             .run(BOUND)
             .output();
     assertThat(new ObjectMapper().readTree(json).path("kvs").size()).isEqualTo(40);
-    assertThat(new ObjectMapper().readTree(firstWebSocketMessage(pod, request)).path("kvs").size()).isEqualTo(40);
+    assertThat(new ObjectMapper().readTree(firstWebSocketMessage(pod, request)).path("kvs").size())
+        .isEqualTo(40);
     assertThat(pod.closings()).isBlank();
     pod.requireRecovery();
   }
@@ -289,17 +285,19 @@ final class OverloadIT {
   private static String firstWebSocketMessage(Pod pod, String range) throws Exception {
     var message = new CompletableFuture<String>();
     var text = new StringBuilder();
-    var listener = new WebSocket.Listener() {
-      @Override
-      public @Nullable CompletionStage<?> onText(WebSocket from, CharSequence part, boolean isLast) {
-        text.append(part);
-        if (isLast) {
-          message.complete(text.toString());
-        }
-        from.request(1);
-        return null;
-      }
-    };
+    var listener =
+        new WebSocket.Listener() {
+          @Override
+          public @Nullable CompletionStage<?> onText(
+              WebSocket from, CharSequence part, boolean isLast) {
+            text.append(part);
+            if (isLast) {
+              message.complete(text.toString());
+            }
+            from.request(1);
+            return null;
+          }
+        };
     try (var http = HttpClient.newHttpClient()) {
       URI url = URI.create("ws://" + pod.member.endpoint() + "/v3/kv/range");
       var _ = http.newWebSocketBuilder().buildAsync(url, listener).join().sendText(range, true);
@@ -312,21 +310,28 @@ final class OverloadIT {
   @Tag("nightly")
   void largeLists_doNotEndAProxy(String namespace, String outcomes) throws Exception {
     try (var pod = new Pod(256);
-        var proxy = new ProxyProcess(folder).withMemory(256).start(pod.member.endpoint(), "--namespace=" + namespace);
+        var proxy =
+            new ProxyProcess(folder)
+                .withMemory(256)
+                .start(pod.member.endpoint(), "--namespace=" + namespace);
         var client = new StoreClient(proxy.endpoint());
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       pod.fill(namespace + Demand.LARGE, 60, 500_000);
       var kv = KVGrpc.newBlockingStub(client.channel()).withMaxInboundMessageSize(1 << 30);
-      Callable<String> list = () -> {
-        try {
-          return Integer.toString(kv.range(Demand.range(Demand.LARGE).build()).getKvsCount());
-        } catch (StatusRuntimeException refused) {
-          return refused.toString();
-        }
-      };
+      Callable<String> list =
+          () -> {
+            try {
+              return Integer.toString(kv.range(Demand.range(Demand.LARGE).build()).getKvsCount());
+            } catch (StatusRuntimeException refused) {
+              return refused.toString();
+            }
+          };
 
-      assertThat(threads.invokeAll(Collections.nCopies(6, list))).extracting(Future::get).allMatch(outcome -> outcome.matches(outcomes));
-      assertThat(kv.range(Demand.range(Demand.LARGE).setLimit(10).build()).getKvsCount()).isEqualTo(10);
+      assertThat(threads.invokeAll(Collections.nCopies(6, list)))
+          .extracting(Future::get)
+          .allMatch(outcome -> outcome.matches(outcomes));
+      assertThat(kv.range(Demand.range(Demand.LARGE).setLimit(10).build()).getKvsCount())
+          .isEqualTo(10);
     }
   }
 

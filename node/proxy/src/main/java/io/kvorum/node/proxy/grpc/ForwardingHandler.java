@@ -1,8 +1,5 @@
 package io.kvorum.node.proxy.grpc;
 
-import java.util.concurrent.CompletableFuture;
-import io.netty.buffer.Unpooled;
-import io.kvorum.node.runtime.rpc.ResponsePieces;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -12,6 +9,9 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.netty.buffer.Unpooled;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +54,8 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private volatile @Nullable ClientCall<RawMessage, RawMessage> member;
 
     /// Null if the response must come whole.
-    private final @Nullable ResponsePieces pieces = limits.maySplit(method) ? ResponsePieces.OF_CALL.get() : null;
+    private final @Nullable ResponsePieces pieces =
+        limits.maySplit(method) ? ResponsePieces.OF_CALL.get() : null;
 
     /// Whether the call is closed or cancelled.
     private final AtomicBoolean over = new AtomicBoolean();
@@ -79,7 +80,10 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
         if (pieces != null) {
           headers.put(ResponsePieces.SPLIT, "true");
         }
-        open = members.newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(limits.counter(method, this::end)));
+        open =
+            members.newCall(
+                method,
+                CallOptions.DEFAULT.withStreamTracerFactory(limits.counter(method, this::end)));
         member = open;
         open.start(new Answers(open), headers);
         open.request(1);
@@ -199,7 +203,9 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
         if (pieces == null || length == null) {
           client.sendHeaders(answered);
         } else if (Integer.parseInt(length) > limits.maxBytes()) {
-          end(Status.RESOURCE_EXHAUSTED.withDescription("gRPC message exceeds maximum size %d: %s".formatted(limits.maxBytes(), length)));
+          end(
+              Status.RESOURCE_EXHAUSTED.withDescription(
+                  "gRPC message exceeds maximum size %d: %s".formatted(limits.maxBytes(), length)));
         } else {
           joined = pieces;
           pieces.begin(Integer.parseInt(length));
@@ -214,10 +220,12 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
         if (joined != null) {
           var sent = new CompletableFuture<Boolean>();
           lastSent = sent;
-          joined.write(Unpooled.wrappedBuffer(answer.bytes()), () -> {
-            sent.complete(true);
-            open.request(1);
-          });
+          joined.write(
+              Unpooled.wrappedBuffer(answer.bytes()),
+              () -> {
+                sent.complete(true);
+                open.request(1);
+              });
           return;
         }
         try {

@@ -15,8 +15,9 @@ final class ResponseLimits {
   /// A message up to this size always passes, and so does every piece.
   private static final int SMALL_BYTES = 256 << 10;
 
-  private static final Status NO_ROOM = Status.RESOURCE_EXHAUSTED.withDescription(
-      "kvorum: the request was served, but the proxy has no memory for its response");
+  private static final Status NO_ROOM =
+      Status.RESOURCE_EXHAUSTED.withDescription(
+          "kvorum: the request was served, but the proxy has no memory for its response");
 
   private final ClientMemory memory;
   private final Namespace namespace;
@@ -42,11 +43,15 @@ final class ResponseLimits {
   /// Counts the responses of one call while they arrive.
   ClientStreamTracer.Factory counter(MethodDescriptor<?, ?> method, Consumer<Status> refuse) {
     // A parsed response is on the heap up to three times: as received, parsed and rewritten.
-    boolean isParsed = !namespace.isEmpty() || !method.getFullMethodName().equals(KVGrpc.getRangeMethod().getFullMethodName());
-    long room = isParsed ? memory.capacity() / 2 : memory.capacity();
+    boolean isParsed =
+        !namespace.isEmpty()
+            || !method.getFullMethodName().equals(KVGrpc.getRangeMethod().getFullMethodName());
+    long heap = Runtime.getRuntime().maxMemory();
+    long room = isParsed ? heap / 10 * 3 : heap / 2;
     return new ClientStreamTracer.Factory() {
       @Override
-      public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+      public ClientStreamTracer newClientStreamTracer(
+          ClientStreamTracer.StreamInfo info, Metadata headers) {
         return new Arrival(room, refuse);
       }
     };
@@ -59,7 +64,7 @@ final class ResponseLimits {
     private boolean isRefused;
 
     Arrival(long room, Consumer<Status> refuse) {
- this.room = room;
+      this.room = room;
       this.refuse = refuse;
     }
 
@@ -70,7 +75,8 @@ final class ResponseLimits {
       }
       bytes += more;
       long all = arrivingBytes.addAndGet(more);
-      if (bytes > SMALL_BYTES && (all > room || all + memory.usage().unsent() > memory.capacity() / 3 * 4)) {
+      if (bytes > SMALL_BYTES
+          && (all > room || all + memory.usage().unsent() > memory.capacity() / 3 * 4)) {
         isRefused = true;
         release();
         refuse.accept(NO_ROOM);

@@ -325,7 +325,8 @@ public final class ClientMemory {
   private void closeStalled(boolean isUrgent, boolean isStuck) {
     List<ConnectionMemory> stalled =
         connections.stream()
-            .filter(each -> each.progress.isStalled(isUrgent) || (isStuck && each.progress.isCrawling()))
+            .filter(each ->
+                each.progress.isStalled(isUrgent) || (isStuck && each.progress.isCrawling()))
             .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
             .toList();
     long room = room();

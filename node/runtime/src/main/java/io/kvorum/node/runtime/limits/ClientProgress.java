@@ -17,7 +17,8 @@ final class ClientProgress {
   /// deadline.
   static final int SLOW_TICKS = 20;
 
-  /// A client crawls if it has not moved a tenth in this time. A ping or a byte is then no progress.
+  /// A client crawls if it has not moved a tenth in this time. A ping or a byte is then no
+  /// progress.
   private static final int CRAWL_TICKS = 200;
 
   /// Buffers take the first bytes even if nobody reads them. A client is proven once it has moved

@@ -32,7 +32,11 @@ final class GrpcPieces implements ResponsePieces {
   private final List<Map.Entry<ByteBuf, Runnable>> queued = new ArrayList<>();
 
   /// With a direct executor, a call starts while its headers are read. So its stream is the newest.
-  GrpcPieces(GrpcHttp2ConnectionHandler handler, Channel channel, ServerCall<?, ?> call, Metadata headers) {
+  GrpcPieces(
+      GrpcHttp2ConnectionHandler handler,
+      Channel channel,
+      ServerCall<?, ?> call,
+      Metadata headers) {
     Invariant.check(channel.eventLoop().inEventLoop(), "a call starts on its event loop");
     this.handler = handler;
     this.channel = channel;
@@ -93,7 +97,8 @@ final class GrpcPieces implements ResponsePieces {
             piece,
             written,
             (slice, done) -> {
-              ByteBuf data = isSplit ? Unpooled.wrappedBuffer(prefix(slice.readableBytes()), slice) : slice;
+              ByteBuf data =
+                  isSplit ? Unpooled.wrappedBuffer(prefix(slice.readableBytes()), slice) : slice;
               var _ = handler.encoder().writeData(ctx, streamId, data, 0, false, done);
             });
     var _ =

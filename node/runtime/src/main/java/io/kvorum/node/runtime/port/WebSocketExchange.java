@@ -1,6 +1,5 @@
 package io.kvorum.node.runtime.port;
 
-import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
@@ -19,6 +18,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
@@ -163,7 +163,10 @@ final class WebSocketExchange implements HttpReply {
 
   @Override
   public void writePart(ByteBuf part, boolean isLast, Runnable written) {
-    var frame = isInMessage ? new ContinuationWebSocketFrame(isLast, 0, part) : new TextWebSocketFrame(isLast, 0, part);
+    var frame =
+        isInMessage
+            ? new ContinuationWebSocketFrame(isLast, 0, part)
+            : new TextWebSocketFrame(isLast, 0, part);
     isInMessage = !isLast;
     ctx.writeAndFlush(frame).addListener(_ -> written.run());
   }

@@ -1,12 +1,11 @@
 package io.kvorum.node.runtime.rpc;
 
-import java.util.function.BiFunction;
-import io.grpc.Metadata;
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.netty.buffer.ByteBuf;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /// Takes the one response of a call in pieces, in place of a message. The handler then ends the
 /// call as usual. One thread at a time may use it.

@@ -152,7 +152,8 @@ public final class KvService implements BindableService {
         new Writing<>(backend, client) {
           @Override
           protected void answered(Answer answer) {
-            if (values != null && answer instanceof Answer.Applied(Outcome.AnswerLeftOut(long revision))) {
+            if (values != null
+                && answer instanceof Answer.Applied(Outcome.AnswerLeftOut(long revision))) {
               memory.close();
               values.send(revision);
             } else {

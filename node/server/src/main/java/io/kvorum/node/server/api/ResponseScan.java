@@ -1,6 +1,5 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
@@ -12,6 +11,7 @@ import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.RangeScan;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.ResponseOp;
@@ -77,7 +77,10 @@ final class ResponseScan {
     }
     if (outcome instanceof Outcome.Deleted(long revision, long count, _)) {
       return List.of(
-          fields(DeleteRangeResponse.newBuilder().setHeader(header.toBuilder().setRevision(revision)).setDeleted(count)),
+          fields(
+              DeleteRangeResponse.newBuilder()
+                  .setHeader(header.toBuilder().setRevision(revision))
+                  .setDeleted(count)),
           new KeyValues(measured.remove()));
     }
     var done = (Outcome.TxnDone) outcome;
@@ -102,8 +105,7 @@ final class ResponseScan {
   private static List<Part> nested(int field, List<Part> message) {
     long length = bytesOf(message);
     byte[] head = new byte[KeyValueFormat.fieldSize(length)];
-    KeyValueFormat.writeField(
-        tag(field), length, head, 0);
+    KeyValueFormat.writeField(tag(field), length, head, 0);
     return Stream.concat(Stream.of(new Fields(ByteString.copyFrom(head))), message.stream())
         .toList();
   }

@@ -125,7 +125,8 @@ final class BackupCall<T> {
   }
 
   private boolean blocksOthers(long stalledSeconds) {
-    return othersWait.getAsBoolean() && (stalledSeconds >= BUSY_STALL_SECONDS || (connection != null && connection.isStalled()));
+    return othersWait.getAsBoolean()
+        && (stalledSeconds >= BUSY_STALL_SECONDS || (connection != null && connection.isStalled()));
   }
 
   /// The client has cancelled or stalled.

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.snapshot;
 
-import java.time.Duration;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -13,6 +12,7 @@ import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
