@@ -76,7 +76,9 @@ final class ResponseLimits {
       bytes += more;
       long all = arrivingBytes.addAndGet(more);
       if (bytes > SMALL_BYTES
-          && (bytes > room || all > Runtime.getRuntime().maxMemory() / 2 || all + memory.usage().unsent() > memory.capacity() / 3 * 4)) {
+          && (bytes > room
+              || all > Runtime.getRuntime().maxMemory() / 2
+              || all + memory.usage().unsent() > memory.capacity() / 3 * 4)) {
         isRefused = true;
         release();
         refuse.accept(NO_ROOM);

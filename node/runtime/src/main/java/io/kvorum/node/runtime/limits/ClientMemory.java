@@ -78,6 +78,9 @@ public final class ClientMemory {
   /// When the line last moved, or began.
   private long lineMovedNanos;
 
+  /// Whether the line has stood still for [#URGENT_WAIT], and has not been empty since.
+  private boolean isStuck;
+
   private long closedConnections;
   private boolean isCheckScheduled;
   private volatile boolean full;
@@ -269,6 +272,7 @@ public final class ClientMemory {
       if (line.size() > 0 && (wasEmpty || !granted.isEmpty())) {
         lineMovedNanos = now();
       }
+      isStuck &= line.size() > 0;
       full = !fits(0);
       slow = waiting.isEmpty() ? 0 : slow;
       if (!waiting.isEmpty() && !isCheckScheduled) {
@@ -285,7 +289,7 @@ public final class ClientMemory {
     change(() -> {
       isCheckScheduled = false;
       long now = now();
-      boolean isStuck = line.size() > 0 && now - lineMovedNanos >= URGENT_WAIT.toNanos();
+      isStuck |= line.size() > 0 && now - lineMovedNanos >= URGENT_WAIT.toNanos();
       for (Reservation overdue :
           waiting.stream()
               .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
@@ -303,7 +307,7 @@ public final class ClientMemory {
         maybeUnpark(large);
       }
       if (!waiting.isEmpty()) {
-        closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos(), isStuck);
+        closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos());
       }
       slow = heldBySlowClients();
     });
@@ -322,7 +326,7 @@ public final class ClientMemory {
 
   /// Stalled connections may keep a quarter of the room, if all waiting work fits beside them. A
   /// client that works through its own buffers looks stalled from here.
-  private void closeStalled(boolean isUrgent, boolean isStuck) {
+  private void closeStalled(boolean isUrgent) {
     List<ConnectionMemory> stalled =
         connections.stream()
             .filter(each ->

@@ -17,9 +17,9 @@ final class ClientProgress {
   /// deadline.
   static final int SLOW_TICKS = 20;
 
-  /// A client crawls if it has not moved a tenth in this time. A ping or a byte is then no
-  /// progress.
-  private static final int CRAWL_TICKS = 200;
+  /// A client crawls if it has not moved a tenth in this time. Pings and single bytes are too
+  /// little.
+  private static final int CRAWL_TICKS = 100;
 
   /// Buffers take the first bytes even if nobody reads them. A client is proven once it has moved
   /// more than they hold, or has moved bytes after they had time to fill.

@@ -213,12 +213,12 @@ final class ClientMemoryTest {
   @Test
   void crawlingReaders_areClosed_onceNoWorkGetsMemory() {
     Client steady = new Client().send(2 * MEBIBYTE);
-    for (int i = 0; i < 14; i++) {
-      new Client().send(MEBIBYTE);
+    for (int i = 0; i < 30; i++) {
+      new Client().sendInTurn(MEBIBYTE);
     }
     new Client().ask("served", 4 * MEBIBYTE);
 
-    for (int i = 0; i < 12; i++) {
+    for (int i = 0; i < 14; i++) {
       pass(Duration.ofSeconds(1));
       clients.forEach(client -> client.connection.moved(1));
       pass(Duration.ofSeconds(1));
