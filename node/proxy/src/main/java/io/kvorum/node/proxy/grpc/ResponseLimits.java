@@ -24,6 +24,10 @@ final class ResponseLimits {
   private final long maxBytes;
   private final AtomicLong arrivingBytes = new AtomicLong();
 
+  /// How often too much has arrived. All large messages then fail: they share network buffers, so
+  /// dropping only one of them frees nothing.
+  private final AtomicLong overflows = new AtomicLong();
+
   ResponseLimits(ClientMemory memory, Namespace namespace, long maxBytes) {
     this.memory = memory;
     this.namespace = namespace;
@@ -61,6 +65,7 @@ final class ResponseLimits {
     private final long room;
     private final Consumer<Status> refuse;
     private long bytes;
+    private long overflowsBefore = overflows.get();
     private boolean isRefused;
 
     Arrival(long room, Consumer<Status> refuse) {
@@ -75,10 +80,16 @@ final class ResponseLimits {
       }
       bytes += more;
       long all = arrivingBytes.addAndGet(more);
-      if (bytes > SMALL_BYTES
-          && (bytes > room
-              || all > Runtime.getRuntime().maxMemory() / 2
-              || all + memory.usage().unsent() > memory.capacity() / 3 * 4)) {
+      if (bytes <= SMALL_BYTES) {
+        overflowsBefore = overflows.get();
+        return;
+      }
+      if (all > Runtime.getRuntime().maxMemory() / 2) {
+        overflows.incrementAndGet();
+      }
+      if (bytes > room
+          || overflows.get() > overflowsBefore
+          || all + memory.usage().unsent() > memory.capacity() / 3 * 4) {
         isRefused = true;
         release();
         refuse.accept(NO_ROOM);
