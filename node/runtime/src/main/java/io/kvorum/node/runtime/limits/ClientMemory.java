@@ -75,6 +75,12 @@ public final class ClientMemory {
   /// What slow connections held at the last check; 0 while no work waits.
   private long slow;
 
+  /// When the line last moved, or began.
+  private long lineMovedNanos;
+
+  /// Whether the line has stood still for [#URGENT_WAIT], and has not been empty since.
+  private boolean isStuck;
+
   private long closedConnections;
   private boolean isCheckScheduled;
   private volatile boolean full;
@@ -246,6 +252,7 @@ public final class ClientMemory {
   void change(Runnable change) {
     var granted = new ArrayList<Runnable>();
     synchronized (this) {
+      boolean wasEmpty = line.size() == 0;
       change.run();
       for (Reservation next = line.peek(); next != null; next = line.peek()) {
         if (mustStandAside(next)) {
@@ -262,6 +269,10 @@ public final class ClientMemory {
           granted.add(next.grant(bytes));
         }
       }
+      if (line.size() > 0 && (wasEmpty || !granted.isEmpty())) {
+        lineMovedNanos = now();
+      }
+      isStuck &= line.size() > 0;
       full = !fits(0);
       slow = waiting.isEmpty() ? 0 : slow;
       if (!waiting.isEmpty() && !isCheckScheduled) {
@@ -278,6 +289,7 @@ public final class ClientMemory {
     change(() -> {
       isCheckScheduled = false;
       long now = now();
+      isStuck |= line.size() > 0 && now - lineMovedNanos >= URGENT_WAIT.toNanos();
       for (Reservation overdue :
           waiting.stream()
               .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
@@ -317,7 +329,8 @@ public final class ClientMemory {
   private void closeStalled(boolean isUrgent) {
     List<ConnectionMemory> stalled =
         connections.stream()
-            .filter(each -> each.progress.isStalled(isUrgent))
+            .filter(each ->
+                each.progress.isStalled(isUrgent) || (isStuck && each.progress.isCrawling()))
             .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
             .toList();
     long room = room();

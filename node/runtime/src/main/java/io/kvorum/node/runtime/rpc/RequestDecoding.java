@@ -24,7 +24,7 @@ public final class RequestDecoding {
   /// The methods that may use [ResponsePieces]. grpc-java is told that they stream: only then does
   /// it send the headers at once, and let a call succeed without a message.
   private static final Set<String> IN_PIECES =
-      Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn");
+      Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn", "etcdserverpb.KV/DeleteRange");
 
   private RequestDecoding() {}
 
@@ -51,7 +51,7 @@ public final class RequestDecoding {
           Context context = Context.current().withValue(ConnectionMemory.OF_CALL, connection);
           var pieces = call.getAttributes().get(ResponsePieces.OF_TRANSPORT);
           if (inPieces && pieces != null) {
-            context = context.withValue(ResponsePieces.OF_CALL, pieces.apply(inner));
+            context = context.withValue(ResponsePieces.OF_CALL, pieces.apply(inner, headers));
           }
           return new Listener<>(inner, Contexts.interceptCall(context, inner, headers, handler));
         });

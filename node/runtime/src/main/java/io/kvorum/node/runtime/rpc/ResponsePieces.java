@@ -2,9 +2,10 @@ package io.kvorum.node.runtime.rpc;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.netty.buffer.ByteBuf;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /// Takes the one response of a call in pieces, in place of a message. The handler then ends the
 /// call as usual. One thread at a time may use it.
@@ -13,8 +14,12 @@ public interface ResponsePieces {
   Context.Key<ResponsePieces> OF_CALL = Context.key("pieces");
 
   /// Makes one for the call that a connection is just starting.
-  Attributes.Key<Function<ServerCall<?, ?>, ResponsePieces>> OF_TRANSPORT =
+  Attributes.Key<BiFunction<ServerCall<?, ?>, Metadata, ResponsePieces>> OF_TRANSPORT =
       Attributes.Key.create("pieces");
+
+  /// With this header a proxy asks for a large response as many short messages, so that it need not
+  /// hold it whole. A response that comes so has the header too, with the length of them all.
+  Metadata.Key<String> SPLIT = Metadata.Key.of("kvorum-split", Metadata.ASCII_STRING_MARSHALLER);
 
   /// Announces the length of all pieces together.
   void begin(int bytes);
