@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
@@ -292,7 +293,9 @@ public final class KeyCounts {
       long seen = 0;
       try (KeyWalk walk = keys.walk(range(boundary, boundary))) {
         while (walk.next()) {
-          if (inPart == HALF_BUCKET && count - seen >= SMALL_BUCKET) {
+          if (inPart >= HALF_BUCKET
+              && isBoundary(walk.key(), inPart)
+              && count - seen >= SMALL_BUCKET) {
             set(part, new Bucket(inPart, 0));
             part = walk.key().array();
             inPart = 0;
@@ -304,6 +307,13 @@ public final class KeyCounts {
       set(part, new Bucket(inPart, 0));
       setIndex(boundary, null);
       Invariant.check(seen == count, "a bucket's count is that of its keys", seen, count);
+    }
+
+    /// Boundaries stay in memory, so a long key is passed over for a shorter one that follows.
+    private static boolean isBoundary(Bytes key, long keysBefore) {
+      long passed = keysBefore - HALF_BUCKET;
+      return passed
+          >= Math.min(SMALL_BUCKET, key.length() / (KeyValue.MAX_KEY_BYTES / SMALL_BUCKET));
     }
 
     /// The range of adjacent buckets.
@@ -374,7 +384,7 @@ public final class KeyCounts {
     return rows().hashCode();
   }
 
-  private SortedMap<Bytes, Long> rows() {
+  SortedMap<Bytes, Long> rows() {
     var rows = new TreeMap<Bytes, Long>();
     SortedTree.Walk<Bucket> walk = buckets.walk();
     while (walk.next()) {

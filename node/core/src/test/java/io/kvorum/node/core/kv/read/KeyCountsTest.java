@@ -119,6 +119,20 @@ final class KeyCountsTest {
   }
 
   @Test
+  void longKeysAmongShortOnes_becomeNoBoundaries() {
+    var puts = new ArrayList<Command>();
+    for (int i = 0; i < 3 * KeyCounts.MAX_BUCKET; i++) {
+      String tail = i % 512 == 0 ? "k".repeat(8_000) : "";
+      puts.add(Command.Put.of(Bytes.utf8(key(i) + tail), Bytes.EMPTY));
+    }
+    try (ReadView view = new Pair().apply(puts)) {
+      assertThat(view.present().counts().rows().keySet())
+          .hasSizeGreaterThan(3)
+          .allMatch(boundary -> boundary.length() < 100);
+    }
+  }
+
+  @Test
   void bigBatch_splitsABucketIntoMany_andDeletingAllMergesThem() {
     var pair = new Pair();
     List<Command> puts = puts(0, 10 * KeyCounts.MAX_BUCKET);
