@@ -58,11 +58,17 @@ public final class StopReasons {
     };
   }
 
-  /// Explains an unexpected failure. It is a bug, unless a native library or a class is missing.
+  /// Explains an unexpected failure. It is a bug, unless memory, a library or a class is missing.
   public static StartFailure ofDefect(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof StartFailure known) {
         return known;
+      }
+      if (cause instanceof OutOfMemoryError) {
+        return new StartFailure(
+            ExitCode.INTERNAL,
+            cause + "; first raise the memory limit: the data may have been written with more",
+            failure);
       }
       if (cause instanceof UnsatisfiedLinkError || cause instanceof ClassNotFoundException) {
         return new StartFailure(
