@@ -208,7 +208,8 @@ final class Node {
     }
     int admitted = config.limits().admittedRequestBytes();
     if (admitted < config.limits().maxRequestBytes()) {
-      log.warn("--max-request-bytes is lowered to {}; larger requests need more memory", admitted);
+      log.warn(
+          "--max-request-bytes is lowered to {}, the most that this member can take", admitted);
     }
     log.atInfo()
         .addKeyValue("version", Version.product())

@@ -149,11 +149,19 @@ public record NodeConfig(
 
     private static final long MIN_REQUEST_BYTES = 2 << 20;
 
-    /// Lowers [#maxRequestBytes] to what this process can apply. A larger entry would end the
-    /// member at every start.
+    /// An entry must fit in the queue to another member, or the log cannot be replicated.
+    private static final long MAX_REQUEST_BYTES = 60 << 20;
+
+    /// What this process can replicate and apply. A larger entry would end it at every start.
+    public static final long FITTING_REQUEST_BYTES =
+        Math.clamp(
+            (Runtime.getRuntime().maxMemory() - OTHER_HEAP_BYTES) / REQUEST_COPIES,
+            MIN_REQUEST_BYTES,
+            MAX_REQUEST_BYTES);
+
+    /// Lowers [#maxRequestBytes] to what fits.
     public int admittedRequestBytes() {
-      long fitting = (Runtime.getRuntime().maxMemory() - OTHER_HEAP_BYTES) / REQUEST_COPIES;
-      return (int) Math.min(maxRequestBytes, Math.max(MIN_REQUEST_BYTES, fitting));
+      return (int) Math.min(maxRequestBytes, FITTING_REQUEST_BYTES);
     }
   }
 

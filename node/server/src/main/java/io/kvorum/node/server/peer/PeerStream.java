@@ -60,7 +60,7 @@ final class PeerStream {
     /// For small, urgent messages.
     static final Bounds CONTROL = new Bounds(4_096, 4 << 20, 256 << 10);
 
-    /// For entries. Raft keeps at most half of this in flight.
+    /// For entries. Raft keeps at most half of this in flight, or one large entry.
     static final Bounds BULK = new Bounds(4_096, 64 << 20, 1 << 20);
   }
 
