@@ -3,12 +3,18 @@ package io.kvorum.suite.hostile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.RequestOp;
+import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.MemberProcess;
@@ -170,23 +176,44 @@ final class MemoryLimitIT {
               .launch()
               .environment("KVORUM_JAVA_OPTS", "-XX:MaxRAM=256m")
               .with(flags.toArray(String[]::new))
-              .with("--max-request-bytes=" + (100 << 20)));
+              .with("--max-request-bytes=" + (100 << 20), "--max-txn-ops=1000"));
       member.awaitHealthy();
       var auth = AuthGrpc.newBlockingStub(client.channel());
 
       assertThatThrownBy(() -> client.put(MEGABYTE, "")).hasMessageContaining("key is longer");
       assertThatThrownBy(() -> client.put("k", MEGABYTE.repeat(20)))
           .hasMessageContaining("RESOURCE_EXHAUSTED");
+      var nested = TxnRequest.newBuilder();
+      for (int depth = 0; depth < 2; depth++) {
+        var each = RequestOp.newBuilder().setRequestTxn(nested).build();
+        nested.clear().addAllSuccess(Collections.nCopies(250, each));
+      }
+      nested.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("k"));
+      assertThatThrownBy(() -> KVGrpc.newBlockingStub(client.channel()).txn(nested.build()))
+          .hasMessageContaining("request is too large");
+
+      var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+      var grant = AuthRoleGrantPermissionRequest.newBuilder().setName("r");
+      grant.getPermBuilder().setKey(ByteString.copyFromUtf8(MEGABYTE));
+      assertThatThrownBy(() -> auth.roleGrantPermission(grant.build()))
+          .hasMessageContaining("request is too large");
+      grant
+          .getPermBuilder()
+          .setKey(ByteString.copyFromUtf8("k"))
+          .setPermType(Permission.Type.READWRITE);
+      var _ = auth.roleGrantPermission(grant.build());
       assertThatThrownBy(
               () -> {
                 for (int i = 0; i < 100; i++) {
-                  var _ =
-                      auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(i + MEGABYTE).build());
+                  String name = i + "r".repeat(60_000);
+                  var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
                 }
               })
           .hasMessageContaining("too many users, roles");
 
-      var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(0 + MEGABYTE).build());
+      grant.getPermBuilder().setPermType(Permission.Type.READ);
+      var _ = auth.roleGrantPermission(grant.build());
+      var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("r").build());
       assertThat(client.put("k".repeat(8_192), MEGABYTE.repeat(4))).isPositive();
     }
   }

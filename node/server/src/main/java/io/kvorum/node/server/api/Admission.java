@@ -6,9 +6,14 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.StandbyCommand;
+import io.kvorum.node.core.kv.model.TxnWork;
+import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.stage.PendingCall;
+import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 
 /// Checks a command against the limits on sizes and the free space, then proposes it.
@@ -16,6 +21,12 @@ public final class Admission {
   /// Users and roles are always in memory, and a change copies their maps.
   private static final long MAX_ACCOUNTS_BYTES = Runtime.getRuntime().maxMemory() / 10;
 
+  /// Additions that are under way do not count as accounts yet, so they are few and small.
+  private static final int MAX_ADDITIONS = 8;
+
+  private static final int MAX_ADDITION_BYTES = 64 << 10;
+
+  private final Semaphore additions = new Semaphore(MAX_ADDITIONS);
   private final Backend backend;
   private final RequestIds ids;
   private final int maxRequestBytes;
@@ -73,17 +84,44 @@ public final class Admission {
   }
 
   private void submit(Command command, UnaryCall<?> call) {
+    Command inner = command instanceof Command.OnBehalf(_, Command asked) ? asked : command;
+    // Small operations take far more memory than their encoding.
+    if (inner instanceof Command.Txn txn
+        && TxnWork.of(txn).bytes() > NodeConfig.Limits.FITTING_REQUEST_BYTES) {
+      call.fail(ApiError.REQUEST_TOO_LARGE);
+      return;
+    }
     long id = ids.next();
     byte[] encoded = CommandCodec.encode(id, command);
-    Command inner = command instanceof Command.OnBehalf(_, Command asked) ? asked : command;
     if (requestBytes(command, encoded) > maxRequestBytes) {
       call.fail(ApiError.REQUEST_TOO_LARGE);
     } else if (CommandCheck.storesLongKey(inner)) {
       call.fail(ApiError.KEY_TOO_LONG);
-    } else if (backend.accounts().wouldExceed(MAX_ACCOUNTS_BYTES, inner)) {
-      call.fail(ApiError.TOO_MANY_ACCOUNTS);
+    } else if (backend.accounts().wouldGrow(inner)) {
+      submitAddition(id, encoded, call);
     } else {
       backend.submit(Request.Proposal.of(id, encoded, call));
+    }
+  }
+
+  private void submitAddition(long id, byte[] encoded, UnaryCall<?> call) {
+    if (encoded.length > MAX_ADDITION_BYTES) {
+      call.fail(ApiError.REQUEST_TOO_LARGE);
+    } else if (!additions.tryAcquire()) {
+      call.retry();
+    } else if (backend.accounts().bytes() > MAX_ACCOUNTS_BYTES) {
+      additions.release();
+      call.fail(ApiError.TOO_MANY_ACCOUNTS);
+    } else {
+      var proposer =
+          new PendingCall() {
+            @Override
+            protected void answered(Answer answer) {
+              additions.release();
+              call.home().execute(() -> call.completeWith(answer));
+            }
+          };
+      backend.submit(Request.Proposal.of(id, encoded, proposer));
     }
   }
 

@@ -24,7 +24,7 @@ public abstract class PendingCall implements Caller {
   /// Receives the answer to a request. From then on the call may make another request.
   protected abstract void answered(Answer answer);
 
-  EventExecutor home() {
+  public EventExecutor home() {
     return home;
   }
 

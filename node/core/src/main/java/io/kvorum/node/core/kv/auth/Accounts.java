@@ -200,24 +200,22 @@ public final class Accounts {
     return permissions;
   }
 
-  /// Whether a command adds to accounts that already take more memory than this. Access can always
-  /// be revoked, and a password replaced.
-  public boolean wouldExceed(long maxBytes, Command command) {
-    boolean adds =
-        switch (command) {
-          case AuthCommand.UserAdd _,
-              AuthCommand.RoleAdd _,
-              AuthCommand.GrantRole _,
-              AuthCommand.GrantPermission _,
-              AuthCommand.SetTenant _ ->
-              true;
-          case AuthCommand.ChangePassword(_, String hash) -> hash.length() > ITEM_BYTES;
-          case Command _ -> false;
-        };
-    return adds && bytes() > maxBytes;
+  /// Whether a command may make the accounts larger. One that revokes access does not, nor one that
+  /// replaces a password, a permission's type or a quota.
+  public boolean wouldGrow(Command command) {
+    return switch (command) {
+      case AuthCommand.UserAdd _, AuthCommand.RoleAdd _, AuthCommand.GrantRole _ -> true;
+      case AuthCommand.GrantPermission(String name, Permission granted) ->
+          role(name).stream()
+              .flatMap(role -> role.permissions().stream())
+              .noneMatch(held -> held.isOn(granted.key(), granted.rangeEnd()));
+      case AuthCommand.SetTenant(_, Tenant tenant) -> !tenants.containsKey(tenant.prefix());
+      case Command _ -> false;
+    };
   }
 
-  private long bytes() {
+  /// Their approximate memory.
+  public long bytes() {
     long bytes = 0;
     for (User user : users.values()) {
       bytes += bytes(user.name()) + bytes(user.passwordHash());
@@ -226,10 +224,15 @@ public final class Accounts {
       }
     }
     for (AuthRole role : roles.values()) {
-      bytes += bytes(role.name()) + (role.tenant() == null ? 0 : role.tenant().prefix().length());
-      for (Permission permission : role.permissions()) {
-        bytes += ITEM_BYTES + permission.key().length() + permission.rangeEnd().length();
-      }
+      bytes += bytes(role);
+    }
+    return bytes;
+  }
+
+  private static long bytes(AuthRole role) {
+    long bytes = bytes(role.name()) + (role.tenant() == null ? 0 : role.tenant().prefix().length());
+    for (Permission permission : role.permissions()) {
+      bytes += ITEM_BYTES + permission.key().length() + permission.rangeEnd().length();
     }
     return bytes;
   }
@@ -451,7 +454,8 @@ public final class Accounts {
   }
 
   private static byte[] encode(AuthRole role) {
-    var writer = new ByteWriter(ROW_BYTES).u8(FORMAT).varint(role.permissions().size());
+    var writer =
+        new ByteWriter(Math.toIntExact(bytes(role))).u8(FORMAT).varint(role.permissions().size());
     for (Permission permission : role.permissions()) {
       writer.constant(permission.type()).bytes(permission.key()).bytes(permission.rangeEnd());
     }
