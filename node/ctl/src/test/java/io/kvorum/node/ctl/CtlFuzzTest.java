@@ -63,7 +63,8 @@ final class CtlFuzzTest extends FuzzTarget {
             .seeds(
                 "member add a --peer-urls=http://a:1 --learner",
                 "watch -i --rev 3 -- a",
-                "help lease"),
+                "help lease")
+            .findings("a ".repeat(2_000) + "--prefix ".repeat(400)),
         line(text -> call(compare, text))
             .seeds("mod(\"a\\x00\\u00e9\") > \"1\"", "lease(`a`) != \"1f\""),
         line(text -> call(operation, text))

@@ -56,20 +56,19 @@ public final class CommandParser {
 
   /// Looks up a flag. If the words so far name a command, its definition of the flag wins.
   private @Nullable FlagSpec flag(String name, List<String> plain) {
-    String path = "";
-    for (String word : plain) {
-      path = join(path, word);
-      for (Subcommand command : commands) {
-        if (command.path().equals(path)) {
-          for (FlagSpec flag : command.flags()) {
-            if (flag.name().equals(name)) {
-              return flag;
-            }
-          }
+    for (Subcommand command : commands) {
+      for (FlagSpec flag : command.flags()) {
+        if (flag.name().equals(name) && beginsWith(plain, command)) {
+          return flag;
         }
       }
     }
     return byName.get(name);
+  }
+
+  private static boolean beginsWith(List<String> plain, Subcommand command) {
+    List<String> path = List.of(command.path().split(" ", -1));
+    return plain.size() >= path.size() && plain.subList(0, path.size()).equals(path);
   }
 
   public List<Subcommand> commands() {
