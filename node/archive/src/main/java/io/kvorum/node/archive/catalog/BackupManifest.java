@@ -104,7 +104,7 @@ public record BackupManifest(
     return JSON.toJson(fields) + "\n";
   }
 
-  /// Parses a manifest. Empty if it is no JSON or its checksum is wrong.
+  /// Parses a manifest. Empty if it is malformed or its checksum is wrong.
   static Optional<BackupManifest> parse(String text) {
     try {
       if (JsonParser.parseString(text) instanceof JsonObject fields) {
@@ -114,7 +114,7 @@ public record BackupManifest(
         }
       }
       return Optional.empty();
-    } catch (JsonParseException _) {
+    } catch (JsonParseException | NumberFormatException _) {
       return Optional.empty();
     }
   }
