@@ -308,6 +308,13 @@ public final class Log implements LogView, AutoCloseable {
     batch.discard();
     writtenHardState = atMostLast;
     end = new DiskOffset(end.segment(), end.offset() + bytes);
+    paceSpare();
+  }
+
+  private void paceSpare() {
+    if (pool.keepPace(active().bytes - end.offset())) {
+      requestMaintenance.run();
+    }
   }
 
   private void roll(int recordBytes) {
@@ -346,6 +353,7 @@ public final class Log implements LogView, AutoCloseable {
     });
     end = new DiskOffset(number, SegmentHeader.BYTES);
     durable = end;
+    paceSpare();
   }
 
   private Segment active() {

@@ -16,6 +16,10 @@ final class SparePool {
   /// steps.
   private static final int STEP_BYTES = 4 << 20;
 
+  /// A spare grows by twice this much whenever the active segment has taken this much. So it is
+  /// ready when that is half full, and a small write never has a whole segment zeroed.
+  private static final int PACE_BYTES = 512 << 10;
+
   /// A spare only saves time, so it does not take the last space of a disk.
   private static final int MIN_FREE_SEGMENTS = 4;
 
@@ -27,10 +31,14 @@ final class SparePool {
   private final ArrayDeque<SegmentFile> unfinished = new ArrayDeque<>();
   private long nextNumber = 1;
 
+  /// The size that the next spare should have by now.
+  private volatile int dueBytes;
+
   /// Adopts the spare files that are in the directory.
   SparePool(SegmentFiles files, LogOptions options) {
     this.files = files;
     this.options = options;
+    dueBytes = options.segmentBytes();
     for (String name : files.names()) {
       if (name.endsWith(SUFFIX)) {
         adopt(files.open(name));
@@ -89,6 +97,9 @@ final class SparePool {
       files.rename(file, nextName());
       files.syncDirectory();
       add(file);
+      if (!wantsMore(options.spareSegments())) {
+        abandonUnfinished();
+      }
     } else {
       files.remove(file);
       files.syncDirectory();
@@ -99,7 +110,15 @@ final class SparePool {
     ready.add(file);
   }
 
-  /// Does a step of work on the next spare file, unless one is ready.
+  /// Notes the room that is left in the active segment. Returns whether more of a spare is due.
+  boolean keepPace(long roomBytes) {
+    int before = dueBytes;
+    long paces = Math.ceilDiv(options.segmentBytes() - roomBytes, PACE_BYTES);
+    dueBytes = Math.clamp(2 * paces * PACE_BYTES, 0, options.segmentBytes());
+    return dueBytes > before;
+  }
+
+  /// Does a step of the work that is due on the next spare file, unless one is ready.
   ///
   /// @return whether there is more to do
   boolean prepareStep() {
@@ -110,7 +129,11 @@ final class SparePool {
       unfinished.add(files.create(nextName()));
     }
     SegmentFile file = unfinished.getFirst();
-    fill(file, (int) Math.min(options.segmentBytes(), file.size() + STEP_BYTES));
+    int due = dueBytes;
+    if (file.size() >= due) {
+      return false;
+    }
+    fill(file, (int) Math.min(due, file.size() + STEP_BYTES));
     file.sync();
     if (file.size() == options.segmentBytes()) {
       add(unfinished.removeFirst());

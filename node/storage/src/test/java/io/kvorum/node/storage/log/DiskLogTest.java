@@ -70,6 +70,30 @@ class DiskLogTest {
     }
   }
 
+  /// Otherwise one small write would have a whole segment zeroed.
+  @Test
+  void theSpareGrowsWithTheSegmentAndIsReadyAtItsHalf() {
+    int mebibyte = 1 << 20;
+    var options = new LogOptions(4 * mebibyte, 4 << 10, 2, 0);
+    var files = new SegmentFolder(folder);
+    var asked = new AtomicBoolean(true);
+    var spareMebibytes = new ArrayList<Long>();
+    try (Log log =
+        Log.create(files, options, IDENTITY, 1, LogPosition.ZERO, () -> asked.set(true))) {
+      for (int index = 1; index <= 7; index++) {
+        while (asked.get()) {
+          asked.set(log.maintain());
+        }
+        files.names().stream()
+            .filter(name -> name.endsWith(".spare"))
+            .forEach(name -> spareMebibytes.add(folder.resolve(name).toFile().length() / mebibyte));
+        log.append(entries(index, 1, 300_000), null);
+        log.sync();
+      }
+    }
+    assertThat(spareMebibytes).containsExactly(4L, 1L, 2L, 2L, 3L, 3L, 4L);
+  }
+
   @Test
   void anEntryLargerThanASegmentGetsALargerOne() {
     Entry large = entries(1, 1, 300_000).getFirst();
