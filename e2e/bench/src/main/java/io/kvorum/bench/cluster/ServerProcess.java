@@ -29,6 +29,7 @@ public final class ServerProcess {
   private long writtenBytes;
   private long dirtiedBefore;
   private long boundBefore;
+  private long sentBefore;
 
   /// Starts the process.
   ServerProcess(List<String> command, Path log) {
@@ -144,11 +145,14 @@ public final class ServerProcess {
 
   /// The bytes that it has written to files so far, in whole pages. Linux counts a whole folio,
   /// which may be megabytes, for a small write. So the sizes of the write calls bound each
-  /// increase.
+  /// increase. Those include sockets, so what the machine has sent to its disks bounds it too.
   public long writtenBytes() {
     long dirtied = figure("io", "write_bytes:");
     long bound = figure("io", "wchar:") + PAGE_BYTES * figure("io", "syscw:");
-    writtenBytes += Math.min(dirtied - dirtiedBefore, bound - boundBefore);
+    long sent = 1024 * figure("/proc/vmstat", "pgpgout ");
+    writtenBytes +=
+        Math.min(dirtied - dirtiedBefore, Math.min(bound - boundBefore, sent - sentBefore));
+    sentBefore = sent;
     dirtiedBefore = dirtied;
     boundBefore = bound;
     return writtenBytes;
@@ -160,7 +164,7 @@ public final class ServerProcess {
 
   private long figure(String file, String label) {
     checkAlive();
-    return read(Path.of("/proc/" + process.pid(), file)).stream()
+    return read(Path.of("/proc/" + process.pid()).resolve(file)).stream()
         .filter(line -> line.startsWith(label))
         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D+", "")))
         .sum();

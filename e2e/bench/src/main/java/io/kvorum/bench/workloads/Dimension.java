@@ -3,8 +3,8 @@ package io.kvorum.bench.workloads;
 /// A size of a workload. Those that end at 1 are switches.
 enum Dimension {
   KEYS(1, 1_000, 300_000),
-  /// The bytes of a key.
-  KEY(12, 100, 1_000_000),
+  /// The bytes of a key, up to the most that a member admits.
+  KEY(12, 100, 8 << 10),
   /// The bytes of the largest value.
   VALUE(0, 2_000, 1_500_000),
   /// Values are up to this many times smaller.

@@ -16,12 +16,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// A fixed amount of work. Its text, such as `put,list keys=100 value=1M`, determines every
+/// request.
 public final class Workload {
 
   /// Workloads that once ended a member, failed, or cost many times etcd's.
   static final Map<String, String> NAMED =
       Map.of(
-          "long-keys", "grant,put,revoke keys=400 key=1M",
+          "long-keys", "grant,put,revoke keys=50k key=8192 batch=100 similar",
           "large-page", "put,pages keys=320 value=500k limit=10k",
           "large-events", "watch,put keys=200 value=500k clients=20",
           "slow-readers",
