@@ -14,8 +14,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// It is guarded by the hub's lock, except for [#isActive], [#bytes] and [#previousWanted].
 final class Watchers {
 
-  /// The most watchers that share one page of events. Live events go out between two pages.
-  static final int MAX_PER_PAGE = 512;
+  /// The most watchers that share one page of events. Live events go out between two pages. But
+  /// each page reads a large revision anew, however few of its keys the watchers want.
+  static final int MAX_PER_PAGE = 2_048;
 
   private final WatchSource source;
   private final WatchResponses responses;
