@@ -427,8 +427,8 @@ public final class RocksStore implements KvStore {
         new CompactRangeOptions()
             .setBottommostLevelCompaction(
                 CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)) {
-      for (ColumnFamilyHandle family : families) {
-        db.compactRange(family, null, null, how);
+      for (Space space : Space.values()) {
+        db.compactRange(family(space), null, null, how);
       }
     } catch (RocksDBException e) {
       throw failedUnlessFull("compact all files", e);
