@@ -48,6 +48,10 @@ final class RocksOptions implements AutoCloseable {
   /// Holds a few of Kubernetes' objects, which compress better together.
   private static final int HISTORY_BLOCK_BYTES = 8 << 10;
 
+  /// A block takes a further key only if it would fit whole. This leaves room for that beside the
+  /// longest key, so that such keys can share their prefix.
+  private static final int LONG_KEYS_BLOCK_BYTES = KeyValue.MAX_KEY_BYTES * 5 / 2;
+
   /// A shard of the cache holds several of the largest values, or each would evict all else.
   private static final long MIN_SHARD_BYTES = 8 << 20;
 
@@ -138,6 +142,11 @@ final class RocksOptions implements AutoCloseable {
         family.setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SHARE);
         family.setMemtableWholeKeyFiltering(true);
       }
+      if (space == Space.LEASE_KEYS) {
+        // Its rows are only read in order, so larger blocks cost little.
+        var table = (BlockBasedTableConfig) family.tableFormatConfig();
+        family.setTableFormatConfig(table.setBlockSize(LONG_KEYS_BLOCK_BYTES));
+      }
       if (space != Space.HISTORY) {
         fitLongKeys(family, settings);
       }
@@ -155,7 +164,7 @@ final class RocksOptions implements AutoCloseable {
     family.setTableFormatConfig(
         table
             .setIndexBlockRestartInterval(table.blockRestartInterval())
-            .setMetadataBlockSize(2L * KeyValue.MAX_KEY_BYTES)
+            .setMetadataBlockSize(LONG_KEYS_BLOCK_BYTES)
             .setPinTopLevelIndexAndFilter(false)
             .setPinL0FilterAndIndexBlocksInCache(false));
   }
