@@ -13,6 +13,7 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeQuery.SortOrder;
 import io.kvorum.node.core.kv.model.RangeQuery.SortTarget;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.RangeScan;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -162,7 +163,11 @@ final class ReadWorkTest {
         work(
             100,
             view -> {
-              var scan = new RangeScan(ALL.withSort(SortOrder.ASCEND, target), view.revision());
+              var scan =
+                  new RangeScan(
+                      ALL.withSort(SortOrder.ASCEND, target),
+                      view.revision(),
+                      KeyValueFormat.KVS_TAG);
               Outcome outcome = scan.measure(view, pageCounts, ResponseBudget.ENDLESS);
               assertThat(scan.maybeWrite(view, Integer.MAX_VALUE, (_, _, _) -> {})).isTrue();
               return outcome;
