@@ -12,6 +12,9 @@ import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
 /// after the last event sent.
 final class ClientWatch {
 
+  /// The measured size of a watch, without its keys.
+  private static final int BYTES = 500;
+
   private final ClientWatchStream stream;
   private final WatchCreateRequest request;
   private final Kind kind;
@@ -80,6 +83,11 @@ final class ClientWatch {
 
   WatchCreateRequest request() {
     return request;
+  }
+
+  /// Its memory. The keys are in the request, the kind, and the request to a member.
+  long bytes() {
+    return BYTES + 3L * request.getSerializedSize();
   }
 
   Kind kind() {

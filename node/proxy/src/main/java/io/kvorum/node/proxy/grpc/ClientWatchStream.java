@@ -34,6 +34,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   private static final String DUPLICATE = "mvcc: duplicate watch ID provided on the WatchStream";
 
+  private static final String NO_MEMORY =
+      "kvorum: too many watchers for this proxy's memory, cancel some or raise its memory limit";
+
   private static final Status TOO_SLOW =
       Status.UNAVAILABLE.withDescription(
           "the client is too slow to receive the fragments of a large revision; restart the watch");
@@ -59,6 +62,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private boolean requestHeldBack;
   private boolean ended;
   private long nextId;
+  private long watchBytes;
   private ResponseHeader header = ResponseHeader.getDefaultInstance();
   private final ProgressRequests progress = new ProgressRequests(this);
 
@@ -72,6 +76,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   /// A request that must stay in order with unanswered create requests.
   private sealed interface Asked {
     record Creation(ClientWatch watch) implements Asked {}
+
+    record Refusal() implements Asked {}
 
     record Cancellation(long id) implements Asked {}
 
@@ -125,6 +131,11 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   private void create(WatchCreateRequest request) {
     var watch = new ClientWatch(this, identity, request);
+    if (!shared.maybeAdmit(watch, watchBytes)) {
+      inTurn(new Asked.Refusal());
+      return;
+    }
+    watchBytes += watch.bytes();
     asked.add(new Asked.Creation(watch));
     progress.disturb();
     if (!pausing) {
@@ -144,8 +155,19 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     switch (request) {
       case Asked.Cancellation(long id) -> cancel(id);
       case Asked.ProgressReport() -> progress.ask();
+      case Asked.Refusal() -> refuse(NO_MEMORY);
       case Asked.Creation _ -> {}
     }
+  }
+
+  private void refuse(String reason) {
+    sendControl(
+        WatchResponse.newBuilder()
+            .setHeader(newestHeader())
+            .setWatchId(NO_WATCH)
+            .setCreated(true)
+            .setCanceled(true)
+            .setCancelReason(reason));
   }
 
   /// Serves the requests that were queued behind a create request that is now answered.
@@ -240,6 +262,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private void detach(ClientWatch watch) {
     Place place = watch.place();
     watch.setPlace(new Place.Ended());
+    watchBytes -= watch.bytes();
+    shared.release(watch);
     lagging.remove(watch);
     waiting.remove(watch);
     SharedWatch sharedWatch = shared.sharedWatchOf(watch);
@@ -361,11 +385,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       long wanted = watch.request().getWatchId();
       if (wanted != 0 && watches.containsKey(wanted)) {
         detach(watch);
-        sendControl(
-            reply.message().toBuilder()
-                .setWatchId(NO_WATCH)
-                .setCanceled(true)
-                .setCancelReason(DUPLICATE));
+        refuse(DUPLICATE);
       } else {
         long id = wanted != 0 ? wanted : newId();
         watch.announce(id);

@@ -39,7 +39,7 @@ public final class GrpcProxy implements AutoCloseable {
   /// The close actions of background tasks.
   private final List<Runnable> companions = new ArrayList<>();
 
-  GrpcProxy(ProxyConfig.GrpcProxy config, LongSupplier nanoTime) {
+  GrpcProxy(ProxyConfig.GrpcProxy config, LongSupplier nanoTime, long heapBytes) {
     ServerTls tls = listeningTls(config);
     List<Endpoint> endpoints =
         ClientEndpoints.find(config.members(), config.dialling().tls().authorities()).stream()
@@ -63,7 +63,7 @@ public final class GrpcProxy implements AutoCloseable {
     var keys = new KeyCalls(namespace, cache, metrics);
     List<ServerServiceDefinition> services =
         ProxiedServices.of(
-            own(config, dependencies),
+            own(config, dependencies, heapBytes),
             method -> new ForwardingHandler(upstream.channel(), limits, method, keys.of(method)));
     metrics.grpc().register(services);
     var pages = new ProxyPages(upstream, config.dialling(), metrics);
@@ -91,16 +91,16 @@ public final class GrpcProxy implements AutoCloseable {
 
   /// Starts the proxy and opens its ports.
   public static GrpcProxy start(ProxyConfig.GrpcProxy config) {
-    return new GrpcProxy(config, System::nanoTime);
+    return new GrpcProxy(config, System::nanoTime, Runtime.getRuntime().maxMemory());
   }
 
   /// Returns the handlers of the methods that the proxy serves itself.
   private static Map<String, ServerCallHandler<RawMessage, RawMessage>> own(
-      ProxyConfig.GrpcProxy config, MemberWatchStream.Dependencies dependencies) {
+      ProxyConfig.GrpcProxy config, MemberWatchStream.Dependencies dependencies, long heapBytes) {
     var own = new HashMap<String, ServerCallHandler<RawMessage, RawMessage>>();
     own.put(
         WatchGrpc.getWatchMethod().getFullMethodName(),
-        new WatchCalls(new SharedWatches(dependencies)));
+        new WatchCalls(new SharedWatches(dependencies, heapBytes)));
     own.put(
         LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(), new KeepAliveProxy(dependencies));
     if (!config.advertised().isEmpty()) {

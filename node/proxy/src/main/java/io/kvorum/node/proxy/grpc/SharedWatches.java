@@ -19,13 +19,39 @@ final class SharedWatches {
   /// The buffer limit for the lagging watches of all shared watches.
   private static final long MAX_KEPT_BYTES = 32 << 20;
 
+  /// The heap that watches leave for that buffer, the range cache and calls.
+  private static final long RESERVED_BYTES = 96 << 20;
+
+  private static final long SHARED_WATCH_BYTES = 550;
+
+  /// A stream leaves some memory free in proportion to its own, so that it cannot starve the
+  /// others.
+  private static final int USED_PER_FREE_BYTE = 15;
+
   private final MemberWatchStream.Dependencies dependencies;
+  private final long maxWatchBytes;
+  private long watchBytes;
   private long keptBytes;
   private final Map<CallerCredentials, SharedWatchStream> sharedStreams = new HashMap<>();
   private final Map<ClientWatch.Kind, SharedWatch> sharedWatches = new HashMap<>();
 
-  SharedWatches(MemberWatchStream.Dependencies dependencies) {
+  SharedWatches(MemberWatchStream.Dependencies dependencies, long heapBytes) {
     this.dependencies = dependencies;
+    this.maxWatchBytes = Math.clamp(heapBytes - RESERVED_BYTES, heapBytes / 4, heapBytes / 4 * 3);
+  }
+
+  /// Takes the memory for a new watch, if there is enough.
+  boolean maybeAdmit(ClientWatch watch, long streamBytes) {
+    long free = maxWatchBytes - watchBytes - sharedWatches.size() * SHARED_WATCH_BYTES;
+    boolean fits = watch.bytes() + streamBytes / USED_PER_FREE_BYTE <= free;
+    if (fits) {
+      watchBytes += watch.bytes();
+    }
+    return fits;
+  }
+
+  void release(ClientWatch watch) {
+    watchBytes -= watch.bytes();
   }
 
   MemberWatchStream.Dependencies dependencies() {

@@ -44,7 +44,9 @@ final class ProxyFixture implements AutoCloseable {
         && config instanceof ProxyConfig.GrpcProxy asked)) {
       throw new AssertionError(request);
     }
-    proxy = new GrpcProxy(asked, () -> System.nanoTime() + skippedNanos.get());
+    proxy =
+        new GrpcProxy(
+            asked, () -> System.nanoTime() + skippedNanos.get(), /* heapBytes= */ 16 << 20);
     channel = NettyChannelBuilder.forTarget(address).usePlaintext().build();
   }
 

@@ -58,6 +58,26 @@ final class SharedWatchesTest {
     ownStream.awaitLeft();
   }
 
+  @Test
+  void watchBeyondTheMemory_isRefusedInTurn_untilAnotherEnds() {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      ProxyFixture.Watching client = proxy.new Watching();
+      var large = watchOf("k".repeat(1 << 20)).setStartRevision(1);
+      client.watch(large);
+      client.watch(large);
+      created(member, 5_000);
+      assertThat(client.next().getCanceled()).isFalse();
+      assertThat(client.next().getCancelReason()).contains("too many watchers");
+
+      client.cancel(0);
+      assertThat(client.next().getCanceled()).isTrue();
+      client.watch(large);
+      created(member, 5_000);
+      assertThat(client.next().getCanceled()).isFalse();
+    }
+  }
+
   // ---- History that is gone
 
   @Test
