@@ -142,7 +142,7 @@ public final class ChangeFeed implements AutoCloseable {
 
   private void take(WatchResponse response) throws CtlFailure, IOException {
     if (response.getCompactRevision() != 0) {
-      stream = null;
+      close();
       updates.add(new Update.Compacted(response.getCompactRevision()));
     } else if (response.getCanceled()) {
       takeCancel(response.getCancelReason());
@@ -162,6 +162,7 @@ public final class ChangeFeed implements AutoCloseable {
     } else if (type != ErrorType.UNAVAILABLE) {
       throw CtlFailure.error("the watch was canceled: " + reason);
     }
+    close();
     reopen(Status.UNAVAILABLE.withDescription(reason));
   }
 
