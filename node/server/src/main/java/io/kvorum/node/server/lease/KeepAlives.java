@@ -10,8 +10,10 @@ import io.kvorum.node.server.api.OpenStreams;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 
 /// One client's keep-alive stream. Its renewals are under way together, and are answered in order.
 ///
@@ -27,15 +29,21 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   /// Bounds the memory of all streams. Beyond it, each has one renewal under way.
   static final int MAX_PENDING_OF_ALL = 4 * MAX_PENDING;
 
+  /// A client counts the TTL from when the answer arrives, so an older answer must not be sent.
+  static final long MAX_AGE_NANOS = 1_000_000_000;
+
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
   private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
   private final Executor home;
   private final Backlog backlog;
-  private final ArrayDeque<CompletableFuture<LeaseKeepAliveResponse>> pending = new ArrayDeque<>();
+  private final LongSupplier nanoTime;
+  private final ArrayDeque<CompletableFuture<Renewed>> pending = new ArrayDeque<>();
   private Runnable unregister = () -> {};
   private boolean requestHeldBack;
   private boolean halfClosed;
   private boolean ended;
+
+  private record Renewed(LeaseKeepAliveResponse response, long nanos) {}
 
   /// The renewals that are under way on a member, and the streams that have some. Thread-safe.
   static final class Backlog {
@@ -54,11 +62,13 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
       ServerCallStreamObserver<LeaseKeepAliveResponse> call,
       LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew,
       Executor home,
-      Backlog backlog) {
+      Backlog backlog,
+      LongSupplier nanoTime) {
     this.call = call;
     this.renew = renew;
     this.home = home;
     this.backlog = backlog;
+    this.nanoTime = nanoTime;
   }
 
   void start(OpenStreams streams) {
@@ -71,7 +81,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
 
   @Override
   public void onNext(LeaseKeepAliveRequest request) {
-    CompletableFuture<LeaseKeepAliveResponse> renewal = renew.apply(request.getID());
+    CompletableFuture<Renewed> renewal = begin(request.getID());
     pending.add(renewal);
     backlog.renewals.incrementAndGet();
     // A refusal ends the stream, so nothing behind it is renewed.
@@ -84,9 +94,33 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     }
   }
 
+  private CompletableFuture<Renewed> begin(long id) {
+    return renew.apply(id).thenApply(response -> new Renewed(response, nanoTime.getAsLong()));
+  }
+
+  private boolean isOlder(CompletableFuture<Renewed> renewal, long nanos) {
+    return renewal.state() == Future.State.SUCCESS
+        && renewal.join().response().getTTL() > 0
+        && nanoTime.getAsLong() - renewal.join().nanos() >= nanos;
+  }
+
+  /// Repeats the renewals whose answers have waited behind a slow one, all in one round trip.
+  private void repeatFinished() {
+    for (int left = pending.size(); left > 0; left--) {
+      CompletableFuture<Renewed> renewal = pending.remove();
+      pending.add(isOlder(renewal, 0) ? begin(renewal.join().response().getID()) : renewal);
+    }
+  }
+
   /// Goes on after the stream has ended, because its renewals count until they finish.
   private void answerFinished() {
+    boolean repeated = false;
     while (!pending.isEmpty() && pending.element().isDone()) {
+      if (!ended && !repeated && isOlder(pending.element(), MAX_AGE_NANOS)) {
+        repeated = true;
+        repeatFinished();
+        continue;
+      }
       answer(pending.element());
       var _ = pending.remove();
       backlog.renewals.decrementAndGet();
@@ -100,11 +134,11 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     maybeRead();
   }
 
-  private void answer(CompletableFuture<LeaseKeepAliveResponse> renewal) {
+  private void answer(CompletableFuture<Renewed> renewal) {
     if (renewal.isCompletedExceptionally()) {
       end(CallFailedException.errorOf(renewal.exceptionNow()).status());
     } else if (!ended) {
-      call.onNext(renewal.join());
+      call.onNext(renewal.join().response());
     }
   }
 

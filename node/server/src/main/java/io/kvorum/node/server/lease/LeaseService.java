@@ -285,7 +285,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
             id -> renew(id, credentials),
             home(),
-            backlog);
+            backlog,
+            System::nanoTime);
     stream.start(streams);
     return stream;
   }

@@ -28,6 +28,7 @@ final class KeepAlivesTest {
   private final KeepAlives.Backlog backlog = new KeepAlives.Backlog();
   private final FakeLeader leader = new FakeLeader();
   private final RenewalBatches batches = new RenewalBatches(leader, () -> 1, loop::add);
+  private long nanos;
 
   @Test
   void fiftyThousandRenewals_takeFewRoundTrips_andAreAnsweredInOrder() {
@@ -54,6 +55,20 @@ final class KeepAlivesTest {
     runLoop();
     assertThat(slow.answered).containsExactly(EXPIRING, 1L);
     assertThat(slow.end).isEqualTo(Status.Code.OK);
+  }
+
+  @Test
+  void renewalsWhoseAnswersHaveWaited_areRepeatedTogether() {
+    var client = new Client(EXPIRING, 1, 2);
+    roundTrip();
+    nanos += KeepAlives.MAX_AGE_NANOS;
+    leader.revoked.complete(0L);
+    runLoop();
+    assertThat(client.answered).containsExactly(EXPIRING);
+
+    roundTrip();
+    assertThat(client.answered).containsExactly(EXPIRING, 1L, 2L);
+    assertThat(backlog.renewals).hasValue(0);
   }
 
   @Test
@@ -124,7 +139,9 @@ final class KeepAlivesTest {
   private CompletableFuture<LeaseKeepAliveResponse> renew(long id) {
     return id == FORBIDDEN
         ? CompletableFuture.failedFuture(new CallFailedException(ApiError.PERMISSION_DENIED))
-        : batches.renew(id).thenApply(_ -> LeaseKeepAliveResponse.newBuilder().setID(id).build());
+        : batches
+            .renew(id)
+            .thenApply(ttl -> LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build());
   }
 
   private static final class FakeLeader implements LeaderCalls {
@@ -153,7 +170,8 @@ final class KeepAlivesTest {
   private final class Client extends ServerCallStreamObserver<LeaseKeepAliveResponse> {
     final ArrayDeque<Long> unread = new ArrayDeque<>();
     final List<Long> answered = new ArrayList<>();
-    final KeepAlives stream = new KeepAlives(this, KeepAlivesTest.this::renew, loop::add, backlog);
+    final KeepAlives stream =
+        new KeepAlives(this, KeepAlivesTest.this::renew, loop::add, backlog, () -> nanos);
     Status.@Nullable Code end;
     Runnable onReady = () -> {};
     boolean ready = true;
