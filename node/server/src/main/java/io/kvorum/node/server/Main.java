@@ -27,7 +27,7 @@ public final class Main {
     maybePoolNoBuffers();
     LogProvider.use();
     Signals.listen(ProcessExit::bySignal);
-    Thread.setDefaultUncaughtExceptionHandler((_, defect) -> stop(defect));
+    ProcessExit.onUncaught(Main::stop);
     try {
       ExitCode code = run(ImageEntryPoint.dispatch(List.of(args)));
       System.out.flush();

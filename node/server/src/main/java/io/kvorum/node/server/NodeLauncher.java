@@ -58,7 +58,7 @@ final class NodeLauncher {
     Logs.configure(config.logging());
     var node = new Node(config, start, probe);
     Signals.listen(signal -> onSignal(node, signal));
-    Thread.setDefaultUncaughtExceptionHandler((_, failure) -> {
+    ProcessExit.onUncaught(failure -> {
       // A failure of the warm-up's scratch cluster must not stop the member.
       if (!Logs.isMuted()) {
         node.fail(failure);

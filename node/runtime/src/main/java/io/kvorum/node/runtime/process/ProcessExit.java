@@ -8,7 +8,10 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -39,7 +42,23 @@ public final class ProcessExit {
   /// Kubernetes shows the last 2,048 bytes of a failed container's log. The whole line must fit.
   private static final int MAX_REASON_LENGTH = 1_200;
 
+  private static final int RESERVE_BYTES = 1 << 20;
+
   private ProcessExit() {}
+
+  /// Sets the handler of uncaught failures. A full heap leaves it no room to log or even to exit,
+  /// so some is set aside. If it fails anyway, the process ends.
+  public static void onUncaught(Consumer<Throwable> handler) {
+    var reserve = new AtomicReference<byte @Nullable []>(new byte[RESERVE_BYTES]);
+    Thread.setDefaultUncaughtExceptionHandler((_, failure) -> {
+      reserve.set(null);
+      try {
+        handler.accept(failure);
+      } catch (Throwable _) {
+        exit(ExitCode.INTERNAL.code());
+      }
+    });
+  }
 
   /// Ends the process at once, with the exit code of a signal.
   public static void bySignal(int signal) {
@@ -95,8 +114,9 @@ public final class ProcessExit {
       // The function is missing, or there is no memory to look it up. Fall back to halt.
       LOG.warn("the JVM ends this process", unavailable);
       Logs.flush(FINAL_LOG_TIMEOUT_NANOS, 0);
+    } finally {
+      Runtime.getRuntime().halt(code);
     }
-    Runtime.getRuntime().halt(code);
   }
 
   /// Logs the reason and exits, even if the log is stuck.
