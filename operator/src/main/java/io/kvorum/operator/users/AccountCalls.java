@@ -197,6 +197,11 @@ final class AccountCalls {
       forget(change.request());
       try {
         call(member, change);
+      } catch (StoreException e) {
+        if (e.type() == ErrorType.OVER_LIMIT) {
+          perform(member, step.withoutRoomFor(change));
+        }
+        throw e;
       } finally {
         writes.incrementAndGet();
       }

@@ -123,25 +123,57 @@ public final class AccountRules {
         .filter(each -> !has.contains(each))
         .forEach(each -> changes.add(grant(name, each)));
     for (Permission stale : has.stream().filter(each -> !wanted.contains(each)).toList()) {
-      Optional<Permission> successor =
-          wanted.stream()
-              .filter(other ->
-                  other.getKey().equals(stale.getKey())
-                      && other.getRangeEnd().equals(stale.getRangeEnd()))
-              .findFirst();
+      Optional<Permission> successor = successor(stale, wanted);
       // A grant replaces the permission on its range, but upstream etcd sometimes keeps both.
       if (successor.map(has::contains).orElse(true)) {
-        changes.add(
-            new Change(
-                AuthRoleRevokePermissionRequest.newBuilder()
-                    .setRole(name)
-                    .setKey(stale.getKey())
-                    .setRangeEnd(stale.getRangeEnd())
-                    .build()));
+        changes.add(revokePermission(name, stale));
         successor.ifPresent(each -> changes.add(grant(name, each)));
       }
     }
     return changes;
+  }
+
+  /// Takes from a user what its grant does not allow. None of these calls needs room.
+  static List<Change> narrow(StoredAccounts store, Grant grant) {
+    List<Change> changes = narrow(store, Grant.USER_ROLE + grant.name(), grant.permissions());
+    store.family(grant.name()).stream()
+        .flatMap(user -> roles(user, grant).stream())
+        // A tenant's role gives no access, and the quota depends on it.
+        .filter(each ->
+            each.request() instanceof AuthUserRevokeRoleRequest revoke
+                && !revoke.getRole().startsWith(Grant.TENANT_ROLE))
+        .forEach(changes::add);
+    return changes;
+  }
+
+  static List<Change> narrow(StoredAccounts store, String role, List<Permission> wanted) {
+    var changes = new ArrayList<Change>();
+    for (Permission held : store.role(role).getPermissionsList()) {
+      if (wanted.stream().noneMatch(each -> UserRules.covers(each, held))) {
+        changes.add(
+            successor(held, wanted)
+                .filter(lower -> UserRules.covers(held, lower))
+                .map(lower -> grant(role, lower))
+                .orElseGet(() -> revokePermission(role, held)));
+      }
+    }
+    return changes;
+  }
+
+  private static Optional<Permission> successor(Permission held, List<Permission> wanted) {
+    return wanted.stream()
+        .filter(other ->
+            other.getKey().equals(held.getKey()) && other.getRangeEnd().equals(held.getRangeEnd()))
+        .findFirst();
+  }
+
+  private static Change revokePermission(String role, Permission held) {
+    return new Change(
+        AuthRoleRevokePermissionRequest.newBuilder()
+            .setRole(role)
+            .setKey(held.getKey())
+            .setRangeEnd(held.getRangeEnd())
+            .build());
   }
 
   private static Change grant(String role, Permission permission) {

@@ -82,7 +82,32 @@ public final class AuthRules {
             AccountRules.update(
                 revokeAbsent(store, users.absent()),
                 "no StoreUser declares " + new TreeSet<>(users.absent())))
-        .orElseGet(() -> new AccountStep.Report(finding(seen, builtIn), false));
+        .orElseGet(() -> new AccountStep.Report(finding(seen, builtIn), false))
+        .orAtLeast(() -> revocations(seen, users));
+  }
+
+  /// They touch no built-in user, so the operator keeps its access.
+  private static List<AccountRules.Change> revocations(ObservedAccounts seen, Users users) {
+    StoredAccounts store = seen.store();
+    var changes = new ArrayList<AccountRules.Change>();
+    for (String name : usersOfTenants(seen)) {
+      TenantLimits tenant = seen.tenant(namespace(name));
+      List<Permission> allowed = tenant == null ? List.of() : UserRules.stored(store, name, tenant);
+      changes.addAll(
+          tenant == null && !isSuspended(seen, name)
+              ? AccountRules.revoke(store, Stream.of(name))
+              : AccountRules.narrow(store, Grant.USER_ROLE + name, allowed));
+    }
+    changes.addAll(revokeAbsent(store, users.absent()));
+    return changes;
+  }
+
+  private static List<String> usersOfTenants(ObservedAccounts seen) {
+    return seen.store().marked(Grant.USER_ROLE).stream()
+        .filter(name -> name.contains("/"))
+        .filter(
+            name -> seen.store().isOfManagedTenant(name) || seen.tenant(namespace(name)) != null)
+        .toList();
   }
 
   /// Whether all users must be verified before authentication is first enabled or disabled. A
@@ -183,11 +208,7 @@ public final class AuthRules {
   private static List<AccountRules.Change> tenants(ObservedAccounts seen) {
     StoredAccounts store = seen.store();
     var changes = new ArrayList<AccountRules.Change>();
-    List<String> users =
-        store.marked(Grant.USER_ROLE).stream()
-            .filter(name -> name.contains("/"))
-            .filter(name -> store.isOfManagedTenant(name) || seen.tenant(namespace(name)) != null)
-            .toList();
+    List<String> users = usersOfTenants(seen);
     users.forEach(name -> changes.addAll(confine(seen, name)));
     changes.sort(Comparator.comparing(AuthRules::givesAccess));
     var roles = new TreeMap<String, TenantLimits>();

@@ -125,6 +125,12 @@ public final class UserRules {
       return new AccountStep.Report(obstacle.get(), false);
     }
     Verdict verdict = judge();
+    return next(verdict, credentials, now)
+        .orAtLeast(
+            () -> store.isManaged(name) ? AccountRules.narrow(store, verdict.grant()) : List.of());
+  }
+
+  private AccountStep next(Verdict verdict, ObservedCredentials credentials, Instant now) {
     Finding rejection = rejection(verdict).orElse(null);
     ObservedCredentials.Usable usable = credentials.usable();
     List<AccountRules.Change> overdue = overdue(now);
@@ -497,6 +503,22 @@ public final class UserRules {
     byte[] end = prefix.toByteArray();
     end[end.length - 1]++;
     return Permission.newBuilder().setKey(prefix).setRangeEnd(ByteString.copyFrom(end)).build();
+  }
+
+  /// Whether a permission allows all that another does.
+  static boolean covers(Permission wide, Permission narrow) {
+    ByteString end = wide.getRangeEnd();
+    int order =
+        ByteString.unsignedLexicographicalComparator().compare(wide.getKey(), narrow.getKey());
+    boolean hasKeys =
+        end.isEmpty()
+            ? order == 0 && narrow.getRangeEnd().isEmpty()
+            : order <= 0
+                && endsAfter(wide, narrow.getKey())
+                && (end.equals(ZERO) || !endsAfter(narrow, end));
+    return hasKeys
+        && (wide.getPermType() == Permission.Type.READWRITE
+            || wide.getPermType() == narrow.getPermType());
   }
 
   private static boolean isWithin(Permission range, Permission prefix) {

@@ -17,6 +17,7 @@ import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
 import io.kvorum.node.proto.tenancy.AccountsResponse;
 import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
+import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.PodPolicy;
 import io.kvorum.testkit.Seeds;
@@ -101,6 +102,47 @@ final class UserRulesTest {
             isConfirmed ? Set.copyOf(orphans) : Set.of(),
             Set.of(),
             Duration.ZERO));
+  }
+
+  @Test
+  void fullStore_stillNarrowsAUser_andKeepsWhatIsOnlyWidened() {
+    String before = "permissions: [{prefix: a}, {prefix: bb}, {prefix: c}]";
+    store
+        .addRolesBuilder()
+        .setName("kvorum:user:app")
+        .addAllPermissions(
+            new UserRules(seen(""), user("own", "app", before)).judge().grant().permissions());
+    store.addUsersBuilder().setName("app").addRoles("kvorum:user:app").addRoles("root");
+    String after =
+        "credentials: {rotation: 1}, permissions: [{prefix: aa}, {prefix: b}, {prefix: c, access: Read}]";
+
+    assertThat(withoutRoom(next("", user("own", "app", after))))
+        .containsExactly(
+            "role: kvorum:user:app key: a range_end: b",
+            "name: kvorum:user:app perm { key: c range_end: d }",
+            "name: app role: root");
+  }
+
+  @Test
+  void fullStore_stillDeletesUsers_whileATenantWaits_butNotTheOperator() {
+    for (String name : List.of("app", BuiltInUser.OPERATOR.username())) {
+      store.addRolesBuilder().setName("kvorum:user:" + name);
+      store.addUsersBuilder().setName(name);
+    }
+    ObservedAccounts seen = seen(TENANTS);
+    var absent =
+        Set.copyOf(AuthRules.orphans(seen.store(), Set.of(BuiltInUser.OPERATOR), Set.of()));
+    var users = new AuthRules.Users(Set.of(), Set.of(), absent, Set.of(), Duration.ZERO);
+
+    assertThat(withoutRoom(AuthRules.next(seen, Map.of(), users)))
+        .containsExactly("name: app", "role: kvorum:user:app");
+  }
+
+  private static List<String> withoutRoom(AccountStep step) {
+    var update = (AccountStep.Update) step;
+    return requests(update.withoutRoomFor(update.changes().getFirst())).stream()
+        .map(text -> text.replaceAll("[\\s\"]+", " ").strip())
+        .toList();
   }
 
   @Test
