@@ -188,6 +188,7 @@ public final class Agent {
     // By hand, a new import may have the ID of the old one.
     if (next.getClusterId() != before.getClusterId() || next.getVersion() < before.getVersion()) {
       state.verdict = null;
+      state.failures.remove(Action.APPEND);
     }
     // Another follower has gone on. What was compacted for this one does not matter any more.
     if (!state.isFollower() && next.getRevision() > before.getRevision()) {
@@ -203,7 +204,14 @@ public final class Agent {
         record.getPhase() != old.getPhase() || !record.getRequest().equals(old.getRequest());
     if (isNewPhase) {
       state.phaseAt = now;
-      state.failures.clear();
+      // A change that the standby has rejected is still missing after a failed cut-over.
+      state
+          .failures
+          .entrySet()
+          .removeIf(each ->
+              Phases.takesWrites(record)
+                  || each.getKey() != Action.APPEND
+                  || each.getValue().last().side() != StoreFailure.Side.TARGET);
       // An agent outlives a new import.
       state.isDrained = false;
       leaseDeadlines.clear();

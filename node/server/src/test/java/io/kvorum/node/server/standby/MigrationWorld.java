@@ -65,6 +65,8 @@ final class MigrationWorld {
     LARGE_KEYS,
     /// The standby has an alarm, and the source is idle.
     FULL_STANDBY,
+    /// The standby rejects a change of the source, and a cut-over fails for that.
+    REJECTED_CHANGE,
     /// After the cut-over the source looks stopped, but only from the follower's node.
     FIREWALL,
     /// After the cut-over somebody changes the source's users, which the fence does not stop.
@@ -139,6 +141,7 @@ final class MigrationWorld {
   SimulatedStore target;
   boolean isSourceStopped;
   boolean failsDownloads;
+  boolean rejectsChanges;
   boolean stallsDownloads;
   boolean tellsEndlessTtls;
   @Nullable String firewalledNode;
@@ -217,6 +220,7 @@ final class MigrationWorld {
       case LEAKING_FENCE -> leakingFence();
       case DISASTER -> disaster();
       case FULL_WORK_DIRECTORY -> fullWorkDirectory();
+      case REJECTED_CHANGE -> rejectedChange();
       case FULL_STANDBY -> fullStandby();
       case HOSTILE_TENANT -> hostileTenant();
       case RESTORED_HOSTILE_TENANT -> {
@@ -690,6 +694,25 @@ final class MigrationWorld {
     require(source.takesWrites(), "a standby that can take no writes does not open");
     var _ = target.apply(new Command.AlarmRequest(Alarm.Action.DEACTIVATE, 1, Alarm.Type.NO_SPACE));
     isIdle = false;
+  }
+
+  private void rejectedChange() {
+    runFor(20_000);
+    rejectsChanges = true;
+    ask(false, MAX_PAUSE);
+    var _ = source.apply(Command.Put.of(Bytes.utf8("long"), Bytes.EMPTY));
+    runUntil(
+        "the rejection is reported",
+        () ->
+            record.getProblem() == Problem.TARGET_REJECTED || Phases.isFinal(record.getProblem()));
+    cutOver(false);
+    runFor(10_000);
+    require(
+        timeline.stream()
+            .dropWhile(line -> !line.contains("a key is too long"))
+            .noneMatch(line -> line.contains("equals its source")),
+        "a standby that lacks a change says so");
+    rejectsChanges = false;
   }
 
   /// Without faults the migration ends, or the standby says why it cannot.

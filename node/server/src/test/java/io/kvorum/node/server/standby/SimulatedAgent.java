@@ -141,6 +141,9 @@ final class SimulatedAgent implements Stores, Stores.Target {
 
   @Override
   public UpdateStandbyResponse update(UpdateStandbyRequest request) throws StoreFailure {
+    if (world.rejectsChanges && request.hasAppend()) {
+      throw new StoreFailure(Side.TARGET, Kind.REJECTED, "a key is too long");
+    }
     UpdateStandbyResponse.Result result = call(Side.TARGET, () -> world.update(request));
     return UpdateStandbyResponse.newBuilder().setResult(result).setState(get(false)).build();
   }
