@@ -2,7 +2,6 @@ package io.kvorum.node.core.log;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.Entry;
-import io.kvorum.node.core.raft.EntryType;
 import io.kvorum.node.core.raft.HardState;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -14,7 +13,7 @@ final class BatchBuffer {
   /// A batch is closed when it holds this much: reading one old entry reads its whole record.
   static final int FULL_BYTES = 1 << 20;
 
-  private static final int ENTRY_OVERHEAD_BYTES = Integer.BYTES + Byte.BYTES + Long.BYTES;
+  static final int ENTRY_OVERHEAD_BYTES = Integer.BYTES + Byte.BYTES + Long.BYTES;
   private static final int INITIAL_BYTES = 16 << 10;
 
   private ByteBuffer buffer = ByteBuffer.allocateDirect(INITIAL_BYTES).order(ByteOrder.BIG_ENDIAN);
@@ -114,33 +113,5 @@ final class BatchBuffer {
           (int) Math.max(needed, Math.min(2L * buffer.capacity(), Integer.MAX_VALUE - 8));
       buffer = ByteBuffer.allocateDirect(capacity).put(buffer.flip());
     }
-  }
-
-  /// Passes each entry of a record's body to the consumer, until it returns false.
-  static void decode(BatchHead head, ByteBuffer body, EntryConsumer consumer) {
-    ByteBuffer at = body.duplicate();
-    for (int i = 0; i < head.entries(); i++) {
-      Invariant.check(at.remaining() >= ENTRY_OVERHEAD_BYTES, "a record holds all its entries");
-      int length = at.getInt();
-      byte type = at.get();
-      long term = at.getLong();
-      Invariant.check(length >= 0 && length <= at.remaining(), "an entry lies within its record");
-      if (!consumer.take(head.firstIndex() + i, term, type, at, length)) {
-        return;
-      }
-      at.position(at.position() + length);
-    }
-  }
-
-  /// Receives one entry of a record. `body` is positioned at the data and must not be changed.
-  @FunctionalInterface
-  interface EntryConsumer {
-    boolean take(long index, long term, byte type, ByteBuffer body, int length);
-  }
-
-  static Entry entry(long index, long term, byte type, ByteBuffer body, int length) {
-    byte[] data = new byte[length];
-    body.get(body.position(), data);
-    return new Entry(term, index, EntryType.ofCode(type), data);
   }
 }

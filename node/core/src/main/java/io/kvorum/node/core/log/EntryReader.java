@@ -1,9 +1,9 @@
 package io.kvorum.node.core.log;
 
 import io.kvorum.node.core.raft.Entry;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// Collects entries from the records of a segment.
 final class EntryReader {
@@ -26,19 +26,19 @@ final class EntryReader {
   List<Entry> read(RecordCursor cursor) {
     while (!done && cursor.next()) {
       if (cursor.head().lastIndex() >= from) {
-        BatchBuffer.decode(cursor.head(), cursor.body(), this::take);
+        cursor.decode(this::take);
       }
     }
     return entries;
   }
 
-  private boolean take(long index, long term, byte type, ByteBuffer body, int length) {
+  private boolean take(long index, long term, int length, Supplier<Entry> stored) {
     if (index < from) {
       return true;
     }
     done = index >= until;
     if (!done) {
-      Entry entry = BatchBuffer.entry(index, term, type, body, length);
+      Entry entry = stored.get();
       bytes += entry.size();
       done = bytes > maxBytes && !entries.isEmpty();
       if (!done) {

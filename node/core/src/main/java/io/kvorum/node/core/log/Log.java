@@ -375,6 +375,14 @@ public final class Log implements LogView, AutoCloseable {
     }
   }
 
+  /// Lets a newly opened log begin after the last applied entry that is too large for this process.
+  /// A follower that needs it gets a snapshot. The files stay as they are.
+  public void forgetOversized(long applied, long maxBytes) {
+    synchronized (monitor) {
+      contents.forgetOversized(applied, maxBytes);
+    }
+  }
+
   /// The index up to which the log must be compacted to fit into this size; 0 if it fits. The
   /// newest two segments always stay.
   public long excessIndex(long maxBytes) {

@@ -28,6 +28,9 @@ final class LogContents {
   /// Index of a record's first entry, segment, offset.
   private final LongTable marks = new LongTable(3);
 
+  /// Index, length: the large entries that recovery has passed over. Each ends its record.
+  private final LongTable unread = new LongTable(2);
+
   /// Whether the next record needs its own mark. A mark covers every entry up to the next mark, and
   /// replaced entries are still on disk after the last one.
   private boolean markNext = true;
@@ -47,6 +50,7 @@ final class LogContents {
     lastIndex = position.index();
     terms.clear();
     marks.clear();
+    unread.clear();
     markNext = true;
     recent.restart(lastIndex + 1);
   }
@@ -82,6 +86,7 @@ final class LogContents {
     }
     terms.truncate(index);
     marks.truncate(index);
+    unread.truncate(index);
     markNext = true;
     lastIndex = Math.min(lastIndex, index - 1);
     if (index < recent.first()) {
@@ -96,6 +101,23 @@ final class LogContents {
     addTerm(entry.index(), entry.term());
     lastIndex = entry.index();
     recent.add(entry);
+  }
+
+  /// Adds an entry whose data stays on disk.
+  void addUnread(long term, int length) {
+    lastIndex++;
+    addTerm(lastIndex, term);
+    unread.add(lastIndex, length);
+    recent.restart(lastIndex + 1);
+  }
+
+  /// See [Log#forgetOversized].
+  void forgetOversized(long applied, long maxBytes) {
+    for (int row = 0; row < unread.size() && unread.get(row, 0) <= applied; row++) {
+      if (unread.get(row, 1) > maxBytes) {
+        compactTo(unread.get(row, 0));
+      }
+    }
   }
 
   private void addTerm(long index, long term) {

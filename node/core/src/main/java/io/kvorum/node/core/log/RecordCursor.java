@@ -1,11 +1,19 @@
 package io.kvorum.node.core.log;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.raft.Entry;
+import io.kvorum.node.core.raft.EntryType;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Walks the records of one segment from a given offset up to a limit, reading ahead in a window.
 final class RecordCursor {
+
+  /// A larger record is read in pieces, so that passing over it needs little memory.
+  private static final int MAX_WINDOW_BYTES = 3 << 20;
 
   private final SegmentFile file;
   private final long segment;
@@ -40,9 +48,47 @@ final class RecordCursor {
     return head;
   }
 
-  /// The body of the current record; valid until the next call.
-  ByteBuffer body() {
-    return window.slice(offset - windowOffset + BatchHead.BYTES, head().bodyBytes());
+  /// Receives one entry of a record. Its data is read only on request.
+  @FunctionalInterface
+  interface EntryConsumer {
+    boolean take(long index, long term, int length, Supplier<Entry> entry);
+  }
+
+  /// Passes each entry of the current record to the consumer, until it returns false.
+  void decode(EntryConsumer consumer) {
+    int at = offset + BatchHead.BYTES;
+    int end = offset + head().recordBytes();
+    for (int i = 0; i < head().entries(); i++) {
+      int dataAt = at + BatchBuffer.ENTRY_OVERHEAD_BYTES;
+      Invariant.check(dataAt <= end && load(at, dataAt - at), "a record holds all its entries");
+      int length = window.position(at - windowOffset).getInt();
+      EntryType type = EntryType.ofCode(window.get());
+      long term = window.getLong();
+      long index = head().firstIndex() + i;
+      Invariant.check(length >= 0 && length <= end - dataAt, "an entry lies within its record");
+      if (!consumer.take(
+          index, term, length, () -> new Entry(term, index, type, data(dataAt, length)))) {
+        return;
+      }
+      at = dataAt + length;
+    }
+  }
+
+  private byte[] data(int at, int length) {
+    var data = ByteBuffer.allocate(length);
+    Invariant.check(readPieces(at, length, data::put), "a valid record can be read again");
+    return data.array();
+  }
+
+  private boolean readPieces(int from, int length, Consumer<ByteBuffer> consumer) {
+    for (int done = 0; done < length; done += MAX_WINDOW_BYTES) {
+      int bytes = Math.min(MAX_WINDOW_BYTES, length - done);
+      if (!load(from + done, bytes)) {
+        return false;
+      }
+      consumer.accept(window.slice(from + done - windowOffset, bytes));
+    }
+    return true;
   }
 
   /// Moves to the next record. If there is no complete record, it returns false and stays at that
@@ -53,11 +99,10 @@ final class RecordCursor {
       head = null;
     }
     BatchHead found = headAtOffset();
-    if (found == null || !available(found.recordBytes())) {
-      return false;
-    }
-    int body = offset - windowOffset + BatchHead.BYTES;
-    if (BatchHead.bodyCrc(window, body, found.bodyBytes()) != found.bodyCrc()) {
+    var crc = new CRC32C();
+    if (found == null
+        || !readPieces(offset + BatchHead.BYTES, found.bodyBytes(), crc::update)
+        || (int) crc.getValue() != found.bodyCrc()) {
       return false;
     }
     head = found;
@@ -77,7 +122,7 @@ final class RecordCursor {
     head = null;
     while (true) {
       offset += BatchHead.ALIGNMENT;
-      if (!available(BatchHead.BYTES)) {
+      if (!load(offset, BatchHead.BYTES)) {
         return null;
       }
       if (window.getLong(offset - windowOffset) == 0) {
@@ -92,7 +137,7 @@ final class RecordCursor {
   }
 
   private @Nullable BatchHead headAtOffset() {
-    if (!available(BatchHead.BYTES)) {
+    if (!load(offset, BatchHead.BYTES)) {
       return null;
     }
     int at = offset - windowOffset;
@@ -103,19 +148,19 @@ final class RecordCursor {
 
   /// Loads this many bytes at the offset into the window; false if the limit or the file's end
   /// comes first.
-  private boolean available(int bytes) {
-    if (bytes < 0 || bytes > limit - offset) {
+  private boolean load(int at, int bytes) {
+    if (bytes < 0 || bytes > limit - at) {
       return false;
     }
-    if (offset - windowOffset + bytes <= window.limit()) {
+    if (at >= windowOffset && at - windowOffset + bytes <= window.limit()) {
       return true;
     }
     if (bytes > window.capacity()) {
       window = ByteBuffer.allocate(bytes);
     }
-    window.clear().limit(Math.min(window.capacity(), limit - offset));
-    windowOffset = offset;
-    int count = file.read(offset, window);
+    window.clear().limit(Math.min(window.capacity(), limit - at));
+    windowOffset = at;
+    int count = file.read(at, window);
     window.rewind().limit(count);
     return count >= bytes;
   }

@@ -224,13 +224,14 @@ final class Recovery {
         earlier.firstIndex = Math.min(earlier.firstIndex, head.firstIndex());
       }
     }
-    BatchBuffer.decode(
-        head,
-        cursor.body(),
-        (index, term, type, body, length) -> {
-          contents.add(BatchBuffer.entry(index, term, type, body, length));
-          return true;
-        });
+    cursor.decode((index, term, length, entry) -> {
+      if (length > BatchBuffer.FULL_BYTES) {
+        contents.addUnread(term, length);
+      } else {
+        contents.add(entry.get());
+      }
+      return true;
+    });
     contents.mark(head.firstIndex(), new DiskOffset(segment, cursor.offset()));
     contents.trimRecent();
   }

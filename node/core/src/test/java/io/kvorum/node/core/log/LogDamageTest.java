@@ -3,6 +3,7 @@ package io.kvorum.node.core.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import io.kvorum.node.core.fakes.SimulatedDisk;
 import io.kvorum.node.core.log.LogFiles.Unit;
 import io.kvorum.node.core.raft.Entry;
@@ -11,6 +12,7 @@ import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.testkit.Seeds;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -65,6 +67,33 @@ class LogDamageTest {
       Log log = open();
       return log.entries(1, log.lastIndex() + 1, Long.MAX_VALUE);
     }
+  }
+
+  @Test
+  void largeEntries_areCheckedInPieces_andForgottenOnceApplied() {
+    var random = new SplittableRandom(1);
+    var disk = new SimulatedDisk(random);
+    var options = new LogOptions(1024, 1024, 0, 1 << 20);
+    var entries = new ArrayList<Entry>();
+    for (int length : List.of(10, 16 << 20, 10, 4 << 20, 10)) {
+      byte[] data = new byte[length];
+      random.nextBytes(data);
+      entries.add(new Entry(1, entries.size() + 1L, EntryType.COMMAND, data));
+    }
+    Log log = Log.create(disk, options, IDENTITY, SALT, LogPosition.ZERO, () -> {});
+    log.append(entries, new HardState(1, MemberId.NONE, 5));
+    log.sync();
+    log.close();
+
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = threads.getCurrentThreadAllocatedBytes();
+    log = Log.open(disk, options, IDENTITY, () -> {});
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(16 << 20);
+    assertThat(log.entries(1, 6, Long.MAX_VALUE)).isEqualTo(entries);
+
+    log.forgetOversized(3, 2 << 20);
+    assertThat(log.entries(2, 6, Long.MAX_VALUE)).isEmpty();
+    assertThat(log.entries(3, 6, Long.MAX_VALUE)).isEqualTo(entries.subList(2, 5));
   }
 
   @Test
