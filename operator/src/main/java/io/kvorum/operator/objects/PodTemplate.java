@@ -12,12 +12,14 @@ import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
 import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.kvorum.crds.MetadataSpec;
 import io.kvorum.crds.ObjectRef;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.PodState;
@@ -114,6 +116,30 @@ public final class PodTemplate {
     }
     PodPatch patched = PodPatch.of(unpatched(settings), FIELD, settings.podTemplate());
     return Optional.ofNullable(patched.fault()).or(() -> policy.refusalOfImages(patched.spec()));
+  }
+
+  /// A member must be able to apply the entries that the others admit. Unlike a [#fault], this does
+  /// not keep a lost Pod from being created with its earlier settings.
+  public static Optional<String> refusalOfMemory(ClusterSettings settings) {
+    long wanted = Math.min(settings.spec().config().maxRequestBytes(), RequestLimit.MAX_BYTES);
+    if (settings.runsEtcd() || wanted <= RequestLimit.MIN_BYTES) {
+      return Optional.empty();
+    }
+    try {
+      return settings.podSpec().getContainers().stream()
+          .filter(each -> CONTAINER.equals(each.getName()))
+          .findFirst()
+          .map(Container::getResources)
+          .map(ResourceRequirements::getLimits)
+          .map(limits -> limits.get("memory"))
+          .map(memory -> RequestLimit.ofContainer(ClusterSettings.bytes(memory)).replicatedBytes())
+          .filter(fitting -> fitting < wanted)
+          .map(fitting ->
+              "the memory limit allows requests of %d bytes; raise it, or lower spec.config.maxRequestBytes"
+                  .formatted(fitting));
+    } catch (IllegalArgumentException | ArithmeticException _) {
+      return Optional.of("the memory limit is not a quantity");
+    }
   }
 
   /// The spec of a member's Pod before `spec.podTemplate.spec` is applied.

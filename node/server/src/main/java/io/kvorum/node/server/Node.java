@@ -1,5 +1,6 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.proxy.v2.ClusterFile;
 import io.kvorum.node.proxy.v2.V2MemberLookup;
 import io.kvorum.node.proxy.v2.V2Proxy;
@@ -206,10 +207,12 @@ final class Node {
     for (ConfigNotice notice : notices) {
       (notice.warning() ? log.atWarn() : log.atInfo()).log(notice.text());
     }
-    int admitted = config.limits().admittedRequestBytes();
+    long admitted = RequestLimit.OF_PROCESS.replicatedBytes();
     if (admitted < config.limits().maxRequestBytes()) {
       log.warn(
-          "--max-request-bytes is lowered to {}, the most that this member can take", admitted);
+          "--max-request-bytes is lowered to {}, the most that this member can replicate ({} while it is alone)",
+          admitted,
+          config.limits().admittedRequestBytes());
     }
     log.atInfo()
         .addKeyValue("version", Version.product())

@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.config;
 
+import io.kvorum.node.net.limits.RequestLimit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -141,27 +142,9 @@ public record NodeConfig(
       int catchUpEntries,
       Retention retention,
       int maxFeatureLevel) {
-    /// The heap that is not available for one request.
-    private static final long OTHER_HEAP_BYTES = 48 << 20;
-
-    /// How often a request may be in memory, from its receipt to the write of its last part.
-    private static final int REQUEST_COPIES = 6;
-
-    private static final long MIN_REQUEST_BYTES = 2 << 20;
-
-    /// An entry must fit in the queue to another member, or the log cannot be replicated.
-    private static final long MAX_REQUEST_BYTES = 60 << 20;
-
-    /// What this process can replicate and apply. A larger entry would end it at every start.
-    public static final long FITTING_REQUEST_BYTES =
-        Math.clamp(
-            (Runtime.getRuntime().maxMemory() - OTHER_HEAP_BYTES) / REQUEST_COPIES,
-            MIN_REQUEST_BYTES,
-            MAX_REQUEST_BYTES);
-
-    /// Lowers [#maxRequestBytes] to what fits.
+    /// Lowers [#maxRequestBytes] to what fits in a member that is alone.
     public int admittedRequestBytes() {
-      return (int) Math.min(maxRequestBytes, FITTING_REQUEST_BYTES);
+      return (int) Math.min(maxRequestBytes, RequestLimit.OF_PROCESS.aloneBytes());
     }
   }
 

@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.limits;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.runtime.logging.RateLimitedLog;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -106,7 +107,9 @@ public final class ClientMemory {
   /// once, and the JVM allows as much for those buffers as for the heap.
   public static ClientMemory ofHeap(int maxMessageBytes) {
     long half = (Runtime.getRuntime().maxMemory() - OWN_BYTES) / 2;
-    return new ClientMemory(Math.max(half, 4L * maxMessageBytes));
+    // A larger request takes the whole account, and so has the heap to itself.
+    long request = Math.min(maxMessageBytes, RequestLimit.OF_PROCESS.replicatedBytes());
+    return new ClientMemory(Math.max(half, Upload.COPIES * request));
   }
 
   public long capacity() {

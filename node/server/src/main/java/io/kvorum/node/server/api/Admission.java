@@ -10,7 +10,7 @@ import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
-import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.stage.PendingCall;
 import java.util.concurrent.Semaphore;
@@ -85,15 +85,18 @@ public final class Admission {
 
   private void submit(Command command, UnaryCall<?> call) {
     Command inner = command instanceof Command.OnBehalf(_, Command asked) ? asked : command;
-    // Small operations take far more memory than their encoding.
-    if (inner instanceof Command.Txn txn
-        && TxnWork.of(txn).bytes() > NodeConfig.Limits.FITTING_REQUEST_BYTES) {
+    RequestLimit limit = RequestLimit.OF_PROCESS;
+    long fitting =
+        backend.cluster().members().size() > 1 ? limit.replicatedBytes() : limit.aloneBytes();
+    // Encoding makes two more copies. Small operations take far more memory than their encoding.
+    if ((inner instanceof Command.Txn txn && TxnWork.of(txn).bytes() > fitting)
+        || (inner instanceof Command.Put put && put.value().length() > fitting)) {
       call.fail(ApiError.REQUEST_TOO_LARGE);
       return;
     }
     long id = ids.next();
     byte[] encoded = CommandCodec.encode(id, command);
-    if (requestBytes(command, encoded) > maxRequestBytes) {
+    if (requestBytes(command, encoded) > Math.min(maxRequestBytes, fitting)) {
       call.fail(ApiError.REQUEST_TOO_LARGE);
     } else if (CommandCheck.storesLongKey(inner)) {
       call.fail(ApiError.KEY_TOO_LONG);

@@ -11,6 +11,7 @@ import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Restored;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.snapshot.InitialState;
@@ -44,6 +45,7 @@ final class MemberRecovery {
     DiskLog log = openLog(config, kv, reserve);
     try (ReadView view = kv.view()) {
       HardState hardState = alignLog(config, log.log(), stateHolder);
+      log.log().forgetOversized(kv.appliedIndex(), RequestLimit.OF_PROCESS.replicatedBytes());
       Cluster cluster = StateHolder.cluster(view);
       if (config.founding() instanceof Founding.Resume(boolean alone) && alone) {
         hardState =

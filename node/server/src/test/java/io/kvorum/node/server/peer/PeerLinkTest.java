@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.proto.peer.Parcel;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.Welcome;
@@ -146,6 +147,12 @@ final class PeerLinkTest {
     assertThat(next(told)).isEqualTo("disconnected");
     welcome();
     assertThat(next(told)).isEqualTo("connected");
+  }
+
+  @Test
+  void largestRequest_fitsInTheQueue_whateverTheMemory() {
+    assertThat(new RequestLimit(Long.MAX_VALUE).replicatedBytes())
+        .isLessThan(PeerStream.Bounds.BULK.maxBytes() - (1 << 20));
   }
 
   /// A connection that something has accepted for a member that did not listen yet leads nowhere.
