@@ -98,14 +98,18 @@ final class GatewayIT {
       JsonClient reference = theirs.client();
       Future<String> awaited = threads.submit(() -> reference.run(command));
       String actual = ours.client().run(command);
-      // Go's protobuf varies its spaces from build to build.
-      String expected = anyPatch(anyDeadline(awaited.get())).replace('\u00a0', ' ');
+      String expected = anyPatch(anyDeadline(anyBuild(awaited.get())));
       if (!anyPatch(asEtcdWrites(actual)).equals(expected)) {
         String request = String.join(" ", command.args()) + "\n" + command.input();
         differences.append(
             "%s %s\n----\n%s\n\n".formatted(command.name(), request.strip(), expected.strip()));
       }
       return actual;
+    }
+
+    /// Go's protobuf varies its spaces with the hash of the binary: in errors, and after commas.
+    private static String anyBuild(String response) {
+      return response.replace('\u00a0', ' ').replaceAll(", (?=[\"{])", ",");
     }
 
     /// etcd's gateway and its gRPC server both watch a deadline. Sometimes the server is first.

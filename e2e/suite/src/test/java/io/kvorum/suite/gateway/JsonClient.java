@@ -199,7 +199,7 @@ final class JsonClient implements AutoCloseable {
         .replaceAll("\"(dbSize|dbSizeInUse)\":\"\\d+\"", "\"$1\":\"*\"")
         .replaceAll("\"(ID|memberID)\":\"\\d{12,}\"", "\"$1\":\"*\"")
         .replaceAll("\"lease\":\"\\d{12,}\"", "\"lease\":\"*\"")
-        .replaceAll("\"TTL\":\"(49\\d|500)\",\"granted", "\"TTL\":\"*\",\"granted")
+        .replaceAll("\"TTL\":\"(49\\d|500)\"(, ?)\"granted", "\"TTL\":\"*\"$2\"granted")
         .replaceAll("\"token\":\"[a-zA-Z]{16}[.-]\\d+\"", "\"token\":\"*\"")
         .replaceAll("\"hash\":\\d+", "\"hash\":*")
         .replaceAll("http://127[.:\\d]+", "http://*");
