@@ -246,7 +246,11 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
 
       @Override
       public void onClose(Status status, Metadata trailers) {
-        var _ = lastSent.thenRun(() -> close(forClient(status), trailers));
+        if (joined != null && !status.isOk()) {
+          joined.refuse();
+        } else {
+          var _ = lastSent.thenRun(() -> close(forClient(status), trailers));
+        }
       }
 
       @Override

@@ -6,6 +6,8 @@ import io.grpc.Status;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.proto.etcd.TxnResponse;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +33,14 @@ final class ForwardingHandlerTest {
     var _ = member.nextPut();
     member.close();
     assertThat(put.awaitEnd().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+  }
+
+  /// Go's client ignores trailers in the middle of a message.
+  @Test
+  void memberLostBetweenPieces_refusesTheStream() {
+    var reply = new ProxyFixture.ReplyListener<TxnResponse>();
+    KVGrpc.newStub(proxy.channel()).txn(TxnRequest.getDefaultInstance(), reply);
+    assertThat(reply.awaitEnd().toString()).contains("UNAVAILABLE", "REFUSED_STREAM");
   }
 
   private ProxyFixture.ReplyListener<PutResponse> put() {

@@ -2,6 +2,10 @@ package io.kvorum.node.proxy.grpc;
 
 import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
@@ -15,12 +19,14 @@ import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
 import io.kvorum.testkit.Loopback;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -67,7 +73,7 @@ final class ScriptedUpstream implements AutoCloseable {
           NettyServerBuilder.forAddress(new InetSocketAddress(address, PORT))
               .addService(new Leases(renewing))
               .addService(new Watches())
-              .addService(new Keys())
+              .addService(ServerInterceptors.intercept(new Keys(), new BrokenPieces()))
               .addService(new HealthStatusManager().getHealthService())
               .build()
               .start();
@@ -293,6 +299,26 @@ final class ScriptedUpstream implements AutoCloseable {
   /// The next put that has come, for the test to answer.
   StreamObserver<PutResponse> nextPut() {
     return within(puts, "no put");
+  }
+
+  /// Answers a transaction with the first of many pieces, and then fails.
+  private static final class BrokenPieces implements ServerInterceptor {
+    @Override
+    public <Q, S> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+      if (!call.getMethodDescriptor().equals(KVGrpc.getTxnMethod())) {
+        return next.startCall(call, headers);
+      }
+      var split = new Metadata();
+      split.put(ResponsePieces.SPLIT, "1000");
+      call.sendHeaders(split);
+      call.sendMessage(
+          call.getMethodDescriptor()
+              .parseResponse(
+                  TxnResponse.newBuilder().setSucceeded(true).build().toByteString().newInput()));
+      call.close(Status.UNAVAILABLE, new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
   }
 
   private final class Keys extends KVGrpc.KVImplBase {

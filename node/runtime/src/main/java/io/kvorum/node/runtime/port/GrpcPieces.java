@@ -13,6 +13,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,6 +74,27 @@ final class GrpcPieces implements ResponsePieces {
             writeQueued();
           }
         });
+  }
+
+  @Override
+  public void refuse() {
+    channel.eventLoop().execute(this::reset);
+  }
+
+  private void reset() {
+    ChannelHandlerContext ctx = channel.pipeline().context(handler);
+    if (ctx == null || handler.connection().stream(streamId) == null) {
+      return;
+    }
+    try {
+      // Tell gRPC that the client has cancelled.
+      handler.decoder().frameListener().onRstStreamRead(ctx, streamId, Http2Error.CANCEL.code());
+      var _ =
+          handler.resetStream(ctx, streamId, Http2Error.REFUSED_STREAM.code(), ctx.newPromise());
+      channel.flush();
+    } catch (Http2Exception e) {
+      handler.onError(ctx, false, e);
+    }
   }
 
   private void writeQueued() {

@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.kvorum.node.core.invariant.Invariant;
 import io.netty.buffer.ByteBuf;
 import java.util.function.BiFunction;
 
@@ -28,4 +29,10 @@ public interface ResponsePieces {
   ///
   /// @param sent runs on the event loop when the piece has left; it may not run if the call ends
   void write(ByteBuf piece, Runnable sent);
+
+  /// Breaks off the response to a read, so that the client sees `Unavailable` or asks again. A
+  /// status in the middle of a message would reach it as `Internal`.
+  default void refuse() {
+    throw Invariant.unreachable("only a gRPC proxy loses the source of a response");
+  }
 }
