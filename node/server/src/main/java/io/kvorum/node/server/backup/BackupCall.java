@@ -113,7 +113,10 @@ final class BackupCall<T> {
       }
       try {
         if (!wakeUp.tryAcquire(1, TimeUnit.SECONDS)
-            && (++stalledSeconds >= STALL_SECONDS || blocksOthers(stalledSeconds))) {
+            && losesPlace(
+                ++stalledSeconds,
+                othersWait.getAsBoolean(),
+                connection != null && connection.isStalled())) {
           throw new ReaderGoneException("the client stopped reading");
         }
       } catch (InterruptedException _) {
@@ -124,9 +127,9 @@ final class BackupCall<T> {
     call.onNext(message);
   }
 
-  private boolean blocksOthers(long stalledSeconds) {
-    return othersWait.getAsBoolean()
-        && (stalledSeconds >= BUSY_STALL_SECONDS || (connection != null && connection.isStalled()));
+  static boolean losesPlace(long stalledSeconds, boolean othersWait, boolean isConnectionStalled) {
+    return stalledSeconds >= STALL_SECONDS
+        || (othersWait && (stalledSeconds >= BUSY_STALL_SECONDS || isConnectionStalled));
   }
 
   /// The client has cancelled or stalled.

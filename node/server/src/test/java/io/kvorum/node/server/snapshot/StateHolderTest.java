@@ -11,8 +11,10 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
+import io.kvorum.testkit.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -58,6 +60,24 @@ final class StateHolderTest {
     }
     home.close();
     assertThat(failed.get()).isNull();
+  }
+
+  @Test
+  void replacedState_isDeletedAfterItsLastReader() throws Exception {
+    var home =
+        new StateHolder(
+            Files.createDirectory(folder.resolve("state")), StoreSettings.DEFAULT, _ -> {});
+    StateHolder.Opened old = home.current();
+    put(old.kv());
+    old.store().checkpoint(folder.resolve("received"));
+    try (ReadView _ = old.kv().view()) {
+      home.replaceBy(folder.resolve("received"), new LogPosition(1, old.kv().appliedIndex()));
+      home.retireReplaced();
+      put(home.current().kv());
+      assertThat(old.path()).exists();
+    }
+    Await.until("it is deleted", Duration.ofMinutes(1), () -> Files.notExists(old.path()));
+    home.close();
   }
 
   private static void put(KvStateMachine kv) {
