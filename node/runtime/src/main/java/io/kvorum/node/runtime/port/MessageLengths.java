@@ -3,9 +3,12 @@ package io.kvorum.node.runtime.port;
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.Methods;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufInputStream;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -18,7 +21,9 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.io.IOException;
 import java.util.Objects;
+import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the length prefix of each gRPC message. It fails the stream early if the message is too
@@ -39,6 +44,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
   private final int maxMessageBytes;
   private final boolean mayWait;
   private final Http2Connection.PropertyKey places;
+  private final Http2Connection.PropertyKey paths;
 
   private MessageLengths(GrpcHttp2ConnectionHandler handler, int maxMessageBytes, boolean mayWait) {
     super(handler.decoder().frameListener());
@@ -46,6 +52,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     this.maxMessageBytes = maxMessageBytes;
     this.mayWait = mayWait;
     this.places = handler.connection().newKey();
+    this.paths = handler.connection().newKey();
     handler
         .connection()
         .addListener(
@@ -72,9 +79,12 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     private final Upload upload;
     private int headBytes;
     private boolean isCompressed;
+    private long messages;
 
     /// The unsigned length, from the prefix bytes read so far.
     private long length;
+
+    private long inflatedLength;
 
     /// The remaining bytes of the message body.
     private long bodyBytes;
@@ -106,7 +116,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
           int some = (int) Math.min(bodyBytes, data.writerIndex() - at);
           if (some == bodyBytes
               && upload.hasYielded()
-              && !upload.mayRead(inflatedLength(), this::goOn, this::giveUp)) {
+              && !upload.mayRead(inflatedLength, this::goOn, this::giveUp)) {
             return holdFrom(data, at);
           }
           at += some;
@@ -117,6 +127,13 @@ final class MessageLengths extends Http2FrameListenerDecorator {
         isCompressed = headBytes == 0 ? next != 0 : isCompressed;
         length = headBytes == 0 ? 0 : length << Byte.SIZE | next;
         if (++headBytes == HEAD_BYTES) {
+          // gRPC holds a single request until the stream ends, so its memory cannot pass to a
+          // second.
+          if (++messages == 2 && hasOneRequest()) {
+            int read = data.readableBytes();
+            refuse(ctx, stream, "kvorum: this method takes one request");
+            return read;
+          }
           if (length > maxMessageBytes) {
             int read = data.readableBytes();
             refuse(
@@ -126,6 +143,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
                     .formatted(length, maxMessageBytes));
             return read;
           }
+          inflatedLength = isCompressed ? measureInflated(data, at) : length;
           if (!maybeBegin()) {
             return holdFrom(data, at);
           }
@@ -134,9 +152,25 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       return passOn(data, last);
     }
 
-    /// A compressed message counts as the longest that it could be.
-    private long inflatedLength() {
-      return isCompressed ? Math.min(maxMessageBytes, MAX_INFLATION * length) : length;
+    /// A compressed message counts as the longest that it could be, unless it proves to be small.
+    private long measureInflated(ByteBuf data, int at) {
+      if (length <= data.writerIndex() - at) {
+        try (var plain =
+            new GZIPInputStream(new ByteBufInputStream(data.slice(at, (int) length)))) {
+          long bytes = plain.skip(Reservation.SMALL_BYTES);
+          if (plain.read() < 0) {
+            return Math.max(bytes, length);
+          }
+        } catch (IOException _) {
+          // The call fails when gRPC reads the message.
+        }
+      }
+      return Math.min(maxMessageBytes, MAX_INFLATION * length);
+    }
+
+    private boolean hasOneRequest() {
+      CharSequence path = stream.getProperty(paths);
+      return path != null && !path.isEmpty() && Methods.hasOneRequest(path.toString().substring(1));
     }
 
     private int holdFrom(ByteBuf data, int at) throws Http2Exception {
@@ -152,7 +186,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       upload.release();
       headBytes = 0;
       bodyBytes = length;
-      if (mayWait && !upload.mayRead(inflatedLength(), this::goOn, this::giveUp)) {
+      if (mayWait && !upload.mayRead(inflatedLength, this::goOn, this::giveUp)) {
         return false;
       }
       widenWindow();
@@ -175,7 +209,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       upload.arrived(FRAME_BYTES + bytes);
       if (bodyBytes == 0) {
         if (isCompressed) {
-          upload.arrived(inflatedLength() - length);
+          upload.arrived(inflatedLength - length);
         }
         upload.completed();
       }
@@ -217,6 +251,25 @@ final class MessageLengths extends Http2FrameListenerDecorator {
         held = null;
       }
     }
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean endOfStream)
+      throws Http2Exception {
+    Http2Stream stream = handler.connection().stream(streamId);
+    if (stream != null && stream.getProperty(paths) == null) {
+      stream.setProperty(paths, headers.path());
+    }
+    super.onHeadersRead(
+        ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
   }
 
   @Override

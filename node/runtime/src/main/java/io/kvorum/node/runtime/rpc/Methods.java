@@ -165,6 +165,18 @@ public final class Methods {
     return BY_NAME.containsKey(name) && !name.startsWith(HEALTH);
   }
 
+  /// Whether only members or root can call this method, with any number of changes in a request.
+  static boolean mayCarryBatches(String name) {
+    return !BY_NAME.containsKey(name) || name.equals("kvorum.Standby/Update");
+  }
+
+  /// Whether a call of this method is known to have a single request.
+  public static boolean hasOneRequest(String name) {
+    return BY_NAME.containsKey(name)
+        && !name.equals("etcdserverpb.Watch/Watch")
+        && !name.equals("etcdserverpb.Lease/LeaseKeepAlive");
+  }
+
   /// Returns the status to end a call with. Unavailable becomes Unknown, with the same text, if a
   /// client would otherwise repeat a write that may have taken effect. "No leader" has had none.
   static Status notRepeated(String name, Status status) {

@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.rpc;
 
+import com.google.protobuf.Descriptors.Descriptor;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -11,8 +12,12 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +44,9 @@ public final class RequestDecoding {
     MethodDescriptor<Q, S> own = method.getMethodDescriptor();
     boolean inPieces = IN_PIECES.contains(own.getFullMethodName());
     MethodDescriptor<Read<Q>, S> outer =
-        own.toBuilder(new Reader<>(own.getRequestMarshaller()), own.getResponseMarshaller())
+        own.toBuilder(
+                new Reader<>(own.getRequestMarshaller(), measuredType(own)),
+                own.getResponseMarshaller())
             .setType(inPieces ? MethodDescriptor.MethodType.SERVER_STREAMING : own.getType())
             .build();
     ServerCallHandler<Q, S> handler = method.getServerCallHandler();
@@ -57,14 +64,24 @@ public final class RequestDecoding {
         });
   }
 
+  /// Null if the method's requests are parsed whatever they hold.
+  private static @Nullable Descriptor measuredType(MethodDescriptor<?, ?> method) {
+    return !Methods.mayCarryBatches(method.getFullMethodName())
+            && method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
+        ? schema.getMethodDescriptor().getInputType()
+        : null;
+  }
+
   /// A decoded request, or why decoding failed.
   private sealed interface Read<Q> {
     record Message<Q>(Q message) implements Read<Q> {}
 
+    record TooLarge<Q>() implements Read<Q> {}
+
     record Unreadable<Q>(String reason) implements Read<Q> {}
   }
 
-  private record Reader<Q>(MethodDescriptor.Marshaller<Q> own)
+  private record Reader<Q>(MethodDescriptor.Marshaller<Q> own, @Nullable Descriptor type)
       implements MethodDescriptor.Marshaller<Read<Q>> {
     @Override
     public InputStream stream(Read<Q> request) {
@@ -74,8 +91,16 @@ public final class RequestDecoding {
     @Override
     public Read<Q> parse(InputStream bytes) {
       try {
-        return new Read.Message<>(own.parse(bytes));
-      } catch (RuntimeException unreadable) {
+        if (type == null) {
+          return new Read.Message<>(own.parse(bytes));
+        }
+        InputStream plain =
+            bytes.markSupported() ? bytes : new ByteArrayInputStream(bytes.readAllBytes());
+        long objectBytes = ParsedSize.of(type, plain);
+        return objectBytes > NodeConfig.Limits.FITTING_REQUEST_BYTES
+            ? new Read.TooLarge<>()
+            : new Read.Message<>(own.parse(plain));
+      } catch (IOException | RuntimeException unreadable) {
         Throwable cause = unreadable.getCause() == null ? unreadable : unreadable.getCause();
         return new Read.Unreadable<>(String.valueOf(cause.getMessage()));
       }
@@ -196,6 +221,11 @@ public final class RequestDecoding {
       }
       switch (request) {
         case Read.Message<Q>(Q message) -> handler.onMessage(message);
+        case Read.TooLarge<Q> _ -> {
+          call.close(ApiError.REQUEST_TOO_LARGE.status(), new Metadata());
+          call.ended = true;
+          handler.onCancel();
+        }
         case Read.Unreadable<Q>(String reason) -> {
           call.endUnreadable(reason);
           handler.onCancel();

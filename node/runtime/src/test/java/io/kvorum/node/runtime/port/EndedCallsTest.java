@@ -29,6 +29,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -44,6 +45,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -181,6 +183,49 @@ final class EndedCallsTest {
     assertThat(countedCode()).isEqualTo("Unavailable");
   }
 
+  @ParameterizedTest
+  @CsvSource({"Put, 7800", "Put, 0800", "Put, 7b7c", "Txn, 0a000a00"})
+  void requestOfCountlessFields_isNotParsed(String method, String field) throws Exception {
+    open(Duration.ZERO);
+    try (var socket = new Socket(host, PORT)) {
+      gzipCall(method, HexFormat.of().parseHex(field.repeat(500_000)), Http2Bytes.END_STREAM)
+          .drainTo(socket.getOutputStream());
+      assertThat(countedCode()).isEqualTo("InvalidArgument");
+    }
+  }
+
+  @Test
+  void secondRequestOfAUnaryCall_isRefusedAtItsPrefix() throws Exception {
+    open(Duration.ZERO);
+    try (var socket = new Socket(host, PORT)) {
+      socket.setSoTimeout((int) BOUND.toMillis());
+      gzipCall("Put", new byte[0], 0)
+          .message(1, 0, 1, new byte[0], 0)
+          .drainTo(socket.getOutputStream());
+      assertThat(resetOn(socket)).isEqualTo(Http2Error.NO_ERROR);
+    }
+  }
+
+  @Test
+  void smallCompressedRequest_reservesNothing() throws Exception {
+    Ports ports = open(Duration.ZERO);
+    try (var socket = new Socket(host, PORT)) {
+      gzipCall("Put", new byte[0], Http2Bytes.END_STREAM).drainTo(socket.getOutputStream());
+      puts.take();
+      assertThat(ports.memory().usage().reserved()).isZero();
+    }
+  }
+
+  private static Http2Bytes gzipCall(String method, byte[] request, int flags) throws IOException {
+    var packed = new ByteArrayOutputStream();
+    try (var gzip = new GZIPOutputStream(packed)) {
+      gzip.write(request);
+    }
+    return new Http2Bytes()
+        .call(1, "etcdserverpb.KV/" + method, List.of("grpc-encoding", "gzip"))
+        .message(1, 1, packed.size(), packed.toByteArray(), flags);
+  }
+
   private String countedCode() {
     var codes = new ArrayList<String>();
     Await.until(
@@ -214,7 +259,7 @@ final class EndedCallsTest {
   private Ports open(Duration keepAlive) {
     var calls = new NodeConfig.Calls(100, Duration.ofSeconds(5), keepAlive, keepAlive);
     var metrics = new GrpcMetrics(registry, false);
-    var ports = new Ports(loops, metrics, null, new Ports.Limits(1 << 20, calls, false));
+    var ports = new Ports(loops, metrics, null, new Ports.Limits(2 << 20, calls, false));
     var service =
         new KVGrpc.KVImplBase() {
           @Override

@@ -12,6 +12,9 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.ParsedSize;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -53,6 +56,7 @@ final class MessageReader {
   private final JsonParser json;
 
   private final int length;
+  private long objectBytes;
 
   private MessageReader(JsonParser json, int length) {
     this.json = json;
@@ -150,6 +154,10 @@ final class MessageReader {
       throws IOException, MalformedBodyException {
     return switch (field.getType()) {
       case MESSAGE -> {
+        objectBytes += ParsedSize.MESSAGE_BYTES;
+        if (objectBytes > NodeConfig.Limits.FITTING_REQUEST_BYTES) {
+          throw new MalformedBodyException(ApiError.REQUEST_TOO_LARGE.text());
+        }
         Message.Builder inner = builder.newBuilderForField(field);
         message(inner);
         yield inner.build();
