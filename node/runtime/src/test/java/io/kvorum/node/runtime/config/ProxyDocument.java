@@ -29,6 +29,7 @@ final class ProxyDocument {
         the member checks it, and joins the shared watch when it has caught up. Events for a slow client
         are buffered up to 2 MiB per shared watch and 32 MiB in all. Beyond that, the client catches up on
         its own watch. A compaction cancels only the watches that still need the compacted events.
+        A proxy with 1Gi holds 200,000 watches of different short keys, or twice as many of the same. Beyond its memory it refuses new ones.
       - **When a member is lost**, watches resume on another one. Their streams end after five seconds
         without any member, or at once if the client requires a leader and there is none. Other calls in
         flight fail with `Unavailable`, as they do without a proxy.
@@ -38,6 +39,9 @@ final class ProxyDocument {
       - **Serializable reads** are cached for five seconds, up to 2,048 responses and 32 MiB. A write
         through the proxy invalidates them, and a linearizable read refreshes them. Calls with a token, or
         that require a leader, bypass the cache.
+      - **Large reads** pass in pieces, at the client's pace. Losing the member then gives `Unavailable`, and clients ask again.
+        With a namespace, or in front of etcd, the proxy holds each response whole. Those that arrive at once
+        may have about 170 MB with a memory limit of 1Gi. One may have 100 MB with a namespace or for other calls than `Range`. Beyond that they get `ResourceExhausted`.
       - **Other calls** are forwarded unchanged to the healthy members, in turn.
       - **Users** authenticate with tokens. Client certificates do not pass through: members see the
         proxy's certificate, which must have no common name. Only callers with the same token share
