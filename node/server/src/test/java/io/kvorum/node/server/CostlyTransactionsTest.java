@@ -41,12 +41,13 @@ final class CostlyTransactionsTest {
               .setKey(bytes("k"))
               .setRangeEnd(bytes("l"))
               .setResult(Compare.CompareResult.GREATER);
+      RangeRequest none = all.toBuilder().setMinModRevision(Long.MAX_VALUE).build();
+      RangeRequest byValue = none.toBuilder().setSortTarget(RangeRequest.SortTarget.VALUE).build();
       List<TxnRequest.Builder> costly =
           List.of(
-              reading(_ -> all.toBuilder().setMinModRevision(Long.MAX_VALUE)),
-              reading(_ -> all.toBuilder().setMinModRevision(Long.MAX_VALUE).setRevision(KEYS)),
-              TxnRequest.newBuilder()
-                  .addAllCompare(Collections.nCopies(OPERATIONS, exist.build())));
+              reading(_ -> byValue.toBuilder()),
+              reading(_ -> byValue.toBuilder().setRevision(KEYS)),
+              comparing(exist.clone().setTarget(Compare.CompareTarget.VALUE).setValue(bytes("a"))));
       for (TxnRequest.Builder txn : costly) {
         assertThat(answer(node, txn)).isEqualTo(TOO_MUCH);
         assertThat(answer(node, writing(txn))).isEqualTo(TOO_MUCH);
@@ -56,6 +57,8 @@ final class CostlyTransactionsTest {
       assertThat(Calls.get(node, "written")).isEmpty();
 
       // These read no large value.
+      assertThat(answer(node, reading(_ -> none.toBuilder()))).isEqualTo("OK");
+      assertThat(answer(node, comparing(exist))).isEqualTo("OK");
       assertThat(answer(node, reading(_ -> all.toBuilder().setKeysOnly(true).setRevision(KEYS))))
           .isEqualTo("OK");
       assertThat(answer(node, reading(_ -> all.toBuilder().setCountOnly(true)))).isEqualTo("OK");
@@ -94,6 +97,10 @@ final class CostlyTransactionsTest {
       txn.addSuccess(RequestOp.newBuilder().setRequestRange(range.apply(i)));
     }
     return txn;
+  }
+
+  private static TxnRequest.Builder comparing(Compare.Builder compare) {
+    return TxnRequest.newBuilder().addAllCompare(Collections.nCopies(OPERATIONS, compare.build()));
   }
 
   private static TxnRequest.Builder writing(TxnRequest.Builder txn) {
