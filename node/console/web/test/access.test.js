@@ -158,6 +158,8 @@ describe("three members without an operator", () => {
     await page.see("your session has ended");
     await page.goto(served.link);
     await page.see("voters are healthy");
+    // The page loads the code of its plots late, and needs the console for that.
+    await page.locator("figure canvas").first().waitFor();
     await served.stop();
     await page.see("The console does not answer");
   });
