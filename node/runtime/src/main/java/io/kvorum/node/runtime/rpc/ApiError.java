@@ -79,7 +79,6 @@ public enum ApiError {
   TOO_MANY_HOLDS(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: too many archives hold this cluster's history; release one with ctl backup release"),
-  /// The response alone exceeds the memory budget for all responses.
   TENANT_FULL(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the tenant has reached its quota or its limit of leases; delete keys or leases, or ask for a larger quota"),
@@ -89,6 +88,7 @@ public enum ApiError {
   STANDBY(
       Status.Code.FAILED_PRECONDITION,
       "kvorum: this cluster is a standby, and takes no writes until its cut-over"),
+  /// The response alone exceeds the memory for all responses, or 2 GiB if it is sent in pieces.
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the response is too large for this member's memory; read the range"
