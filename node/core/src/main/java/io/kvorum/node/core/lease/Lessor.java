@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.ToLongFunction;
 
 /// Tracks the deadlines of leases. Leases expire only on the leader.
 ///
@@ -231,14 +232,7 @@ public final class Lessor {
 
   private void begin(long now) {
     unscheduled.clear();
-    // The times are read before the sort, because another thread may apply a checkpoint.
-    List<LeaseClock> all =
-        clocks.values().stream()
-            .sorted(Comparator.comparingLong(LeaseClock::id))
-            .map(clock -> Map.entry(clock.effectiveSeconds(), clock))
-            .sorted(Map.Entry.comparingByKey())
-            .map(Map.Entry::getValue)
-            .toList();
+    List<LeaseClock> all = sortedBy(LeaseClock::effectiveSeconds);
     wheel.clear();
     revoking.clear();
     long gap = all.size() > SPREAD_ABOVE ? LeaseSettings.NANOS_PER_SECOND / SPREAD_PER_SECOND : 0;
@@ -313,12 +307,26 @@ public final class Lessor {
     var checkpoints = new ArrayList<Remaining>();
     while (!wheel.isEmpty() && wheel.firstKey() <= Math.floorDiv(now, SLOT_NANOS)) {
       for (LeaseClock clock : wheel.pollFirstEntry().getValue()) {
-        if (clocks.get(clock.id()) == clock) {
+        if (isCurrent(clock)) {
           lookAt(clock, now, checkpoints);
         }
       }
     }
+    // A revoked lease would stay for minutes, until its slot is due.
+    if (scheduled() > 2 * clocks.size()) {
+      wheel.replaceAll(
+          (_, slot) -> new ArrayList<>(slot.stream().filter(this::isCurrent).toList()));
+    }
     return commands(now, checkpoints);
+  }
+
+  /// The number of clocks in the wheel.
+  int scheduled() {
+    return wheel.values().stream().mapToInt(List::size).sum();
+  }
+
+  private boolean isCurrent(LeaseClock clock) {
+    return clocks.get(clock.id()) == clock;
   }
 
   private void lookAt(LeaseClock clock, long now, List<Remaining> checkpoints) {
@@ -443,10 +451,17 @@ public final class Lessor {
 
   /// The ids of all leases, earliest deadline first.
   public List<Long> ids() {
+    return sortedBy(LeaseClock::deadlineNanos).stream().map(LeaseClock::id).toList();
+  }
+
+  /// Each time is read once, because other threads change it during the sort.
+  private List<LeaseClock> sortedBy(ToLongFunction<LeaseClock> time) {
+    record Reading(long time, LeaseClock clock) {}
     return clocks.values().stream()
+        .map(clock -> new Reading(time.applyAsLong(clock), clock))
         .sorted(
-            Comparator.comparingLong(LeaseClock::deadlineNanos).thenComparingLong(LeaseClock::id))
-        .map(LeaseClock::id)
+            Comparator.comparingLong(Reading::time).thenComparingLong(each -> each.clock().id()))
+        .map(Reading::clock)
         .toList();
   }
 

@@ -10,6 +10,8 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,6 +45,37 @@ class LessorTest {
       tick = lessor.tick(now.get());
     }
     return ((Lessor.Tick.Due) tick).commands();
+  }
+
+  @Test
+  void leasesAreListed_whileTheyAreRenewed() {
+    Lessor lessor = leaderOfMany(60, 60);
+    var lists =
+        CompletableFuture.runAsync(() -> {
+          for (int i = 0; i < 50; i++) {
+            assertThat(lessor.ids()).hasSize(3_000);
+          }
+        });
+    var random = new Random(1);
+    while (!lists.isDone()) {
+      lessor.renewConfirmed(1 + random.nextInt(3_000), now.incrementAndGet());
+    }
+    lists.join();
+  }
+
+  @Test
+  void revokedLeases_leaveTheWheelEarly_andTheOthersStillExpire() {
+    Lessor lessor = leaderOfMany(200, 5);
+    for (long id = 1; id < 3_000; id++) {
+      apply(new Command.LeaseRevoke(id));
+    }
+    try (ReadView view = kv.view()) {
+      lessor.restored(view, now.get());
+    }
+    assertThat(due(lessor)).isEmpty();
+    assertThat(lessor.scheduled()).isOne();
+    now.addAndGet(TimeUnit.SECONDS.toNanos(6));
+    assertThat(due(lessor)).containsExactly(new Command.LeaseRevoke(3_000));
   }
 
   @Test
