@@ -2,6 +2,7 @@ package io.kvorum.node.server.v2;
 
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
@@ -38,6 +39,9 @@ public final class V2Api implements HttpPages {
 
   private static final int FORM_OVERHEAD = 64 * 1024;
 
+  /// Go's limit, and so etcd's.
+  private static final int MAX_FORM_BYTES = 10 << 20;
+
   private final Backend backend;
   private final ClusterService members;
   private final V2Watches watches;
@@ -60,7 +64,9 @@ public final class V2Api implements HttpPages {
     watches = new V2Watches(backend, counts);
     maxBodyBytes =
         (int)
-            Math.min((long) FORM_FACTOR * maxRequestBytes + FORM_OVERHEAD, Integer.MAX_VALUE - 8L);
+            Math.min(
+                (long) FORM_FACTOR * maxRequestBytes + FORM_OVERHEAD,
+                Math.min(MAX_FORM_BYTES, RequestLimit.OF_PROCESS.aloneBytes()));
 
     keys = new V2KeysHandler.Parts(backend, watches, counts, nanosNow, maxBodyBytes);
     stats = new V2Stats(backend, name, nanosNow);

@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpReply;
@@ -87,6 +88,10 @@ final class V2KeysHandler extends BufferedBody {
           (call.method().equals("PUT") || call.method().equals("POST"))
               && call.header("content-type").toLowerCase(Locale.ROOT).startsWith(FORM);
       var form = new Form(hasForm ? body : new byte[0], call.rawQuery());
+      if (form.escapedBytes() > RequestLimit.OF_PROCESS.replicatedBytes()) {
+        tooLong();
+        return;
+      }
       KeysRequest request = KeysRequest.of(call.method(), path, form, parts.nanosNow().getAsLong());
       if (request instanceof KeysRequest.Change) {
         memory.add(Upload.COPIES * (long) body.length);

@@ -13,6 +13,11 @@ final class FormTest {
   }
 
   @Test
+  void escapedBytes_countWhatGrows() throws Exception {
+    assertThat(form("a=xy&b=%01%ff<", "c=%E2%82%AC").escapedBytes()).isEqualTo(2 + 18 + 3);
+  }
+
+  @Test
   void firstValueCounts_andTheBodyComesBeforeTheQuery() throws Exception {
     Form form = form("a=1&&a=2&b=x+%C3%A9&empty", "a=3&c=4");
     assertThat(form.first("a")).isEqualTo("1");
