@@ -165,9 +165,9 @@ public final class Methods {
     return BY_NAME.containsKey(name) && !name.startsWith(HEALTH);
   }
 
-  /// Whether only members or root can call this method, with any number of changes in a request.
+  /// Whether only members can call this method, with any number of changes in a request.
   static boolean mayCarryBatches(String name) {
-    return !BY_NAME.containsKey(name) || name.equals("kvorum.Standby/Update");
+    return !BY_NAME.containsKey(name);
   }
 
   /// Whether a call of this method is known to have a single request.

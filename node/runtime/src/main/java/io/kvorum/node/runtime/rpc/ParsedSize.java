@@ -47,7 +47,10 @@ public final class ParsedSize {
         bytes += MESSAGE_BYTES + ofFields(field.getMessageType(), in, depth + 1);
         in.popLimit(outer);
       } else {
-        bytes += isKnown ? 0 : UNKNOWN_FIELD_BYTES;
+        bytes +=
+            field == null || !isKnown
+                ? UNKNOWN_FIELD_BYTES
+                : field.isRepeated() ? MESSAGE_BYTES : 0;
         boolean _ = in.skipField(tag);
       }
     }

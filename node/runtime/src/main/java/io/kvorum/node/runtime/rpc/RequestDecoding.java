@@ -1,6 +1,8 @@
 package io.kvorum.node.runtime.rpc;
 
 import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Message;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -15,6 +17,7 @@ import io.grpc.Status;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -99,11 +102,23 @@ public final class RequestDecoding {
         long objectBytes = ParsedSize.of(type, plain);
         return objectBytes > RequestLimit.OF_PROCESS.aloneBytes()
             ? new Read.TooLarge<>()
-            : new Read.Message<>(own.parse(plain));
+            : new Read.Message<>(
+                objectBytes > Reservation.SMALL_BYTES ? parseKnownFields(plain) : own.parse(plain));
       } catch (IOException | RuntimeException unreadable) {
         Throwable cause = unreadable.getCause() == null ? unreadable : unreadable.getCause();
         return new Read.Unreadable<>(String.valueOf(cause.getMessage()));
       }
+    }
+
+    /// A waiting call keeps its request, and unknown fields take far more than is reserved for
+    /// them.
+    private Q parseKnownFields(InputStream bytes) throws IOException {
+      return own instanceof MethodDescriptor.PrototypeMarshaller<Q> typed
+              && typed.getMessagePrototype() instanceof Message prototype
+          ? typed
+              .getMessageClass()
+              .cast(DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(bytes))
+          : own.parse(bytes);
     }
   }
 

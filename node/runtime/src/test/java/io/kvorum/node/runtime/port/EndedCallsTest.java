@@ -195,6 +195,16 @@ final class EndedCallsTest {
   }
 
   @Test
+  void manyUnknownFields_areNotKept() throws Exception {
+    open(Duration.ZERO);
+    try (var socket = new Socket(host, PORT)) {
+      gzipCall("Range", HexFormat.of().parseHex("7800".repeat(100) + "1807"), Http2Bytes.END_STREAM)
+          .drainTo(socket.getOutputStream());
+      assertThat(ranges.take()).isEqualTo(RangeRequest.newBuilder().setLimit(7).build());
+    }
+  }
+
+  @Test
   void secondRequestOfAUnaryCall_isRefusedAtItsPrefix() throws Exception {
     open(Duration.ZERO);
     try (var socket = new Socket(host, PORT)) {
