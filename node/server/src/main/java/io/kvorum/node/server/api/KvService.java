@@ -187,6 +187,11 @@ public final class KvService implements BindableService {
           command,
           new Writing<>(backend, client) {
             @Override
+            protected int requestBytes() {
+              return TxnWork.of(command).bytes();
+            }
+
+            @Override
             TxnResponse response(Outcome.Success success) {
               return txnResponse(this, success);
             }

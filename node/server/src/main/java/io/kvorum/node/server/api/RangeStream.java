@@ -84,6 +84,11 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   }
 
   @Override
+  protected int requestBytes() {
+    return rest.key().length() + rest.rangeEnd().length();
+  }
+
+  @Override
   protected void succeeded(Answer answer) {
     takeTurn();
   }

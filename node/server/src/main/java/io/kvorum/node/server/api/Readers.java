@@ -4,6 +4,7 @@ import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.FairQueue;
 import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.server.stage.WaitingRequests;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -11,17 +12,19 @@ import java.util.concurrent.TimeUnit;
 /// Threads for reads that must not run on an event loop. Each connection gets an equal share of
 /// their time.
 public final class Readers implements AutoCloseable {
-  /// A connection with fewer waiting reads is never refused.
+  /// A connection with fewer waiting reads is not refused for their number.
   private static final int MODEST_READS = 100;
 
   private final ThreadPoolExecutor threads;
   private final long maxWaiting;
+  private final WaitingRequests waiting;
   private final FairQueue<Read> queue = new FairQueue<>(_ -> 1);
 
   private record Read(ConnectionMemory client, Reservation request, Runnable work) {}
 
   public Readers(String name, int count, ClientMemory memory) {
     maxWaiting = memory.capacity() / Reservation.SMALL_BYTES;
+    waiting = new WaitingRequests(memory.capacity());
     threads =
         new ThreadPoolExecutor(
             count,
@@ -40,7 +43,8 @@ public final class Readers implements AutoCloseable {
   /// @return false if the queue is full and the client has more than its share of it
   public synchronized boolean offer(ConnectionMemory client, long requestBytes, Runnable read) {
     if (threads.isShutdown()
-        || (queue.size() >= maxWaiting && queue.size(client) >= MODEST_READS)) {
+        || (queue.size() >= maxWaiting && queue.size(client) >= MODEST_READS)
+        || !waiting.maybeAdd(requestBytes)) {
       return false;
     }
     Reservation request = client.reservation();
@@ -55,6 +59,7 @@ public final class Readers implements AutoCloseable {
     synchronized (this) {
       read = queue.remove();
     }
+    waiting.remove(read.request().needed());
     long began = System.nanoTime();
     try (var _ = read.request()) {
       read.work().run();

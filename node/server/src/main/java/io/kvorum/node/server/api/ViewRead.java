@@ -69,11 +69,6 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     }
   }
 
-  /// The size of the request, if it can be large.
-  protected int requestBytes() {
-    return 0;
-  }
-
   /// An estimate of the number of rows scanned.
   protected abstract long maxRows(ReadView view);
 

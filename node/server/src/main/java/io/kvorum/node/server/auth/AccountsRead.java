@@ -24,6 +24,7 @@ final class AccountsRead<T> extends UnaryCall<T> {
   private final BiPredicate<Identity, Accounts> isOwn;
   private final Function<Accounts, @Nullable ApiError> missing;
   private final BiFunction<Accounts, ResponseHeader, T> response;
+  private int nameBytes;
 
   /// A read for root only.
   AccountsRead(
@@ -45,6 +46,17 @@ final class AccountsRead<T> extends UnaryCall<T> {
     this.isOwn = isOwn;
     this.missing = missing;
     this.response = response;
+  }
+
+  /// Starts a read whose functions hold this name.
+  void startFor(String name) {
+    nameBytes = Character.BYTES * name.length();
+    start();
+  }
+
+  @Override
+  protected int requestBytes() {
+    return nameBytes;
   }
 
   void start() {

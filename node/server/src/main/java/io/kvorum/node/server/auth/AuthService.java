@@ -275,7 +275,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
                   .ifPresent(user -> response.addAllRoles(user.roles()));
               return response.build();
             })
-        .start();
+        .startFor(request.getName());
   }
 
   @Override
@@ -310,7 +310,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
                   .forEach(permission -> response.addPerm(written(permission)));
               return response.build();
             })
-        .start();
+        .startFor(request.getRole());
   }
 
   static io.kvorum.node.proto.auth.Permission written(Permission permission) {

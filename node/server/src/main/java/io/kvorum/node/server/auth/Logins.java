@@ -77,6 +77,11 @@ final class Logins {
     }
 
     @Override
+    protected int requestBytes() {
+      return request.getSerializedSize();
+    }
+
+    @Override
     protected void succeeded(Answer answer) {
       compare();
     }

@@ -17,10 +17,12 @@ import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.ResponseHeaders;
+import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.space.MemberDisk;
@@ -28,6 +30,7 @@ import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.stage.WaitingRequests;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.WatchSource;
@@ -43,6 +46,7 @@ import java.util.function.Supplier;
 public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
+  private final WaitingRequests waiting;
   private final MemberConfig config;
   private final Parts parts;
   private final MemberId self;
@@ -75,6 +79,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   MemberBackend(MemberConfig config, Parts parts) {
     this.config = config;
     this.parts = parts;
+    waiting = new WaitingRequests(parts.memory().capacity());
     this.self = new MemberId(config.identity().memberId());
   }
 
@@ -168,7 +173,11 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public void submit(Request request) {
-    parts.raftStage().submit(request);
+    if (request.caller() instanceof UnaryCall<?> call && !call.maybeWaitIn(waiting)) {
+      call.fail(ApiError.TOO_MANY_REQUESTS);
+    } else {
+      parts.raftStage().submit(request);
+    }
   }
 
   @Override

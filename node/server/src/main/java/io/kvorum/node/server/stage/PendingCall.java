@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 public abstract class PendingCall implements Caller {
   private final EventExecutor home;
   private @Nullable Answer answer;
+  private @Nullable WaitingRequests waitsIn;
+  private int waitingBytes;
 
   /// Binds the call to the current event loop. Without one, the answer arrives on a stage's thread,
   /// so [#answered] must be short.
@@ -24,6 +26,22 @@ public abstract class PendingCall implements Caller {
   /// Receives the answer to a request. From then on the call may make another request.
   protected abstract void answered(Answer answer);
 
+  /// The memory of the request, if it can be large.
+  protected int requestBytes() {
+    return 0;
+  }
+
+  /// Counts its request until it is answered; false if there is no room.
+  public boolean maybeWaitIn(WaitingRequests waiting) {
+    int bytes = requestBytes();
+    if (!waiting.maybeAdd(bytes)) {
+      return false;
+    }
+    waitsIn = waiting;
+    waitingBytes = bytes;
+    return true;
+  }
+
   public EventExecutor home() {
     return home;
   }
@@ -31,6 +49,10 @@ public abstract class PendingCall implements Caller {
   void settle(Answer settled) {
     Invariant.check(answer == null, "a request is answered once");
     answer = settled;
+    if (waitsIn != null) {
+      waitsIn.remove(waitingBytes);
+      waitsIn = null;
+    }
   }
 
   void complete() {
