@@ -210,7 +210,7 @@ final class Node {
     long admitted = RequestLimit.OF_PROCESS.replicatedBytes();
     if (admitted < config.limits().maxRequestBytes()) {
       log.warn(
-          "--max-request-bytes is lowered to {}, the most that this member can replicate ({} while it is alone)",
+          "--max-request-bytes is lowered to {}, the most that this member can replicate ({} while it is alone); a higher memory limit allows more, up to 60 MiB",
           admitted,
           config.limits().admittedRequestBytes());
     }

@@ -92,7 +92,7 @@ public enum ApiError {
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the response is too large for this member's memory; read the range"
-          + " in pages with a limit, or use RangeStream"),
+          + " in pages with a limit, or raise the memory limit"),
   /// Like [#ANSWER_TOO_LARGE], for a request that has changed keys.
   ANSWER_LEFT_OUT(
       Status.Code.RESOURCE_EXHAUSTED,
