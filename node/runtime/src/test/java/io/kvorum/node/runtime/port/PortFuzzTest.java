@@ -167,7 +167,7 @@ final class PortFuzzTest extends FuzzTarget {
     openCalls.clear();
     logged.clear();
     long bytesBefore = bytesInUse();
-    var connection = new EmbeddedChannel();
+    var connection = new Connection();
     connection.config().setAllocator(buffers);
     new ClientMemory(64 << 20).open(connection);
     ChannelHandlerContext acceptor = listening.pipeline().lastContext();
@@ -209,6 +209,21 @@ final class PortFuzzTest extends FuzzTarget {
                 .filter(name -> !name.startsWith("java."))
                 .limit(2)
                 .anyMatch(name -> name.startsWith("io.kvorum.")));
+  }
+
+  /// Runs one task at a time, as a real event loop does. Netty's class would run the next one
+  /// inside a write, and so in the middle of a frame.
+  private static final class Connection extends EmbeddedChannel {
+    private boolean isRunning;
+
+    @Override
+    public void runPendingTasks() {
+      if (!isRunning) {
+        isRunning = true;
+        super.runPendingTasks();
+        isRunning = false;
+      }
+    }
   }
 
   /// The port has refused the input before any call began.
