@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.read.HistoryWalk;
+import io.kvorum.node.core.kv.store.ChangePosition;
 import io.kvorum.node.proto.standby.CopiedAccounts;
 import io.kvorum.node.proto.standby.CopiedPart;
 import java.nio.ByteBuffer;
@@ -94,12 +95,21 @@ public final class BackupContents {
   /// @return the highest revision of an empty placeholder row, see [ChangeRows]
   public long forEachChange(Consumer<HistoryWalk.Change> target) {
     long skippedTo = 1;
+    var last = new ChangePosition(0, 0);
     try (BoltEntries rows = file.entries(EtcdBuckets.KEY)) {
       while (rows.next()) {
         if (rows.value().length == 0) {
           skippedTo = EtcdRows.main(rows.key());
         } else {
-          target.accept(EtcdRows.change(rows.key(), rows.value()));
+          HistoryWalk.Change change = EtcdRows.change(rows.key(), rows.value());
+          var position = new ChangePosition(change.main(), change.sub());
+          // The rows' keys ascend, but those of a put and a deletion differ even at one position.
+          if (position.equals(last)) {
+            throw new DamagedBackupException(
+                "two changes at revision %d/%d".formatted(last.main(), last.sub()));
+          }
+          last = position;
+          target.accept(change);
         }
       }
     }

@@ -1,5 +1,7 @@
 package io.kvorum.node.backup.etcd;
 
+import static io.kvorum.node.core.kv.model.KeyValue.MAX_IMPORTED_REVISION;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
@@ -55,7 +57,11 @@ final class EtcdRows {
     if ((revision.length != REVISION_BYTES && !isDeletion(revision)) || revision[8] != '_') {
       throw new DamagedBackupException("a revision of %d bytes".formatted(revision.length));
     }
-    return ByteBuffer.wrap(revision).getLong();
+    long main = ByteBuffer.wrap(revision).getLong();
+    if (main > MAX_IMPORTED_REVISION) {
+      throw new DamagedBackupException("revision %d is too high".formatted(main));
+    }
+    return main;
   }
 
   static boolean isDeletion(byte[] key) {

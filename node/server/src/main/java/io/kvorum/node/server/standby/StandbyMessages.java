@@ -115,6 +115,9 @@ public final class StandbyMessages {
         || record.getPhase() == Phase.OPEN) {
       return Optional.empty();
     }
+    if (request.getRecord().getSource().getRevision() > KeyValue.MAX_IMPORTED_REVISION) {
+      throw new IllegalArgumentException("the source's revision is too high");
+    }
     boolean copies = !Phases.takesWrites(record) && !Phases.isFinal(record.getProblem());
     if (request.hasRecord()
         ? !Phases.allows(record, request.getRecord())

@@ -9,6 +9,17 @@ import org.junit.jupiter.api.Test;
 
 /// What a standby does not copy.
 final class StandbyMessagesTest {
+  /// A promotion counts from it, and the revision of a later write would overflow.
+  @Test
+  void hugeRevisionOfTheSource_isRejected() {
+    var update = UpdateStandbyRequest.newBuilder();
+    update.getRecordBuilder().getSourceBuilder().setRevision(Long.MAX_VALUE - 1_000_000_000);
+
+    assertThatThrownBy(
+            () -> StandbyMessages.command(StandbyState.getDefaultInstance(), update.build(), 0))
+        .hasMessageContaining("too high");
+  }
+
   @Test
   void nameThatIsNotUtf8_isRejected() {
     var update = UpdateStandbyRequest.newBuilder();

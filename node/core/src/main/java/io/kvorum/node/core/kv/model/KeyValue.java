@@ -9,6 +9,10 @@ public record KeyValue(
   /// memory. Applying an entry does not depend on this limit.
   public static final int MAX_KEY_BYTES = 8 << 10;
 
+  /// The highest revision that is taken from another store. Bumps and writes cannot make it
+  /// overflow.
+  public static final long MAX_IMPORTED_REVISION = 1L << 62;
+
   /// Returns the key-value of a delete event.
   public static KeyValue deleted(Bytes key, long modRevision) {
     return new KeyValue(key, 0, modRevision, 0, 0, Bytes.EMPTY);
