@@ -1,9 +1,12 @@
 package io.kvorum.node.archive;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.ArchiveFixture.Restored;
 import io.kvorum.node.archive.ArchiveFixture.Run;
@@ -16,10 +19,12 @@ import io.kvorum.node.archive.retention.Pruner;
 import io.kvorum.node.archive.retention.RetentionPolicy;
 import io.kvorum.node.archive.save.BackupOutcome;
 import io.kvorum.node.archive.save.BackupRequest;
+import io.kvorum.node.backup.etcd.BackupFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// The rules of an archive that the simulation does not state.
@@ -276,6 +282,39 @@ final class ArchiveTest {
       assertThat(left.containsKey(january.dataObject())).isEqualTo(month < 4);
       assertThat(left.containsKey(february.dataObject())).isEqualTo(month < 5);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "store, other, $.store is missing",
+    "clusterID, other, $.store.clusterID is missing",
+    "stateRevision, other, $.contents.stateRevision is missing",
+    "'\"members\":[', '\"members\":[null],\"other\":[', $.store.members[] is missing",
+    "'\"sizeBytes\"', '\"sizeBytes\":{},\"other\"', $.sizeBytes is missing or invalid",
+    "'\"format\":1', '\"format\":2,\"proof\":[]', has format 2"
+  })
+  void intactManifestThatCannotBeRead_isAnError_andNothingIsDeleted(
+      String from, String to, String error) {
+    writeAnd(Run.FULL);
+    String object = "c1/" + writeAnd(Run.FULL).manifestObject();
+    writeAnd(Run.FULL);
+    fixture.destination.objects.computeIfPresent(object, (_, json) -> edited(json, from, to));
+    var before = List.copyOf(fixture.destination.objects.keySet());
+
+    ThrowingCallable prune = () -> new Pruner(fixture.catalog()).apply(KEEP_ONE, "");
+
+    assertThat(refusal(prune, Reason.INVALID_ARGUMENT)).contains(object, error);
+    assertThat(fixture.destination.objects).containsOnlyKeys(before);
+  }
+
+  /// Edits a manifest's compact JSON, and corrects its checksum.
+  private static byte[] edited(byte[] manifest, String from, String to) {
+    String compact = JsonParser.parseString(new String(manifest, UTF_8)).toString();
+    JsonObject fields = JsonParser.parseString(compact.replace(from, to)).getAsJsonObject();
+    fields.remove("checksum");
+    byte[] hash = BackupFile.sha256().digest(fields.toString().getBytes(UTF_8));
+    fields.addProperty("checksum", HexFormat.of().formatHex(hash));
+    return fields.toString().getBytes(UTF_8);
   }
 
   @Test

@@ -46,7 +46,7 @@ final class CtlFuzzTest extends FuzzTarget {
   private final Method checksum =
       method("node.archive.catalog.BackupManifest", "checksum", JsonObject.class);
   private final Method manifest =
-      method("node.archive.catalog.BackupManifest", "parse", String.class);
+      method("node.archive.catalog.BackupManifest", "parse", String.class, String.class);
   private final Path file = temporaryFile();
 
   CtlFuzzTest() throws Exception {}
@@ -78,7 +78,7 @@ final class CtlFuzzTest extends FuzzTarget {
             .seeds("bucket/a/b/"),
         FuzzedParser.ofText(text -> call(ancestor, text)).seeds("abc/1/2/3"),
         FuzzedParser.ofText(Catalog::backupOf).seeds("manifests/" + NAME + ".json"),
-        FuzzedParser.ofText(this::readManifest).seeds(manifest()),
+        FuzzedParser.ofText(this::readManifest, ArchiveException.class).seeds(manifest()),
         FuzzedParser.ofBytes(this::readDelta, ArchiveException.class, DamagedBackupException.class)
             .seeds(delta()));
   }
@@ -115,7 +115,7 @@ final class CtlFuzzTest extends FuzzTarget {
 
   /// Reads the text as it is, and with a correct checksum.
   private void readManifest(String text) {
-    call(manifest, text);
+    call(manifest, text, NAME);
     JsonElement json;
     try {
       json = JsonParser.parseString(text);
@@ -124,7 +124,7 @@ final class CtlFuzzTest extends FuzzTarget {
     }
     if (json instanceof JsonObject fields) {
       fields.add("checksum", (JsonElement) call(checksum, fields));
-      call(manifest, fields.toString());
+      call(manifest, fields.toString(), NAME);
     }
   }
 

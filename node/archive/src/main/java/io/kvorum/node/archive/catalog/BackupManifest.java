@@ -2,12 +2,18 @@ package io.kvorum.node.archive.catalog;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.backup.etcd.BackupFile;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -104,18 +110,60 @@ public record BackupManifest(
     return JSON.toJson(fields) + "\n";
   }
 
-  /// Parses a manifest. Empty if it is malformed or its checksum is wrong.
-  static Optional<BackupManifest> parse(String text) {
+  /// Parses a manifest. Empty if it is damaged: it is no JSON, or its checksum is wrong.
+  ///
+  /// @throws ArchiveException if it is intact but cannot be read. Its backup may be sound, so it
+  ///   must not count as damaged: retention would delete it.
+  static Optional<BackupManifest> parse(String text, String uri) {
+    return intactFields(text).map(fields -> read(fields, uri));
+  }
+
+  private static Optional<JsonObject> intactFields(String text) {
     try {
       if (JsonParser.parseString(text) instanceof JsonObject fields) {
         JsonElement stated = fields.remove(CHECKSUM);
         if (checksum(fields).equals(stated)) {
-          return Optional.of(JSON.fromJson(fields, BackupManifest.class));
+          return Optional.of(fields);
         }
       }
       return Optional.empty();
-    } catch (JsonParseException | NumberFormatException _) {
+    } catch (JsonParseException _) {
       return Optional.empty();
+    }
+  }
+
+  private static BackupManifest read(JsonObject fields, String uri) {
+    try {
+      if (fields.get("format") instanceof JsonPrimitive format && format.getAsInt() > FORMAT) {
+        throw new ArchiveException(
+            Reason.INVALID_ARGUMENT,
+            "%s has format %s, and this ctl reads up to %d; use a newer ctl"
+                .formatted(uri, format, FORMAT));
+      }
+      requireComplete(fields, BackupManifest.class, "$");
+      return JSON.fromJson(fields, BackupManifest.class);
+    } catch (JsonParseException | NumberFormatException e) {
+      throw new ArchiveException(
+          Reason.INVALID_ARGUMENT,
+          "cannot read %s: %s; put back the original if it was edited, or use a newer ctl"
+              .formatted(uri, e.getMessage()),
+          e);
+    }
+  }
+
+  /// Gson would take a missing field or an unknown constant as null or 0.
+  private static void requireComplete(@Nullable JsonElement json, Type type, String path) {
+    if (json instanceof JsonObject fields && type instanceof Class<?> record && record.isRecord()) {
+      for (RecordComponent part : record.getRecordComponents()) {
+        String name = part.getName();
+        if (fields.has(name) || !part.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
+          requireComplete(fields.get(name), part.getGenericType(), path + "." + name);
+        }
+      }
+    } else if (json instanceof JsonArray items && type instanceof ParameterizedType list) {
+      items.forEach(item -> requireComplete(item, list.getActualTypeArguments()[0], path + "[]"));
+    } else if (!(json instanceof JsonPrimitive) || JSON.fromJson(json, type) == null) {
+      throw new JsonParseException(path + " is missing or invalid");
     }
   }
 

@@ -149,7 +149,7 @@ public final class Catalog {
     Optional<BackupManifest> found = backups.contains(name) ? manifest(name) : Optional.empty();
     String draft = ClusterFolder.numbered(SEQUENCE, name.sequence());
     return found.isEmpty() && objects.containsKey(draft)
-        ? BackupManifest.parse(folder.readText(draft))
+        ? BackupManifest.parse(folder.readText(draft), folder.uri(draft))
         : found;
   }
 
@@ -163,7 +163,8 @@ public final class Catalog {
   public Optional<BackupManifest> manifest(BackupName name) {
     if (!manifests.containsKey(name) && !damage.containsKey(name)) {
       try {
-        BackupManifest.parse(folder.readText(name.manifestObject()))
+        BackupManifest.parse(
+                folder.readText(name.manifestObject()), folder.uri(name.manifestObject()))
             .ifPresentOrElse(
                 manifest -> accept(name, manifest),
                 () -> found(name, name.manifestObject(), "is truncated or altered"));
@@ -178,13 +179,6 @@ public final class Catalog {
   }
 
   private void accept(BackupName name, BackupManifest manifest) {
-    if (manifest.format() > BackupManifest.FORMAT) {
-      throw new ArchiveException(
-          Reason.INVALID_ARGUMENT,
-          "%s has format %d, and this ctl reads up to %d; use a newer ctl"
-              .formatted(
-                  folder.uri(name.manifestObject()), manifest.format(), BackupManifest.FORMAT));
-    }
     if (manifest.name().equals(name.toString())
         && manifest.store().clusterID().equals(folder.clusterId())) {
       manifests.put(name, manifest);
