@@ -82,6 +82,10 @@ public final class Program implements AutoCloseable {
     private final Map<String, String> environment = new HashMap<>();
     private Path folder = Path.of("").toAbsolutePath();
 
+    /// A class that is named by hand may start programs under any runner.
+    private boolean mayStart =
+        !Boolean.getBoolean("kvorum.unit") || System.getProperty("test") != null;
+
     private Launch(List<String> command) {
       this.command.addAll(command);
       if (Effort.wanted() == Effort.GATE) {
@@ -94,6 +98,12 @@ public final class Program implements AutoCloseable {
     /// depends on the JVM, as a limit of memory does.
     public Launch asShipped() {
       environment.remove(JAVA_OPTIONS);
+      return this;
+    }
+
+    /// Lets a `*Test` start the program. That test must have the tag `nightly`.
+    public Launch fromUnitTest() {
+      mayStart = true;
       return this;
     }
 
@@ -133,8 +143,7 @@ public final class Program implements AutoCloseable {
     ///
     /// If the program is not installed, the test is skipped. With `CI=true` it fails instead.
     public Program start() {
-      // A class that is named by hand may start programs under any runner.
-      if (Boolean.getBoolean("kvorum.unit") && System.getProperty("test") == null) {
+      if (!mayStart) {
         throw new AssertionError("only a class named *IT may start a program: " + command);
       }
       needs(command.getFirst());

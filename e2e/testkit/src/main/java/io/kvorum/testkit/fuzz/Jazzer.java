@@ -40,7 +40,7 @@ public final class Jazzer {
                 "-artifact_prefix=" + reports + "/",
                 "-max_total_time=" + seconds,
                 corpus.toString())
-            .in(Path.of("").toAbsolutePath())
+            .fromUnitTest()
             .run(START_AND_STOP.plusSeconds(seconds));
     Files.writeString(reports.resolve("jazzer.log"), result.rawErrors());
     assertThat(result.exitCode()).as("Jazzer's exit code; see %s", reports).isZero();
