@@ -1,17 +1,29 @@
 package io.kvorum.node.server.stage;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Caller;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// A caller that is answered on its own event loop, together with that loop's other answers from
 /// the same batch.
 public abstract class PendingCall implements Caller {
+  /// A batch's responses are bounded, but batches may be applied faster than a loop answers them.
+  private static final long MAX_WAITING_BYTES = Runtime.getRuntime().maxMemory() / 6;
+
+  private static final AtomicLong WAITING_BYTES = new AtomicLong();
+
   private final EventExecutor home;
+  private long waitingBytes;
   private @Nullable Answer answer;
 
   /// Binds the call to the current event loop. Without one, the answer arrives on a stage's thread,
@@ -31,6 +43,44 @@ public abstract class PendingCall implements Caller {
   void settle(Answer settled) {
     Invariant.check(answer == null, "a request is answered once");
     answer = settled;
+    if (settled instanceof Answer.Applied(Outcome.OperationSuccess done)) {
+      long bytes = bytes(done);
+      waitingBytes = bytes > Reservation.SMALL_BYTES ? bytes : 0;
+      if (waitingBytes > 0 && WAITING_BYTES.addAndGet(waitingBytes) > MAX_WAITING_BYTES) {
+        stopWaiting();
+        answer = new Answer.Applied(new Outcome.AnswerLeftOut(done.revision()));
+      }
+    }
+  }
+
+  private static long bytes(Outcome.OperationSuccess done) {
+    return switch (done) {
+      case Outcome.Ranged read -> bytes(read.result().kvs());
+      case Outcome.PutDone put -> put.previous() == null ? 0 : bytes(List.of(put.previous()));
+      case Outcome.Deleted deleted -> bytes(deleted.previous());
+      case Outcome.TxnDone txn -> {
+        long bytes = 0;
+        for (Outcome.OperationSuccess each : txn.responses()) {
+          bytes += bytes(each);
+        }
+        yield bytes;
+      }
+    };
+  }
+
+  private static long bytes(List<KeyValue> kvs) {
+    long bytes = 0;
+    for (KeyValue kv : kvs) {
+      bytes += ResponseBudget.OVERHEAD_BYTES + kv.key().length() + kv.value().length();
+    }
+    return bytes;
+  }
+
+  private void stopWaiting() {
+    if (waitingBytes > 0) {
+      WAITING_BYTES.addAndGet(-waitingBytes);
+      waitingBytes = 0;
+    }
   }
 
   void complete() {
@@ -39,6 +89,7 @@ public abstract class PendingCall implements Caller {
     }
     Answer settled = answer;
     answer = null;
+    stopWaiting();
     answered(settled);
   }
 }

@@ -2,14 +2,21 @@ package io.kvorum.node.server.stage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.local.LocalIoHandler;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -60,5 +67,32 @@ final class ResponseBatchTest {
       }
       unanswered.countDown();
     }
+  }
+
+  @Test
+  void responsesThatPileUp_areLeftOut_untilTheLoopCatchesUp() {
+    var kv = new KeyValue(Bytes.EMPTY, 1, 1, 1, 0, Bytes.utf8("v".repeat(1 << 20)));
+    int tenthOfHeap = (int) ((Runtime.getRuntime().maxMemory() / 10) >> 20);
+    var large =
+        new Answer.Applied(
+            new Outcome.Deleted(7, tenthOfHeap, Collections.nCopies(tenthOfHeap, kv)));
+    var leftOut = new ArrayList<Boolean>();
+    var batch = new ResponseBatch((_, _) -> {});
+
+    for (int calls : List.of(2, 1)) {
+      for (int i = 0; i < calls; i++) {
+        batch.answer(
+            new PendingCall() {
+              @Override
+              protected void answered(Answer answer) {
+                leftOut.add(answer.equals(new Answer.Applied(new Outcome.AnswerLeftOut(7))));
+              }
+            },
+            large);
+      }
+      batch.flush();
+    }
+
+    assertThat(leftOut).containsExactly(false, true, false);
   }
 }
