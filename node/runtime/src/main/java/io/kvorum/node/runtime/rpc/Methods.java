@@ -134,6 +134,8 @@ public final class Methods {
         Watch                 ANYONE   yes  FORWARD
       """;
 
+  private static final String PEER = "kvorum.peer.Peer/";
+
   private static final Map<String, Method> BY_NAME = parse();
 
   /// A method without a row gets the most restrictive treatment.
@@ -165,14 +167,15 @@ public final class Methods {
     return BY_NAME.containsKey(name) && !name.startsWith(HEALTH);
   }
 
-  /// Whether only members or root can call this method, with any number of changes in a request.
+  /// Whether only members or root can call this method, with very many changes in a request.
   static boolean mayCarryBatches(String name) {
-    return !BY_NAME.containsKey(name) || name.equals("kvorum.Standby/Update");
+    return name.startsWith(PEER) || name.equals("kvorum.Standby/Update");
   }
 
   /// Whether a call of this method is known to have a single request.
   public static boolean hasOneRequest(String name) {
-    return BY_NAME.containsKey(name)
+    return (BY_NAME.containsKey(name) || name.startsWith(PEER))
+        && !name.equals(PEER + "Deliver")
         && !name.equals("etcdserverpb.Watch/Watch")
         && !name.equals("etcdserverpb.Lease/LeaseKeepAlive");
   }

@@ -20,14 +20,17 @@ public final class ParsedSize {
 
   private ParsedSize() {}
 
-  /// Returns their bytes, without keys and values. It resets the stream, which must be in memory.
-  static long of(Descriptor type, InputStream request) throws IOException {
+  /// Keys and values do not count. It resets the stream, which must be in memory.
+  static boolean exceeds(long maxBytes, Descriptor type, InputStream request) throws IOException {
     int length = request.available();
+    if ((long) length * UNKNOWN_FIELD_BYTES <= maxBytes) {
+      return false;
+    }
     request.mark(length);
     try {
-      return ofFields(type, CodedInputStream.newInstance(request, BUFFER_BYTES), 0);
+      return ofFields(type, CodedInputStream.newInstance(request, BUFFER_BYTES), 0) > maxBytes;
     } catch (IOException _) {
-      return (long) length * UNKNOWN_FIELD_BYTES;
+      return true;
     } finally {
       request.reset();
     }
@@ -46,8 +49,19 @@ public final class ParsedSize {
         int outer = in.pushLimit(in.readRawVarint32());
         bytes += MESSAGE_BYTES + ofFields(field.getMessageType(), in, depth + 1);
         in.popLimit(outer);
+      } else if (field != null
+          && field.isPackable()
+          && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+        int length = in.readRawVarint32();
+        in.skipRawBytes(length);
+        long elements =
+            field.getType() == FieldDescriptor.Type.FIXED64 ? length / Long.BYTES : length;
+        bytes += elements * MESSAGE_BYTES;
       } else {
-        bytes += isKnown ? 0 : UNKNOWN_FIELD_BYTES;
+        bytes +=
+            field == null || !isKnown
+                ? UNKNOWN_FIELD_BYTES
+                : field.isRepeated() ? MESSAGE_BYTES : 0;
         boolean _ = in.skipField(tag);
       }
     }

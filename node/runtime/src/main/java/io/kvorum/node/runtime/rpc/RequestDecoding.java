@@ -31,6 +31,10 @@ public final class RequestDecoding {
   private static final Set<String> IN_PIECES =
       Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn", "etcdserverpb.KV/DeleteRange");
 
+  /// More than the objects of the fullest batch of entries or copied changes. Its sender would
+  /// repeat it for ever, so this does not follow the heap.
+  private static final long BATCH_OBJECT_BYTES = 16 << 20;
+
   private RequestDecoding() {}
 
   public static ServerServiceDefinition of(ServerServiceDefinition service) {
@@ -43,9 +47,13 @@ public final class RequestDecoding {
       ServerMethodDefinition<Q, S> method) {
     MethodDescriptor<Q, S> own = method.getMethodDescriptor();
     boolean inPieces = IN_PIECES.contains(own.getFullMethodName());
+    long maxObjectBytes =
+        Methods.mayCarryBatches(own.getFullMethodName())
+            ? BATCH_OBJECT_BYTES
+            : RequestLimit.OF_PROCESS.aloneBytes();
     MethodDescriptor<Read<Q>, S> outer =
         own.toBuilder(
-                new Reader<>(own.getRequestMarshaller(), measuredType(own)),
+                new Reader<>(own.getRequestMarshaller(), measuredType(own), maxObjectBytes),
                 own.getResponseMarshaller())
             .setType(inPieces ? MethodDescriptor.MethodType.SERVER_STREAMING : own.getType())
             .build();
@@ -66,8 +74,7 @@ public final class RequestDecoding {
 
   /// Null if the method's requests are parsed whatever they hold.
   private static @Nullable Descriptor measuredType(MethodDescriptor<?, ?> method) {
-    return !Methods.mayCarryBatches(method.getFullMethodName())
-            && method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
+    return method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
         ? schema.getMethodDescriptor().getInputType()
         : null;
   }
@@ -81,7 +88,8 @@ public final class RequestDecoding {
     record Unreadable<Q>(String reason) implements Read<Q> {}
   }
 
-  private record Reader<Q>(MethodDescriptor.Marshaller<Q> own, @Nullable Descriptor type)
+  private record Reader<Q>(
+      MethodDescriptor.Marshaller<Q> own, @Nullable Descriptor type, long maxObjectBytes)
       implements MethodDescriptor.Marshaller<Read<Q>> {
     @Override
     public InputStream stream(Read<Q> request) {
@@ -96,8 +104,7 @@ public final class RequestDecoding {
         }
         InputStream plain =
             bytes.markSupported() ? bytes : new ByteArrayInputStream(bytes.readAllBytes());
-        long objectBytes = ParsedSize.of(type, plain);
-        return objectBytes > RequestLimit.OF_PROCESS.aloneBytes()
+        return ParsedSize.exceeds(maxObjectBytes, type, plain)
             ? new Read.TooLarge<>()
             : new Read.Message<>(own.parse(plain));
       } catch (IOException | RuntimeException unreadable) {

@@ -7,6 +7,7 @@ import io.kvorum.node.proto.archive.ArchiveProto;
 import io.kvorum.node.proto.election.ElectionProto;
 import io.kvorum.node.proto.etcd.EtcdProto;
 import io.kvorum.node.proto.lock.LockProto;
+import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.standby.StandbyProto;
 import io.kvorum.node.proto.tenancy.TenancyProto;
 import io.kvorum.node.runtime.rpc.Methods.Callers;
@@ -17,6 +18,14 @@ import org.junit.jupiter.api.Test;
 
 /// The table of methods against the protobuf descriptors.
 final class MethodsTest {
+
+  @Test
+  void peerMethods_haveOneRequest_unlessTheyStream() {
+    for (var method : PeerGrpc.getServiceDescriptor().getMethods()) {
+      assertThat(Methods.hasOneRequest(method.getFullMethodName()))
+          .isEqualTo(method.getType().clientSendsOneMessage());
+    }
+  }
 
   @Test
   void table_listsExactlyTheMethodsOfTheProtocol() {
