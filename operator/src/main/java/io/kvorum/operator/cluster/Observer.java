@@ -249,7 +249,7 @@ public final class Observer {
                       .orElse("the members have no certificates yet")));
     }
     return PodTemplate.fault(settings)
-        .or(() -> PodTemplate.refusalOfMemory(settings))
+        .or(() -> PodTemplate.refusalOfMemory(settings, pods))
         .or(() ->
             caches.mayCreatePods(settings.naming().namespace())
                 ? trial.refusal(settings, pods, clock.instant())

@@ -237,11 +237,20 @@ public final class MemberArguments {
 
   /// The quota that the Pod's member runs with; 0 if its arguments do not tell.
   public static long quotaBytes(Pod pod) {
+    return number(pod, QUOTA);
+  }
+
+  /// 0 if the Pod's arguments do not tell.
+  static long maxRequestBytes(Pod pod) {
+    return number(pod, "--max-request-bytes=");
+  }
+
+  private static long number(Pod pod, String flag) {
     return pod.getSpec().getContainers().stream()
         .filter(container -> container.getName().equals(PodTemplate.CONTAINER))
         .flatMap(container -> container.getArgs().stream())
-        .filter(argument -> argument.matches(QUOTA + "[0-9]{1,18}"))
-        .mapToLong(argument -> Long.parseLong(argument.substring(QUOTA.length())))
+        .filter(argument -> argument.matches(flag + "[0-9]{1,18}"))
+        .mapToLong(argument -> Long.parseLong(argument.substring(flag.length())))
         .findFirst()
         .orElse(0);
   }

@@ -27,6 +27,7 @@ import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -120,25 +121,55 @@ public final class PodTemplate {
 
   /// A member must be able to apply the entries that the others admit. Unlike a [#fault], this does
   /// not keep a lost Pod from being created with its earlier settings.
-  public static Optional<String> refusalOfMemory(ClusterSettings settings) {
-    long wanted = Math.min(settings.spec().config().maxRequestBytes(), RequestLimit.MAX_BYTES);
-    if (settings.runsEtcd() || wanted <= RequestLimit.MIN_BYTES) {
+  public static Optional<String> refusalOfMemory(ClusterSettings settings, Collection<Pod> pods) {
+    if (settings.runsEtcd()) {
       return Optional.empty();
     }
+    long wanted = Math.min(settings.spec().config().maxRequestBytes(), RequestLimit.MAX_BYTES);
+    long fitting = fittingRequestBytes(settings.podSpec());
+    if (fitting < wanted) {
+      return Optional.of(
+          "the memory limit allows requests of %d bytes; raise it, or lower spec.config.maxRequestBytes"
+              .formatted(fitting));
+    }
+    return pods.stream()
+        .flatMap(pod -> refusalBeside(pod, wanted, fitting).stream())
+        .sorted()
+        .findFirst();
+  }
+
+  /// During a rolling update, one request to a larger member could end all the smaller ones.
+  private static Optional<String> refusalBeside(Pod old, long wanted, long fitting) {
+    long flag = MemberArguments.maxRequestBytes(old);
+    long fittingOld = fittingRequestBytes(old.getSpec());
+    if (wanted > Math.max(flag, fittingOld)) {
+      return Optional.of(
+          "Pod %s has memory for requests of %d bytes; raise the memory limit first, and spec.config.maxRequestBytes after that update"
+              .formatted(old.getMetadata().getName(), fittingOld));
+    }
+    // An edit whose Pod cannot start may be reverted.
+    boolean isPending = old.getStatus() != null && "Pending".equals(old.getStatus().getPhase());
+    long admitted = Math.min(flag, fittingOld);
+    return isPending || admitted <= fitting
+        ? Optional.empty()
+        : Optional.of(
+            "Pod %s admits requests of %d bytes; lower spec.config.maxRequestBytes first, and the memory limit after that update"
+                .formatted(old.getMetadata().getName(), admitted));
+  }
+
+  private static long fittingRequestBytes(PodSpec pod) {
     try {
-      return settings.podSpec().getContainers().stream()
+      return pod.getContainers().stream()
           .filter(each -> CONTAINER.equals(each.getName()))
           .findFirst()
           .map(Container::getResources)
           .map(ResourceRequirements::getLimits)
           .map(limits -> limits.get("memory"))
           .map(memory -> RequestLimit.ofContainer(ClusterSettings.bytes(memory)).replicatedBytes())
-          .filter(fitting -> fitting < wanted)
-          .map(fitting ->
-              "the memory limit allows requests of %d bytes; raise it, or lower spec.config.maxRequestBytes"
-                  .formatted(fitting));
+          .orElse(RequestLimit.MAX_BYTES);
     } catch (IllegalArgumentException | ArithmeticException _) {
-      return Optional.of("the memory limit is not a quantity");
+      // The limit is not a quantity.
+      return RequestLimit.MIN_BYTES;
     }
   }
 
