@@ -383,6 +383,13 @@ public final class Log implements LogView, AutoCloseable {
     }
   }
 
+  /// The size of a newly opened log's largest entry after this index; 0 if all are small.
+  public long largestRecoveredBytes(long after) {
+    synchronized (monitor) {
+      return contents.largestUnreadBytes(after);
+    }
+  }
+
   /// The index up to which the log must be compacted to fit into this size; 0 if it fits. The
   /// newest two segments always stay.
   public long excessIndex(long maxBytes) {

@@ -120,6 +120,17 @@ final class LogContents {
     }
   }
 
+  /// See [Log#largestRecoveredBytes].
+  long largestUnreadBytes(long after) {
+    long largest = 0;
+    for (int row = 0; row < unread.size(); row++) {
+      if (unread.get(row, 0) > after) {
+        largest = Math.max(largest, unread.get(row, 1));
+      }
+    }
+    return largest;
+  }
+
   private void addTerm(long index, long term) {
     if (terms.isEmpty() || terms.get(terms.size() - 1, 1) != term) {
       terms.add(index, term);

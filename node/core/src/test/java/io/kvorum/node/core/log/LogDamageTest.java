@@ -91,6 +91,8 @@ class LogDamageTest {
     assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(16 << 20);
     assertThat(log.entries(1, 6, Long.MAX_VALUE)).isEqualTo(entries);
 
+    assertThat(log.largestRecoveredBytes(1)).isGreaterThan(2 << 20);
+    assertThat(log.largestRecoveredBytes(5)).isZero();
     log.forgetOversized(3, 2 << 20);
     assertThat(log.entries(2, 6, Long.MAX_VALUE)).isEmpty();
     assertThat(log.entries(3, 6, Long.MAX_VALUE)).isEqualTo(entries.subList(2, 5));

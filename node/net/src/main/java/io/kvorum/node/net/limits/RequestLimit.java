@@ -24,6 +24,11 @@ public record RequestLimit(long heapBytes) {
     return new RequestLimit(memoryBytes / 10 * 3);
   }
 
+  /// The memory limit of a container whose member can replicate such a request.
+  public static long containerBytesFor(long requestBytes) {
+    return Math.ceilDiv(OTHER_HEAP_BYTES + COPIES_REPLICATED * requestBytes, 3) * 10;
+  }
+
   /// For the only member of a cluster.
   public long aloneBytes() {
     return bytes(COPIES_ALONE);
@@ -31,6 +36,10 @@ public record RequestLimit(long heapBytes) {
 
   public long replicatedBytes() {
     return bytes(COPIES_REPLICATED);
+  }
+
+  public long bytesAmong(int members) {
+    return members > 1 ? replicatedBytes() : aloneBytes();
   }
 
   private long bytes(int copies) {

@@ -2,7 +2,9 @@ package io.kvorum.node.runtime.port;
 
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.OversizedEntries;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -40,17 +42,21 @@ final class MessageLengths extends Http2FrameListenerDecorator {
   /// The most that gzip makes of one byte.
   private static final int MAX_INFLATION = 1_032;
 
+  /// More than a member sends in one message, apart from one large entry.
+  private static final int PEER_BYTES = 3 << 19;
+
   private final GrpcHttp2ConnectionHandler handler;
   private final int maxMessageBytes;
-  private final boolean mayWait;
+  private final boolean forClients;
   private final Http2Connection.PropertyKey places;
   private final Http2Connection.PropertyKey paths;
 
-  private MessageLengths(GrpcHttp2ConnectionHandler handler, int maxMessageBytes, boolean mayWait) {
+  private MessageLengths(
+      GrpcHttp2ConnectionHandler handler, int maxMessageBytes, boolean forClients) {
     super(handler.decoder().frameListener());
     this.handler = handler;
     this.maxMessageBytes = maxMessageBytes;
-    this.mayWait = mayWait;
+    this.forClients = forClients;
     this.places = handler.connection().newKey();
     this.paths = handler.connection().newKey();
     handler
@@ -67,9 +73,9 @@ final class MessageLengths extends Http2FrameListenerDecorator {
             });
   }
 
-  /// @param mayWait false if messages are only counted, and never wait
-  static void install(GrpcHttp2ConnectionHandler handler, int maxMessageBytes, boolean mayWait) {
-    handler.decoder().frameListener(new MessageLengths(handler, maxMessageBytes, mayWait));
+  /// @param forClients false on the peer port, where messages are only counted, and never wait
+  static void install(GrpcHttp2ConnectionHandler handler, int maxMessageBytes, boolean forClients) {
+    handler.decoder().frameListener(new MessageLengths(handler, maxMessageBytes, forClients));
   }
 
   /// A stream's position in its sequence of messages.
@@ -134,14 +140,18 @@ final class MessageLengths extends Http2FrameListenerDecorator {
             refuse(ctx, stream, "kvorum: this method takes one request");
             return read;
           }
-          if (length > maxMessageBytes) {
+          int most =
+              !forClients && length > PEER_BYTES && hasOneRequest() ? PEER_BYTES : maxMessageBytes;
+          if (length > most) {
             int read = data.readableBytes();
             refuse(
                 ctx,
                 stream,
-                "grpc: received message larger than max (%d vs. %d)"
-                    .formatted(length, maxMessageBytes));
+                "grpc: received message larger than max (%d vs. %d)".formatted(length, most));
             return read;
+          }
+          if (!forClients && length > PEER_BYTES + RequestLimit.OF_PROCESS.replicatedBytes()) {
+            OversizedEntries.expect(length);
           }
           inflatedLength = isCompressed ? measureInflated(data, at) : length;
           if (!maybeBegin()) {
@@ -186,7 +196,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       upload.release();
       headBytes = 0;
       bodyBytes = length;
-      if (mayWait && !upload.mayRead(inflatedLength, this::goOn, this::giveUp)) {
+      if (forClients && !upload.mayRead(inflatedLength, this::goOn, this::giveUp)) {
         return false;
       }
       widenWindow();

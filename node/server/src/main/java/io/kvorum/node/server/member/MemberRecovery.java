@@ -12,6 +12,7 @@ import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Restored;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.runtime.limits.OversizedEntries;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.snapshot.InitialState;
@@ -47,6 +48,10 @@ final class MemberRecovery {
       HardState hardState = alignLog(config, log.log(), stateHolder);
       log.log().forgetOversized(kv.appliedIndex(), RequestLimit.OF_PROCESS.replicatedBytes());
       Cluster cluster = StateHolder.cluster(view);
+      long largest = log.log().largestRecoveredBytes(kv.appliedIndex());
+      if (largest > RequestLimit.OF_PROCESS.bytesAmong(cluster.members().size())) {
+        OversizedEntries.expect(largest);
+      }
       if (config.founding() instanceof Founding.Resume(boolean alone) && alone) {
         hardState =
             new SingleMemberRecovery(config, log.log())

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// What a stranger may make a member keep in memory by its peer port.
 final class PeerLimitsTest {
 
-  private static final int TOO_LARGE_BYTES = 90 << 20;
+  private static final int TOO_LARGE_BYTES = 2 << 20;
 
   @TempDir Path folder;
 
