@@ -99,6 +99,14 @@ public final class AuthRules {
               : AccountRules.narrow(store, Grant.USER_ROLE + name, allowed));
     }
     changes.addAll(revokeAbsent(store, users.absent()));
+    seen.tenants()
+        .byNamespace()
+        .forEach((namespace, tenant) -> {
+          String role = Grant.tenantRole(namespace, tenant);
+          if (store.role(role).getTenant().getPrefix().equals(tenant.getPrefix())) {
+            changes.addAll(AccountRules.limits(seen, role, tenant));
+          }
+        });
     return changes;
   }
 

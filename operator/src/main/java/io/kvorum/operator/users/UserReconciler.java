@@ -201,8 +201,9 @@ public final class UserReconciler implements Reconciler<StoreUser> {
     StoreUser user = status.user();
     String name = UserRules.name(user);
     ObservedAccounts seen = session.observe(name::equals, clock.instant());
-    Optional<Finding> obstacle = new UserRules(seen, user).obstacle(namesakes);
-    if (obstacle.isPresent()) {
+    var rules = new UserRules(seen, user);
+    Optional<Finding> obstacle = rules.obstacle(namesakes);
+    if (obstacle.isPresent() && rules.revokeDespiteObstacle(clock.instant()).isEmpty()) {
       status.report(obstacle.get());
       return true;
     }

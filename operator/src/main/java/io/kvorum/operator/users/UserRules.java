@@ -122,12 +122,26 @@ public final class UserRules {
   public AccountStep next(List<StoreUser> others, ObservedCredentials credentials, Instant now) {
     Optional<Finding> obstacle = obstacle(others);
     if (obstacle.isPresent()) {
-      return new AccountStep.Report(obstacle.get(), false);
+      return revokeDespiteObstacle(now).orElse(new AccountStep.Report(obstacle.get(), false));
     }
     Verdict verdict = judge();
     return next(verdict, credentials, now)
         .orAtLeast(
             () -> store.isManaged(name) ? AccountRules.narrow(store, verdict.grant()) : List.of());
+  }
+
+  /// A tenant's new prefix may wait long for room in the store. Its users' revocations do not.
+  Optional<AccountStep> revokeDespiteObstacle(Instant now) {
+    if (tenant == null
+        || !store.enabled()
+        || seen.closed()
+        || !hadUser(user)
+        || !store.isManaged(name)) {
+      return Optional.empty();
+    }
+    List<AccountRules.Change> changes = AccountRules.narrow(store, judge().grant());
+    changes.addAll(overdue(now));
+    return AccountRules.update(changes, name + " has more access than it declares");
   }
 
   private AccountStep next(Verdict verdict, ObservedCredentials credentials, Instant now) {

@@ -138,6 +138,39 @@ final class UserRulesTest {
         .containsExactly("name: app", "role: kvorum:user:app");
   }
 
+  @Test
+  void fullStore_stillLowersAQuota_whileAnotherTenantWaits() {
+    addTenant("a", "/a/");
+    ObservedAccounts seen =
+        seen(
+            "auth: {tenants: [{namespace: a, prefix: /a/, quotaBytes: 1Mi}, {namespace: b, prefix: /b/}]}");
+    var users = new AuthRules.Users(Set.of(), Set.of(), Set.of(), Set.of(), Duration.ZERO);
+
+    assertThat(withoutRoom(AuthRules.next(seen, Map.of(), users)))
+        .containsExactly("role: kvorum:tenant:a:/a/ tenant { prefix: /a/ quota_bytes: 1048576 }");
+  }
+
+  @Test
+  void userOfATenant_isNarrowed_whileTheNewPrefixWaits() {
+    addTenant("a", "/a/x");
+    String spec = "auth: {tenants: [{namespace: a, prefix: /a/}]}";
+    store
+        .addRolesBuilder()
+        .setName("kvorum:user:a/app")
+        .addPermissionsBuilder()
+        .setKey(ByteString.copyFromUtf8("/a/x"));
+    store
+        .addUsersBuilder()
+        .setName("a/app")
+        .addRoles("kvorum:user:a/app")
+        .addRoles("kvorum:tenant:a:/a/x");
+    StoreUser user = user("a", "app", "permissions: [{key: /a/y}]");
+    user.setStatus(YAML.unmarshal("username: a/app", StoreUserStatus.class));
+
+    assertThat(requests(next(spec, user)))
+        .containsExactly("role: \"kvorum:user:a/app\"\nkey: \"/a/x\"");
+  }
+
   private static List<String> withoutRoom(AccountStep step) {
     var update = (AccountStep.Update) step;
     return requests(update.withoutRoomFor(update.changes().getFirst())).stream()

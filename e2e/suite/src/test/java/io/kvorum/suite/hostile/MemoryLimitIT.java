@@ -10,6 +10,9 @@ import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
 import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.node.proto.etcd.AuthUserAddRequest;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
@@ -211,6 +214,25 @@ final class MemoryLimitIT {
               })
           .hasMessageContaining("too many users, roles");
 
+      // A rotation and a narrower prefix add before they delete.
+      var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName("u~1").setPassword("p").build());
+      var _ =
+          auth.userGrantRole(
+              AuthUserGrantRoleRequest.newBuilder().setUser("u~1").setRole("r").build());
+      var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("kvorum:tenant:a:k").build());
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 100; i++) {
+                  var more = grant.clone();
+                  more.getPermBuilder().setKey(ByteString.copyFromUtf8(i + "k".repeat(60_000)));
+                  var _ = auth.roleGrantPermission(more.build());
+                }
+              })
+          .hasMessageContaining("too many users, roles");
+
+      var _ =
+          auth.userChangePassword(
+              AuthUserChangePasswordRequest.newBuilder().setName("u~1").setPassword("q").build());
       grant.getPermBuilder().setPermType(Permission.Type.READ);
       var _ = auth.roleGrantPermission(grant.build());
       var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("r").build());

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.api;
 
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Command;
@@ -19,7 +20,11 @@ import java.util.function.BooleanSupplier;
 /// Checks a command against the limits on sizes and the free space, then proposes it.
 public final class Admission {
   /// Users and roles are always in memory, and a change copies their maps.
-  private static final long MAX_ACCOUNTS_BYTES = Runtime.getRuntime().maxMemory() / 10;
+  private static final long MAX_ACCOUNTS_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
+  /// New users and roles end here. A rotation or a narrower prefix adds before it deletes, and gets
+  /// the rest.
+  private static final long MAX_NEW_ACCOUNTS_BYTES = Runtime.getRuntime().maxMemory() / 10;
 
   /// Additions that are under way do not count as accounts yet, so they are few and small.
   private static final int MAX_ADDITIONS = 8;
@@ -85,9 +90,7 @@ public final class Admission {
 
   private void submit(Command command, UnaryCall<?> call) {
     Command inner = command instanceof Command.OnBehalf(_, Command asked) ? asked : command;
-    RequestLimit limit = RequestLimit.OF_PROCESS;
-    long fitting =
-        backend.cluster().members().size() > 1 ? limit.replicatedBytes() : limit.aloneBytes();
+    long fitting = RequestLimit.OF_PROCESS.bytesAmong(backend.cluster().members().size());
     // Encoding makes two more copies. Small operations take far more memory than their encoding.
     if ((inner instanceof Command.Txn txn && TxnWork.of(txn).bytes() > fitting)
         || (inner instanceof Command.Put put && put.value().length() > fitting)) {
@@ -101,18 +104,22 @@ public final class Admission {
     } else if (CommandCheck.storesLongKey(inner)) {
       call.fail(ApiError.KEY_TOO_LONG);
     } else if (backend.accounts().wouldGrow(inner)) {
-      submitAddition(id, encoded, call);
+      submitAddition(
+          id,
+          encoded,
+          Accounts.addsAccount(inner) ? MAX_NEW_ACCOUNTS_BYTES : MAX_ACCOUNTS_BYTES,
+          call);
     } else {
       backend.submit(Request.Proposal.of(id, encoded, call));
     }
   }
 
-  private void submitAddition(long id, byte[] encoded, UnaryCall<?> call) {
+  private void submitAddition(long id, byte[] encoded, long maxBytes, UnaryCall<?> call) {
     if (encoded.length > MAX_ADDITION_BYTES) {
       call.fail(ApiError.REQUEST_TOO_LARGE);
     } else if (!additions.tryAcquire()) {
       call.retry();
-    } else if (backend.accounts().bytes() > MAX_ACCOUNTS_BYTES) {
+    } else if (backend.accounts().bytes() > maxBytes) {
       additions.release();
       call.fail(ApiError.TOO_MANY_ACCOUNTS);
     } else {

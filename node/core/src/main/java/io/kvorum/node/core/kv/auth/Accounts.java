@@ -214,6 +214,14 @@ public final class Accounts {
     };
   }
 
+  /// Whether a command adds a user or role, other than a user's rotation or the role of a tenant's
+  /// prefix.
+  public static boolean addsAccount(Command command) {
+    return (command instanceof AuthCommand.UserAdd user && !user.name().contains("~"))
+        || (command instanceof AuthCommand.RoleAdd(String role)
+            && !role.startsWith(OperatorRoles.TENANT));
+  }
+
   /// Their approximate memory.
   public long bytes() {
     long bytes = 0;
