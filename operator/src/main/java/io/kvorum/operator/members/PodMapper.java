@@ -55,6 +55,8 @@ public final class PodMapper {
   private static final int MOST_LAST_WORDS = 400;
   private static final ObjectMapper JSON = new ObjectMapper();
 
+  private static final int EXIT_OUT_OF_MEMORY = 75;
+
   private PodMapper() {}
 
   public static PodState.Present state(
@@ -210,9 +212,15 @@ public final class PodMapper {
         && now.isAfter(readinessSince(pod).plus(STABLE))) {
       return Trouble.UNREADY;
     }
-    return end(pod, now).filter(e -> "OOMKilled".equals(e.getReason())).isPresent() && !isReady(pod)
+    return end(pod, now).filter(PodMapper::isOutOfMemory).isPresent() && !isReady(pod)
         ? Trouble.OUT_OF_MEMORY
         : Trouble.NONE;
+  }
+
+  /// The kernel has killed it, or its heap was full. A replacement would fare no better.
+  private static boolean isOutOfMemory(ContainerStateTerminated end) {
+    return "OOMKilled".equals(end.getReason())
+        || Objects.equals(end.getExitCode(), EXIT_OUT_OF_MEMORY);
   }
 
   /// The scheduler reports every new Pod as unschedulable until its volume is provisioned.

@@ -34,6 +34,7 @@ final class PodMapperTest {
           ready: true, state: {running: {startedAt: @40}}, lastState: {terminated: {exitCode: 137, reason: OOMKilled}}               | 0 NONE
           state: {running: {startedAt: @40}}, lastState: {terminated: {exitCode: 137, reason: OOMKilled}}                            | 0 UNREADY
           state: {waiting: {reason: CrashLoopBackOff, message: back-off}}, lastState: {terminated: {exitCode: 77, message: "a\\nb\\n"}} | 7 NONE exit code 77: b
+          state: {terminated: {exitCode: 75, message: needs 2Gi}} | 7 OUT_OF_MEMORY exit code 75: needs 2Gi
           state: {terminated: {exitCode: 1, message: '{"level":"fatal","msg":"cannot start","error":"no log"}'}}                    | 7 NONE exit code 1: cannot start: no log
           """)
   void restartsAndLastWords_countWhileRunsAreShort(String container, String expected) {

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /// A process with everything but a store: its member joins at once, answers every range with
 /// nothing, and ends as the key that was asked for last says (`removed`, `damaged`, `defect`,
-/// `hang`, or the words of a failed disk).
+/// `hang`, `allocate`, `leak`, or the words of a failed disk).
 public final class FakeMemberMain {
 
   private FakeMemberMain() {}
@@ -55,6 +55,7 @@ public final class FakeMemberMain {
   private static final class Ends extends KVGrpc.KVImplBase {
     private final MemberEvents events;
     private final TrialMember member;
+    private Object[] kept = {};
 
     Ends(MemberEvents events, TrialMember member) {
       this.events = events;
@@ -74,10 +75,18 @@ public final class FakeMemberMain {
                 .start(() -> {
                   throw new IllegalStateException("a defect");
                 });
+        case "allocate" -> kept = new Object[1 << 30];
+        case "leak" -> Thread.ofPlatform().start(this::fillHeap);
         case "hang" -> member.hangs = true;
         case String text when text.contains(" ") ->
             events.stopping(new MemberEvents.StopReason.DiskFailed(new IOException(text)));
         case String _ -> {}
+      }
+    }
+
+    private void fillHeap() {
+      while (true) {
+        kept = new Object[] {kept, new byte[1_000]};
       }
     }
   }

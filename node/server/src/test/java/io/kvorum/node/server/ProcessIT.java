@@ -323,6 +323,8 @@ final class ProcessIT {
     "Permission denied, 77, Permission denied",
     "Read-only file system, 77, Read-only",
     "defect, 70, IllegalStateException: a defect",
+    "allocate, 75, OutOfMemoryError",
+    "leak, 75, OutOfMemoryError",
     "removed, 0, permanently removed"
   })
   void failure_hasItsCode_andTheLastLine(String failure, int code, String reason) {
@@ -403,7 +405,7 @@ final class ProcessIT {
 
   /// A process without a store, which ends or hangs as it is asked to.
   private Program.Launch trial(String address) {
-    return java(List.of(), FakeMemberMain.class, flags(address)).with(alone(address));
+    return java(List.of("-Xmx64m"), FakeMemberMain.class, flags(address)).with(alone(address));
   }
 
   private static String alone(String address) {

@@ -42,6 +42,10 @@ public enum ExitCode {
       74,
       "a disk read, write or fsync failed; the member does not retry it",
       "check or replace the disk, then restart the member; if an acknowledged write was lost, it says so when it starts"),
+  OUT_OF_MEMORY(
+      75,
+      "the process ran out of memory; the data is not affected",
+      "raise the memory limit and restart; keep the data directory"),
   NO_PERMISSION(
       77,
       "the data directory may not be read or written",

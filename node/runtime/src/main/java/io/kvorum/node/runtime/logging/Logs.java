@@ -45,9 +45,10 @@ public final class Logs {
           // Logs every failed lookup. The caller already logs it once.
           "io.grpc.internal.ManagedChannelImpl");
 
-  /// Netty catches what its tasks and listeners throw, and tells only these loggers.
+  /// Netty and gRPC catch what their tasks and handlers throw, and tell only these loggers.
   private static final List<String> TASK_FAILURES =
       List.of(
+          "io.grpc.internal.SerializeReentrantCallsDirectExecutor",
           "io.netty.util.concurrent.AbstractEventExecutor",
           "io.netty.util.concurrent.GlobalEventExecutor",
           "io.netty.util.concurrent.DefaultPromise");

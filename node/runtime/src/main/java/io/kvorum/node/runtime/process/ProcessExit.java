@@ -54,6 +54,8 @@ public final class ProcessExit {
       reserve.set(null);
       try {
         handler.accept(failure);
+      } catch (OutOfMemoryError _) {
+        exit(ExitCode.OUT_OF_MEMORY.code());
       } catch (Throwable _) {
         exit(ExitCode.INTERNAL.code());
       }

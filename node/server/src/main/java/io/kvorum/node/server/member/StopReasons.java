@@ -7,6 +7,7 @@ import io.kvorum.node.core.log.RefusedLogException;
 import io.kvorum.node.core.raft.LostEntriesException;
 import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.limits.OversizedEntries;
 import io.kvorum.node.server.stage.MemberEvents.StopReason;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.UncheckedIOException;
@@ -66,8 +67,8 @@ public final class StopReasons {
       }
       if (cause instanceof OutOfMemoryError) {
         return new StartFailure(
-            ExitCode.INTERNAL,
-            cause + "; first raise the memory limit: the data may have been written with more",
+            ExitCode.OUT_OF_MEMORY,
+            OversizedEntries.advice().orElse("the memory limit is too low") + ": " + cause,
             failure);
       }
       if (cause instanceof UnsatisfiedLinkError || cause instanceof ClassNotFoundException) {
