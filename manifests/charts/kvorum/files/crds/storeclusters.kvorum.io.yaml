@@ -713,7 +713,8 @@ spec:
                     type: integer
                   maxRequestBytes:
                     default: 1572864
-                    description: Maximum size of a client request in bytes.
+                    description: 'Maximum size of a client request in bytes. Above
+                      2 MiB, the memory limit must allow it: 1Gi allows 10 MiB.'
                     format: int64
                     minimum: 1024.0
                     type: integer

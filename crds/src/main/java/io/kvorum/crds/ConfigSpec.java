@@ -36,7 +36,8 @@ public record ConfigSpec(
         String electionTimeout,
     @Default("1572864")
         @Min(1024)
-        @JsonPropertyDescription("Maximum size of a client request in bytes.")
+        @JsonPropertyDescription(
+            "Maximum size of a client request in bytes. Above 2 MiB, the memory limit must allow it: 1Gi allows 10 MiB.")
         Long maxRequestBytes,
     @Default("128")
         @Min(1)

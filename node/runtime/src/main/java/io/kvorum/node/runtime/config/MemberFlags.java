@@ -126,7 +126,7 @@ final class MemberFlags {
           MEMBER,
           whole(1, Integer.MAX_VALUE - (1 << 20)),
           "1572864",
-          "Maximum size of a client request in bytes.");
+          "Maximum size of a client request in bytes. Above 2 MiB, the memory limits it too: to about 12 MiB with 1 GiB and several members.");
   static final Flag<Long> MAX_CONCURRENT_STREAMS =
       works(
           "max-concurrent-streams",
