@@ -76,7 +76,8 @@ final class OfflineFailure extends RuntimeException {
           new OfflineFailure(
               Reason.DISK_FULL, text + "; the disk is full: free space, or use a larger one");
       case DISK_FAILED, CANNOT_LISTEN -> new OfflineFailure(Reason.INTERNAL, text, true);
-      case INTERNAL -> new OfflineFailure(Reason.INTERNAL, String.valueOf(failure.getCause()));
+      case INTERNAL, OUT_OF_MEMORY ->
+          new OfflineFailure(Reason.INTERNAL, String.valueOf(failure.getCause()));
       case GRACEFUL, BROKEN_INSTALLATION -> new OfflineFailure(Reason.INTERNAL, text);
     };
   }
