@@ -46,6 +46,14 @@ public final class ParsedSize {
         int outer = in.pushLimit(in.readRawVarint32());
         bytes += MESSAGE_BYTES + ofFields(field.getMessageType(), in, depth + 1);
         in.popLimit(outer);
+      } else if (field != null
+          && field.isPackable()
+          && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+        int length = in.readRawVarint32();
+        in.skipRawBytes(length);
+        long elements =
+            field.getType() == FieldDescriptor.Type.FIXED64 ? length / Long.BYTES : length;
+        bytes += elements * MESSAGE_BYTES;
       } else {
         bytes +=
             field == null || !isKnown
