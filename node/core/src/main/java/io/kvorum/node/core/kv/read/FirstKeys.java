@@ -30,6 +30,9 @@ final class FirstKeys {
 
   private long places;
 
+  /// Reserved for evicted keys, and not used by their successors.
+  private long spareBytes;
+
   FirstKeys(RangeQuery query) {
     this.query = query;
     first = new PriorityQueue<>((a, b) -> compare(b, a));
@@ -99,7 +102,8 @@ final class FirstKeys {
     }
     first.remove();
     first.add(found);
-    long more = found.bytes() - last.bytes();
+    long more = found.bytes() - last.bytes() - spareBytes;
+    spareBytes = Math.max(0, -more);
     return more <= 0 || room.maybeTake(more);
   }
 

@@ -84,6 +84,22 @@ final class ResponseBudgetTest {
   }
 
   @Test
+  void sortedRangeWithALimit_reusesTheRoomOfLargerValues() {
+    var entries = new ArrayList<Committed>();
+    for (int i = KEYS + 1; i <= KEYS + 100; i++) {
+      var put =
+          Command.Put.of(Bytes.utf8("k" + i), Bytes.utf8(i + "v".repeat(i % 2 * VALUE_BYTES)));
+      entries.add(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, put)));
+    }
+    view.close();
+    view = kv.apply(entries).view();
+
+    RangeQuery added = all().withKey(Bytes.utf8("k1"));
+    assertThat(read(added.withSort(SortOrder.DESCEND, SortTarget.VALUE).withLimit(1)))
+        .isInstanceOf(Outcome.Ranged.class);
+  }
+
+  @Test
   void filteredRange_takesWhatPasses() {
     var newest = new RangeQuery.RevisionFilter(KEYS - 3, 0, 0, 0);
     var answer = (Outcome.Ranged) read(all().withFilter(newest));
