@@ -11,6 +11,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.kvorum.node.runtime.rpc.ResponsePieces;
 import io.netty.buffer.Unpooled;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -56,6 +57,9 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     /// Null if the response must come whole.
     private final @Nullable ResponsePieces pieces =
         limits.maySplit(method) ? ResponsePieces.OF_CALL.get() : null;
+
+    private final PieceBacklog backlog =
+        limits.backlog(() -> Objects.requireNonNull(pieces).refuse());
 
     /// Whether the call is closed or cancelled.
     private final AtomicBoolean over = new AtomicBoolean();
@@ -170,7 +174,13 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     @Override
     public void onCancel() {
       over.set(true);
+      backlog.close();
       cancelMember();
+    }
+
+    @Override
+    public void onComplete() {
+      backlog.close();
     }
 
     @Override
@@ -220,9 +230,11 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
         if (joined != null) {
           var sent = new CompletableFuture<Boolean>();
           lastSent = sent;
+          backlog.offered();
           joined.write(
               Unpooled.wrappedBuffer(answer.bytes()),
               () -> {
+                backlog.taken();
                 sent.complete(true);
                 open.request(1);
               });

@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.runtime.limits.ClientMemory;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -23,6 +24,7 @@ final class ResponseLimits {
   private final Namespace namespace;
   private final long maxBytes;
   private final AtomicLong arrivingBytes = new AtomicLong();
+  private final Semaphore stallPermits = new Semaphore(PieceBacklog.MAX_STALLED);
 
   /// How often too much has arrived. All large messages then fail: they share network buffers, so
   /// dropping only one of them frees nothing.
@@ -42,6 +44,11 @@ final class ResponseLimits {
   boolean maySplit(MethodDescriptor<?, ?> method) {
     return namespace.isEmpty()
         && !method.getFullMethodName().equals(KVGrpc.getDeleteRangeMethod().getFullMethodName());
+  }
+
+  /// Returns one for the current call.
+  PieceBacklog backlog(Runnable breakOff) {
+    return new PieceBacklog(memory.current(), stallPermits, breakOff);
   }
 
   /// Counts the responses of one call while they arrive.

@@ -1,0 +1,42 @@
+package io.kvorum.node.proxy.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class PieceBacklogTest {
+  private final ClientMemory memory = new ClientMemory(16 << 20);
+  private final EmbeddedChannel channel = new EmbeddedChannel();
+  private final Semaphore permits = new Semaphore(1);
+  private final List<String> brokenOff = new ArrayList<>();
+
+  @Test
+  void stalledResponses_areBrokenOffBeyondTheLimit() {
+    channel.freezeTime();
+    memory.open(channel);
+    List<PieceBacklog> all = List.of(offer("reading"), offer("first"), offer("second"));
+    all.getFirst().taken();
+
+    channel.advanceTimeBy(PieceBacklog.STALL_MILLIS, TimeUnit.MILLISECONDS);
+    channel.runPendingTasks();
+    assertThat(brokenOff).containsExactly("second");
+
+    all.forEach(PieceBacklog::close);
+    assertThat(permits.availablePermits()).isOne();
+  }
+
+  private PieceBacklog offer(String name) {
+    var backlog =
+        new PieceBacklog(ConnectionMemory.of(channel), permits, () -> brokenOff.add(name));
+    backlog.offered();
+    channel.runPendingTasks();
+    return backlog;
+  }
+}
