@@ -59,6 +59,9 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Reserved for requests that have not arrived completely.
   private long awaited;
 
+  /// See [#owe].
+  private long owed;
+
   /// The reservations of requests that have arrived, and whose streams are open.
   private int arrivedRequests;
 
@@ -144,14 +147,21 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     changed();
   }
 
-  /// Notes that the client has sent or taken bytes.
-  void moved(long bytes) {
-    progress.moved(bytes, unsent + awaited);
+  /// Counts the length of a response that keeps a reservation until its last piece is taken. The
+  /// client's pace is judged by all of it. A negative number ends that.
+  public void owe(long bytes) {
+    owed += bytes;
+    followStall();
   }
 
-  /// A short response that is not taken keeps its request's memory.
+  /// Notes that the client has sent or taken bytes.
+  void moved(long bytes) {
+    progress.moved(bytes, unsent + awaited + owed);
+  }
+
+  /// A short response that is not taken keeps its request's memory, or its own.
   private boolean isClientsTurn() {
-    return unsent + awaited >= STEP_BYTES || (unsent > 0 && arrivedRequests > 0);
+    return unsent + awaited >= STEP_BYTES || (unsent > 0 && (arrivedRequests > 0 || owed > 0));
   }
 
   private void tick() {
@@ -177,7 +187,9 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   private void followStall() {
     if (!isClientsTurn()) {
-      progress.endTurn();
+      if (owed == 0) {
+        progress.endTurn();
+      }
     } else if (!isTicking && channel != null && channel.isOpen()) {
       isTicking = true;
       tickBeganNanos = memory.now();

@@ -229,6 +229,26 @@ final class ClientMemoryTest {
     assertThat(steady.channel.isOpen()).isTrue();
   }
 
+  @Test
+  void readerThatKeepsAReservation_isJudgedByItsWholeResponse() {
+    var crawling = new Client();
+    crawling.ask("long", CAPACITY / 2);
+    crawling.connection.owe(1_000 * MEBIBYTE);
+    var steady = new Client();
+    steady.ask("short", CAPACITY / 2);
+    steady.connection.owe(2 * MEBIBYTE);
+    new Client().ask("waiter", MEBIBYTE);
+
+    for (int i = 0; i < 20; i++) {
+      List.of(crawling, steady).forEach(client -> client.send(MEBIBYTE / 16));
+      pass(Duration.ofSeconds(1));
+      clients.forEach(client -> client.read(1));
+    }
+
+    assertThat(crawling.channel.isOpen()).isFalse();
+    assertThat(steady.channel.isOpen()).isTrue();
+  }
+
   /// Slow and deaf readers ask for far more than there is, and slow writers send a byte at a time.
   private void slowCrowd(RandomGenerator random) {
     var moves = new LinkedHashMap<Client, Runnable>();

@@ -39,6 +39,7 @@ final class PacedResponse {
   private volatile @Nullable ReadView view;
   private Timers.@Nullable Timer viewExpiry;
   private long remainingBytes;
+  private long owedBytes;
   private int pieceBytes;
   private int unsentPieces;
   private boolean isReading;
@@ -73,7 +74,13 @@ final class PacedResponse {
     viewExpiry = call.connection.schedule(this::releaseView, MAX_VIEW_TIME.toMillis());
     out.begin(Math.toIntExact(remainingBytes));
     call.memory.shrinkTo(call.memory.needed());
+    owe(holdsMemory ? remainingBytes : 0);
     goOn();
+  }
+
+  private void owe(long bytes) {
+    call.connection.owe(bytes - owedBytes);
+    owedBytes = bytes;
   }
 
   private void goOn() {
@@ -162,6 +169,7 @@ final class PacedResponse {
   /// Gives back all that it holds.
   void end() {
     ended = true;
+    owe(0);
     call.memory.close();
     releaseBuffers();
     releaseView();
