@@ -82,7 +82,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
             through = revision;
           }
           case ChangeFeed.Update.Progress(long revision) -> through = revision;
-          case ChangeFeed.Update.Compacted _ -> throw new Refusal(Refusal.Kind.COMPACTED, "");
+          case ChangeFeed.Update.Gap gap -> throw gap.failure();
           case ChangeFeed.Update.Idle _ -> feed.requestProgress();
         }
       }

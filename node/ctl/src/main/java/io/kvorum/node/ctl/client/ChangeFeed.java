@@ -58,8 +58,17 @@ public final class ChangeFeed implements AutoCloseable {
     /// All changes up to this revision have been delivered.
     record Progress(long revision) implements Update {}
 
-    /// The next revision has been compacted. The feed ends.
-    record Compacted(long revision) implements Update {}
+    /// The next revision cannot be delivered. The feed ends.
+    ///
+    /// @param reason the member's text; it gives none for a compaction
+    record Gap(String reason) implements Update {
+      public CtlFailure failure() {
+        return reason.isEmpty()
+            ? CtlFailure.error(RpcErrors.COMPACTED).withType(ErrorType.COMPACTED)
+            : CtlFailure.error("the watch was canceled: " + reason)
+                .withType(ErrorType.ofReason(reason));
+      }
+    }
 
     /// Nothing arrived before the timeout.
     record Idle() implements Update {}
@@ -143,7 +152,7 @@ public final class ChangeFeed implements AutoCloseable {
   private void take(WatchResponse response) throws CtlFailure, IOException {
     if (response.getCompactRevision() != 0) {
       close();
-      updates.add(new Update.Compacted(response.getCompactRevision()));
+      updates.add(new Update.Gap(response.getCancelReason()));
     } else if (response.getCanceled()) {
       takeCancel(response.getCancelReason());
     } else if (response.getEventsCount() > 0) {

@@ -99,7 +99,7 @@ final class DiscoveryWaiters {
     while (true) {
       switch (feed.next(QUIET)) {
         case ChangeFeed.Update.Changes changes -> changes.events().forEach(this::announce);
-        case ChangeFeed.Update.Compacted _ -> {
+        case ChangeFeed.Update.Gap _ -> {
           return;
         }
         case ChangeFeed.Update.Progress _, ChangeFeed.Update.Idle _ -> {}

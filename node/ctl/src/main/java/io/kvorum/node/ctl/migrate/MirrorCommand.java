@@ -2,8 +2,6 @@ package io.kvorum.node.ctl.migrate;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.ChangeFeed;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.CtlConfig;
@@ -146,8 +144,7 @@ public final class MirrorCommand {
             }
             batch.flush();
           }
-          case ChangeFeed.Update.Compacted _ ->
-              throw CtlFailure.error(RpcErrors.COMPACTED).withType(ErrorType.COMPACTED);
+          case ChangeFeed.Update.Gap gap -> throw gap.failure();
           case ChangeFeed.Update.Progress _, ChangeFeed.Update.Idle _ -> {
             // There is nothing to do until something changes.
           }

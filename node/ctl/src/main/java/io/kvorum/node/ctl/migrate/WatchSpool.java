@@ -87,7 +87,7 @@ final class WatchSpool implements ClientResponseObserver<WatchRequest, WatchResp
       end =
           Status.UNAVAILABLE.withDescription(
               "the watch was canceled: "
-                  + (response.getCompactRevision() == 0
+                  + (response.getCompactRevision() == 0 || !response.getCancelReason().isEmpty()
                       ? response.getCancelReason()
                       : "it fell behind a compaction"));
       return;
