@@ -172,7 +172,8 @@ final class WatchEndsIT {
     assertGoesOn(client, 1);
   }
 
-  /// Two watches take fragments on one stream, while their client is too slow for a proxy.
+  /// Two watches take fragments on one stream, while their client is too slow for a proxy. The Go
+  /// client resumes without an error, so `SharedWatchesTest` checks the status.
   private void wideRevision() {
     try (var store = new StoreClient(cluster.endpoints(), BOUND)) {
       for (int i = 0; i < WIDE_KEYS; i++) {

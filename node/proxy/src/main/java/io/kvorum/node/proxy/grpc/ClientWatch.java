@@ -38,7 +38,7 @@ final class ClientWatch {
   /// The revision that is being sent in fragments.
   private long partRevision;
 
-  /// Whether a member refused the shared watch, so that this one stays on its own.
+  /// Whether the shared watch has failed, so that this one stays on its own.
   private boolean alone;
 
   /// The key for sharing: equal credentials and an equal request, ignoring the start revision.
@@ -87,7 +87,7 @@ final class ClientWatch {
 
   /// Its memory. The keys are in the request, the kind, and the request to a member.
   long bytes() {
-    return BYTES + 3L * request.getSerializedSize();
+    return BYTES + 3L * request.getSerializedSize() + (long) Long.BYTES * request.getFiltersCount();
   }
 
   Kind kind() {

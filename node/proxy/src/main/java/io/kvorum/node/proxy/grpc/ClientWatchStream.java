@@ -1,6 +1,8 @@
 package io.kvorum.node.proxy.grpc;
 
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -11,6 +13,8 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proxy.grpc.ClientWatch.Place;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.ReplyListener;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -30,6 +34,10 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   /// The limit of requests that wait for the member to answer earlier ones.
   private static final int MAX_UNANSWERED = 256;
 
+  /// Unknown fields would take many times their size.
+  private static final Parser<WatchRequest> REQUESTS =
+      DiscardUnknownFieldsParser.wrap(WatchRequest.parser());
+
   private static final long NO_WATCH = -1;
 
   private static final String DUPLICATE = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -44,6 +52,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final ServerCall<RawMessage, RawMessage> client;
   private final SharedWatches shared;
   private final CallerCredentials identity;
+  private final ConnectionMemory connection;
   private final TreeMap<Long, ClientWatch> watches = new TreeMap<>();
 
   /// The watches that lag in their shared watch. `waiting` has those that were detached from it.
@@ -73,6 +82,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   /// The responses that wait for its last fragment. Their sources pause meanwhile.
   private final List<Runnable> deferred = new ArrayList<>();
 
+  /// The memory for the next shared events, or the wait for it.
+  private Reservation memory;
+
   /// A request that must stay in order with unanswered create requests.
   private sealed interface Asked {
     record Creation(ClientWatch watch) implements Asked {}
@@ -85,10 +97,15 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   ClientWatchStream(
-      ServerCall<RawMessage, RawMessage> client, SharedWatches shared, CallerCredentials identity) {
+      ServerCall<RawMessage, RawMessage> client,
+      SharedWatches shared,
+      CallerCredentials identity,
+      ConnectionMemory connection) {
     this.client = client;
     this.shared = shared;
     this.identity = identity;
+    this.connection = connection;
+    this.memory = connection.reservation();
   }
 
   // ---- From the client
@@ -99,7 +116,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
     WatchRequest request;
     try {
-      request = WatchRequest.parseFrom(raw.bytes());
+      request = REQUESTS.parseFrom(raw.bytes());
     } catch (InvalidProtocolBufferException e) {
       end(
           Status.INTERNAL.withDescription(
@@ -207,7 +224,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       }
       lagging.remove(watch);
     }
-    while (!waiting.isEmpty() && client.isReady()) {
+    while (!waiting.isEmpty() && client.isReady() && !memory.isWaiting()) {
       ClientWatch watch = waiting.removeFirst();
       watch.setPlace(new Place.Opening());
       if (!pausing) {
@@ -223,6 +240,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   void left() {
     if (!ended) {
       ended = true;
+      memory.close();
       SharedWatchStream sharedStream = shared.findSharedStream(identity);
       if (sharedStream != null) {
         sharedStream.forget(this);
@@ -459,14 +477,37 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   /// Whether the client has room for events.
-  boolean takesEvents(ClientWatch watch) {
+  private boolean takesEvents(ClientWatch watch) {
     return client.isReady() && (fragmented == null || fragmented == watch);
   }
 
-  /// Sends events of a shared watch.
-  void sendEvents(ClientWatch watch, WatchReply reply, long newest, boolean more) {
+  /// Sends events of a shared watch, unless the client has no room or memory is short. Each client
+  /// needs a copy.
+  boolean maybeSendEvents(ClientWatch watch, WatchReply reply, long newest) {
+    if (!takesEvents(watch) || memory.isWaiting()) {
+      return false;
+    }
+    int bytes = reply.bytes().length;
+    if (memory.isUnused()) {
+      memory.add(bytes);
+    } else if (!memory.maybeAdd(bytes)) {
+      memory.await(bytes, () -> shared.dependencies().hub().execute(this::useMemory), null);
+      return false;
+    }
     send(watch, reply);
-    watch.sent(newest, more);
+    watch.sent(newest, reply.message().getFragment());
+    memory.closeAfterWrite();
+    memory = connection.reservation();
+    return true;
+  }
+
+  private void useMemory() {
+    Reservation granted = memory;
+    boolean isGranted = granted.isUnused();
+    ready();
+    if (isGranted && granted.isUnused()) {
+      granted.reset();
+    }
   }
 
   /// Records that a watch lags. Its shared watch buffers the events until the client has room.

@@ -9,6 +9,7 @@ import io.kvorum.node.proxy.endpoints.ClientEndpoints;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints.Preferred;
 import io.kvorum.node.runtime.config.Endpoint;
 import io.kvorum.node.runtime.config.ProxyConfig;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.port.EventLoops;
 import io.kvorum.node.runtime.port.Listener;
 import io.kvorum.node.runtime.port.Ports;
@@ -46,12 +47,13 @@ public final class GrpcProxy implements AutoCloseable {
             .map(Preferred::endpoint)
             .toList();
     this.upstream = Upstream.open(endpoints, config.dialling(), loops);
-    var cache = new RangeCache(nanoTime);
+    var heap = new ProxyHeap(heapBytes);
+    var cache = new RangeCache(nanoTime, heap.forBuffer());
     var metrics = new ProxyMetrics(cache::size);
     Namespace namespace = Namespace.of(config.namespace());
     var dependencies =
         new MemberWatchStream.Dependencies(
-            upstream.channel(), loops.group().next(), namespace, metrics, nanoTime);
+            upstream.channel(), loops.group().next(), namespace, heap, metrics, nanoTime);
     this.ports =
         new Ports(
             loops,
@@ -59,11 +61,14 @@ public final class GrpcProxy implements AutoCloseable {
             tls,
             new Ports.Limits(
                 config.maxRequestBytes() + Ports.GRPC_OVERHEAD_BYTES, config.calls(), false));
-    var limits = new ResponseLimits(ports.memory(), namespace, config.dialling().maxAnswerBytes());
+    // That account is half of the heap, so it shrinks by half of what watches take.
+    ports.memory().count(() -> heap.watchBytes() / 2);
+    var limits =
+        new ResponseLimits(ports.memory(), heap, namespace, config.dialling().maxAnswerBytes());
     var keys = new KeyCalls(namespace, cache, metrics);
     List<ServerServiceDefinition> services =
         ProxiedServices.of(
-            own(config, dependencies, heapBytes),
+            own(config, dependencies, ports.memory()),
             method -> new ForwardingHandler(upstream.channel(), limits, method, keys.of(method)));
     metrics.grpc().register(services);
     var pages = new ProxyPages(upstream, config.dialling(), metrics);
@@ -96,11 +101,13 @@ public final class GrpcProxy implements AutoCloseable {
 
   /// Returns the handlers of the methods that the proxy serves itself.
   private static Map<String, ServerCallHandler<RawMessage, RawMessage>> own(
-      ProxyConfig.GrpcProxy config, MemberWatchStream.Dependencies dependencies, long heapBytes) {
+      ProxyConfig.GrpcProxy config,
+      MemberWatchStream.Dependencies dependencies,
+      ClientMemory memory) {
     var own = new HashMap<String, ServerCallHandler<RawMessage, RawMessage>>();
     own.put(
         WatchGrpc.getWatchMethod().getFullMethodName(),
-        new WatchCalls(new SharedWatches(dependencies, heapBytes)));
+        new WatchCalls(new SharedWatches(dependencies), memory));
     own.put(
         LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(), new KeepAliveProxy(dependencies));
     if (!config.advertised().isEmpty()) {

@@ -1,6 +1,5 @@
 package io.kvorum.node.proxy.grpc;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -25,7 +24,7 @@ import java.util.function.LongSupplier;
 /// A member answers create requests in order. That order maps each response to its watch.
 final class MemberWatchStream {
 
-  private final ClientCall<RawMessage, RawMessage> call;
+  private final ClientCall<RawMessage, WatchReply> call;
   private final Owner owner;
   private final Namespace namespace;
   private final ProxyMetrics metrics;
@@ -43,6 +42,7 @@ final class MemberWatchStream {
       Channel members,
       EventExecutor hub,
       Namespace namespace,
+      ProxyHeap heap,
       ProxyMetrics metrics,
       LongSupplier nanoTime) {
     void later(Runnable task, long delay, TimeUnit unit) {
@@ -96,7 +96,9 @@ final class MemberWatchStream {
         dependencies
             .members()
             .newCall(
-                ProxiedServices.unread(WatchGrpc.getWatchMethod()),
+                WatchGrpc.getWatchMethod().toBuilder(
+                        RawMessage.MARSHALLER, new WatchReplyReader(namespace, dependencies.heap()))
+                    .build(),
                 CallOptions.DEFAULT.withExecutor(dependencies.hub()));
     call.start(new Answers(), identity.headers());
     call.request(1);
@@ -202,15 +204,15 @@ final class MemberWatchStream {
         owner.progress(message);
       }
     } else if (message.getCanceled()) {
-      watches.remove(watch.id);
-      isOver(watch);
+      // The member still has a watch that the reader has cancelled.
+      cancel(watch);
       watch.listener.ended(reply);
     } else {
       watch.listener.onReply(reply);
     }
   }
 
-  /// Marks a watch that the member has ended, so that no cancellation is sent.
+  /// Marks a watch that the member has refused, so that no cancellation is sent.
   private void isOver(MemberWatch watch) {
     watch.abandoned = true;
     metrics.upstreamWatchers.decrement();
@@ -234,29 +236,16 @@ final class MemberWatchStream {
   }
 
   /// Receives the member's responses, on the hub thread.
-  private final class Answers extends ClientCall.Listener<RawMessage> {
+  private final class Answers extends ClientCall.Listener<WatchReply> {
     @Override
-    public void onMessage(RawMessage raw) {
+    public void onMessage(WatchReply reply) {
       if (closed) {
         return;
       }
-      try {
-        answer(read(raw.bytes()));
-      } catch (InvalidProtocolBufferException e) {
-        call.cancel("its answer cannot be read", e);
-        return;
-      }
+      answer(reply);
       if (!closed) {
         owner.answered();
       }
-    }
-
-    private WatchReply read(byte[] bytes) throws InvalidProtocolBufferException {
-      WatchResponse message = WatchResponse.parseFrom(bytes);
-      if (namespace.isEmpty() || message.getEventsCount() == 0) {
-        return WatchReply.of(message, bytes);
-      }
-      return WatchReply.of(namespace.stripped(message));
     }
 
     @Override

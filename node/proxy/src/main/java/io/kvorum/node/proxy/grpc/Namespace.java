@@ -18,7 +18,6 @@ import io.kvorum.node.proto.etcd.ResponseOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
-import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 
@@ -175,13 +174,10 @@ record Namespace(ByteString prefix) {
     }
   }
 
-  WatchResponse stripped(WatchResponse answer) {
-    WatchResponse.Builder outer = answer.toBuilder();
-    for (Event.Builder event : outer.getEventsBuilderList()) {
-      event.setKv(stripped(event.getKv()));
-      if (event.hasPrevKv()) {
-        event.setPrevKv(stripped(event.getPrevKv()));
-      }
+  Event stripped(Event event) {
+    Event.Builder outer = event.toBuilder().setKv(stripped(event.getKv()));
+    if (event.hasPrevKv()) {
+      outer.setPrevKv(stripped(event.getPrevKv()));
     }
     return outer.build();
   }

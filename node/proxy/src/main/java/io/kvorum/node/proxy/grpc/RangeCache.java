@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 final class RangeCache {
 
   private static final int MAX_ANSWERS = 2_048;
-  private static final long MAX_BYTES = 32 << 20;
   private static final int MAX_ANSWER_BYTES = 256 << 10;
 
   /// The maximum age of an entry: about the worst staleness of a lagging member.
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final LongSupplier clock;
+  private final long maxBytes;
 
   /// In access order.
   private final LinkedHashMap<ByteString, Answer> answers = new LinkedHashMap<>(16, 0.75f, true);
@@ -48,8 +48,9 @@ final class RangeCache {
       ByteString request, KeyRange range, RawMessage raw, long revision, long readNanos) {}
 
   /// @param clock nanoseconds
-  RangeCache(LongSupplier clock) {
+  RangeCache(LongSupplier clock, long maxBytes) {
     this.clock = clock;
+    this.maxBytes = maxBytes;
   }
 
   /// Returns the cache key of a request, or null if its response is not cacheable.
@@ -127,7 +128,7 @@ final class RangeCache {
 
   private void trim() {
     Iterator<Map.Entry<ByteString, Answer>> oldest = answers.entrySet().iterator();
-    while ((answers.size() > MAX_ANSWERS || bytes > MAX_BYTES) && oldest.hasNext()) {
+    while ((answers.size() > MAX_ANSWERS || bytes > maxBytes) && oldest.hasNext()) {
       Answer answer = oldest.next().getValue();
       oldest.remove();
       dropped(answer);

@@ -20,6 +20,7 @@ final class ResponseLimits {
           "kvorum: the request was served, but the proxy has no memory for its response");
 
   private final ClientMemory memory;
+  private final ProxyHeap heap;
   private final Namespace namespace;
   private final long maxBytes;
   private final AtomicLong arrivingBytes = new AtomicLong();
@@ -28,8 +29,9 @@ final class ResponseLimits {
   /// dropping only one of them frees nothing.
   private final AtomicLong overflows = new AtomicLong();
 
-  ResponseLimits(ClientMemory memory, Namespace namespace, long maxBytes) {
+  ResponseLimits(ClientMemory memory, ProxyHeap heap, Namespace namespace, long maxBytes) {
     this.memory = memory;
+    this.heap = heap;
     this.namespace = namespace;
     this.maxBytes = maxBytes;
   }
@@ -50,8 +52,7 @@ final class ResponseLimits {
     boolean isParsed =
         !namespace.isEmpty()
             || !method.getFullMethodName().equals(KVGrpc.getRangeMethod().getFullMethodName());
-    long heap = Runtime.getRuntime().maxMemory();
-    long room = isParsed ? heap / 10 * 3 : heap / 2;
+    long room = isParsed ? heap.forMessages() / 10 * 3 : heap.forMessages() / 2;
     return new ClientStreamTracer.Factory() {
       @Override
       public ClientStreamTracer newClientStreamTracer(
@@ -84,7 +85,7 @@ final class ResponseLimits {
         overflowsBefore = overflows.get();
         return;
       }
-      if (all > Runtime.getRuntime().maxMemory() / 2) {
+      if (all > heap.forMessages() / 2) {
         overflows.incrementAndGet();
       }
       if (bytes > room

@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class SharedWatch implements ReplyListener {
 
   /// The buffer limit for the lagging watches of one shared watch.
-  private static final long MAX_KEPT_BYTES = 2 << 20;
+  private static final long MAX_KEPT_BYTES = 4 << 20;
+
+  private static final String DENIED = "permission denied";
 
   private final SharedWatchStream sharedStream;
   private final ClientWatch.Kind kind;
@@ -159,21 +161,21 @@ final class SharedWatch implements ReplyListener {
     sharedStream.maybeClose();
   }
 
-  /// A compaction cancels only the watches that need the compacted revisions. The others resume on
-  /// their own streams.
+  /// A compaction, or a revision that is too wide, cancels only the watches that need those events.
+  /// The others resume on their own streams.
   @Override
   public void ended(WatchReply reply) {
     sharedStream.heard(reply.message().getHeader());
     sharedStream.forget(this);
     candidates.clear();
     long compacted = reply.message().getCompactRevision();
-    boolean isCompaction = compacted > 0 && reply.message().getCancelReason().isEmpty();
+    boolean isOfHistory = compacted > 0 && !reply.message().getCancelReason().contains(DENIED);
     for (ClientWatch member : takeAll()) {
       if (!isHere(member)) {
         // Its stream ended while another of its watches was handled.
         continue;
       }
-      if (isCompaction && member.through() + 1 >= compacted) {
+      if (isOfHistory && member.through() + 1 >= compacted) {
         member.stream().leaves(member);
       } else {
         member.stream().ended(member, reply);
@@ -234,14 +236,12 @@ final class SharedWatch implements ReplyListener {
     if (batch.newest() <= member.through()) {
       return true;
     }
-    if (!member.stream().takesEvents(member)) {
-      return false;
-    }
+    // Its last event may be long ago. Resuming from there could meet a compaction.
+    member.reached(batch.first() - 1);
     WatchResponse message = batch.reply().message();
     WatchReply lacking =
         batch.first() > member.through() ? batch.reply() : eventsAfter(message, member.through());
-    member.stream().sendEvents(member, lacking, batch.newest(), message.getFragment());
-    return true;
+    return member.stream().maybeSendEvents(member, lacking, batch.newest());
   }
 
   /// Buffers a response for the lagging watches, and detaches them if the buffer is full.
@@ -250,7 +250,7 @@ final class SharedWatch implements ReplyListener {
       return;
     }
     kept.add(batch);
-    int bytes = batch.reply().bytes().length;
+    long bytes = batch.reply().heapBytes();
     keptBytes += bytes;
     sharedStream.kept(bytes);
     if (keptBytes > MAX_KEPT_BYTES || sharedStream.keepsTooMuch()) {

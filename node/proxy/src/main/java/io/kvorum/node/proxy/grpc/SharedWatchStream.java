@@ -166,7 +166,18 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
       sharedWatch.dropCandidates();
       all.addAll(sharedWatch.takeAll());
     }
-    endStreams(all, ReconnectPolicy.statusForClient(status));
+    if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+      // One response was too large. On their own streams, only the clients that need it get the
+      // error.
+      for (ClientWatch watch : all) {
+        if (watch.place() instanceof ClientWatch.Place.Shared) {
+          watch.setAlone();
+          watch.stream().leaves(watch);
+        }
+      }
+    } else {
+      endStreams(all, ReconnectPolicy.statusForClient(status));
+    }
     maybeClose();
   }
 

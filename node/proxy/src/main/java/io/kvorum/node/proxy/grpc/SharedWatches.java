@@ -16,12 +16,6 @@ final class SharedWatches {
   /// this bounds its initial burst.
   private static final long MAX_GAP = 1_000;
 
-  /// The buffer limit for the lagging watches of all shared watches.
-  private static final long MAX_KEPT_BYTES = 32 << 20;
-
-  /// The heap that watches leave for that buffer, the range cache and calls.
-  private static final long RESERVED_BYTES = 96 << 20;
-
   private static final long SHARED_WATCH_BYTES = 550;
 
   /// A stream leaves some memory free in proportion to its own, so that it cannot starve the
@@ -29,29 +23,27 @@ final class SharedWatches {
   private static final int USED_PER_FREE_BYTE = 15;
 
   private final MemberWatchStream.Dependencies dependencies;
-  private final long maxWatchBytes;
-  private long watchBytes;
+  private final ProxyHeap heap;
   private long keptBytes;
   private final Map<CallerCredentials, SharedWatchStream> sharedStreams = new HashMap<>();
   private final Map<ClientWatch.Kind, SharedWatch> sharedWatches = new HashMap<>();
 
-  SharedWatches(MemberWatchStream.Dependencies dependencies, long heapBytes) {
+  SharedWatches(MemberWatchStream.Dependencies dependencies) {
     this.dependencies = dependencies;
-    this.maxWatchBytes = Math.clamp(heapBytes - RESERVED_BYTES, heapBytes / 4, heapBytes / 4 * 3);
+    this.heap = dependencies.heap();
   }
 
   /// Takes the memory for a new watch, if there is enough.
   boolean maybeAdmit(ClientWatch watch, long streamBytes) {
-    long free = maxWatchBytes - watchBytes - sharedWatches.size() * SHARED_WATCH_BYTES;
-    boolean fits = watch.bytes() + streamBytes / USED_PER_FREE_BYTE <= free;
+    boolean fits = watch.bytes() + streamBytes / USED_PER_FREE_BYTE <= heap.freeForWatches();
     if (fits) {
-      watchBytes += watch.bytes();
+      heap.takeForWatches(watch.bytes());
     }
     return fits;
   }
 
   void release(ClientWatch watch) {
-    watchBytes -= watch.bytes();
+    heap.takeForWatches(-watch.bytes());
   }
 
   MemberWatchStream.Dependencies dependencies() {
@@ -59,16 +51,19 @@ final class SharedWatches {
   }
 
   /// Joins a watch to the shared watch of its kind, now or later. If there is none, it opens one,
-  /// unless the watch is far behind.
+  /// unless the watch is far behind or memory is short.
   void share(ClientWatch watch) {
     if (watch.isAlone()) {
       return;
     }
     SharedWatch sharedWatch = sharedWatches.get(watch.kind());
     if (sharedWatch == null) {
-      if (!watch.isNearlyCurrent(MAX_GAP)) {
+      // Its client may be back because it was too slow for the fragments of a shared watch.
+      long gap = watch.request().getFragment() ? 0 : MAX_GAP;
+      if (!watch.isNearlyCurrent(gap) || heap.freeForWatches() < SHARED_WATCH_BYTES) {
         return;
       }
+      heap.takeForWatches(SHARED_WATCH_BYTES);
       sharedWatch = sharedStream(watch.kind().identity()).open(watch);
       sharedWatches.put(watch.kind(), sharedWatch);
     }
@@ -93,11 +88,13 @@ final class SharedWatches {
   }
 
   boolean keepsTooMuch() {
-    return keptBytes > MAX_KEPT_BYTES;
+    return keptBytes > heap.forBuffer();
   }
 
   void forget(SharedWatch sharedWatch) {
-    sharedWatches.remove(sharedWatch.kind(), sharedWatch);
+    if (sharedWatches.remove(sharedWatch.kind(), sharedWatch)) {
+      heap.takeForWatches(-SHARED_WATCH_BYTES);
+    }
   }
 
   void forget(CallerCredentials identity, SharedWatchStream sharedStream) {

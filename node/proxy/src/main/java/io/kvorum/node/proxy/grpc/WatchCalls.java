@@ -3,6 +3,7 @@ package io.kvorum.node.proxy.grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.kvorum.node.runtime.limits.ClientMemory;
 
 /// Accepts `Watch` calls and hands their events to the hub thread.
 final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {
@@ -12,16 +13,19 @@ final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {
   private static final int READY_BYTES = 256 << 10;
 
   private final SharedWatches shared;
+  private final ClientMemory memory;
 
-  WatchCalls(SharedWatches shared) {
+  WatchCalls(SharedWatches shared, ClientMemory memory) {
     this.shared = shared;
+    this.memory = memory;
   }
 
   @Override
   public ServerCall.Listener<RawMessage> startCall(
       ServerCall<RawMessage, RawMessage> call, Metadata headers) {
     call.setOnReadyThreshold(READY_BYTES);
-    var stream = new ClientWatchStream(call, shared, CallerCredentials.of(headers));
+    var stream =
+        new ClientWatchStream(call, shared, CallerCredentials.of(headers), memory.current());
     call.request(1);
     return new ServerCall.Listener<>() {
       @Override

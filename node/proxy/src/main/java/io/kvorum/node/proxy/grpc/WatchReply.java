@@ -15,6 +15,9 @@ import java.io.UncheckedIOException;
 @SuppressWarnings("ArrayRecordComponent") // shared, and never modified
 record WatchReply(WatchResponse message, byte[] bytes, int cut, int rest) {
 
+  /// The objects of a parsed event with its previous value.
+  private static final long EVENT_BYTES = 300;
+
   static WatchReply of(WatchResponse message) {
     return of(message, message.toByteArray());
   }
@@ -45,6 +48,14 @@ record WatchReply(WatchResponse message, byte[] bytes, int cut, int rest) {
     } catch (IOException e) {
       throw new UncheckedIOException("reading from memory failed", e);
     }
+  }
+
+  long heapBytes() {
+    return heapBytes(bytes.length, message.getEventsCount());
+  }
+
+  static long heapBytes(long wireBytes, int events) {
+    return 2 * wireBytes + EVENT_BYTES * events;
   }
 
   RawMessage to(byte[] id) {

@@ -1,5 +1,6 @@
 package io.kvorum.node.proxy.grpc;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -255,6 +256,13 @@ final class ScriptedUpstream implements AutoCloseable {
     /// An event of a revision, while the store is at another one.
     void event(long id, long revision, long newest) {
       say(answer(id, newest).addEvents(event(revision)));
+    }
+
+    /// An event with a value of this size.
+    void large(long id, long revision, int bytes, boolean fragment) {
+      Event.Builder event = event(revision).toBuilder();
+      event.getKvBuilder().setValue(ByteString.copyFrom(new byte[bytes]));
+      say(answer(id, revision).addEvents(event).setFragment(fragment));
     }
 
     /// One of the events of a revision.

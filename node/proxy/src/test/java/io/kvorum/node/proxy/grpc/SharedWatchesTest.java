@@ -1,10 +1,14 @@
 package io.kvorum.node.proxy.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
+import io.kvorum.node.proto.etcd.WatchGrpc;
+import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proxy.grpc.ScriptedUpstream.WatchTalk;
 import java.util.stream.Stream;
@@ -78,7 +82,60 @@ final class SharedWatchesTest {
     }
   }
 
+  @Test
+  void unknownFields_areNotKept() {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      var unknown = UnknownFieldSet.newBuilder().mergeVarintField(100, 1).build();
+      proxy.new Watching().watch(watchOf("k").setUnknownFields(unknown));
+      assertThat(member.nextWatches().nextCreate()).isEqualTo(watchOf("k").build());
+    }
+  }
+
+  @Test
+  void revisionBeyondWhatWatchesLeave_endsOnlyTheWatchesThatNeedIt() {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      ProxyFixture.Watching client = proxy.new Watching();
+      WatchTalk shared = opened(member, client, "k", 10);
+      shared.large(0, 11, 4_000_000, false);
+      assertThat(client.next().getEventsCount()).isOne();
+      joined(member, proxy.new Watching(), "k", 12);
+      client.watch(watchOf("k".repeat(1 << 20)).setStartRevision(1));
+      created(member, 5_000);
+      assertThat(client.next().getCanceled()).isFalse();
+
+      shared.large(0, 12, 4_000_000, false);
+      assertThat(client.next().getCancelReason()).contains("revision 12 has more events");
+      createdFrom(member, 13, 12);
+    }
+  }
+
+  @Test
+  void responseBeyondTheLimit_movesSharedWatchesToTheirOwnStreams() {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      ProxyFixture.Watching client = proxy.new Watching();
+      opened(member, client, "k", 10).end(Status.RESOURCE_EXHAUSTED);
+      createdFrom(member, 11, 11).end(Status.RESOURCE_EXHAUSTED);
+      assertThat(client.awaitEnd().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    }
+  }
+
   // ---- History that is gone
+
+  /// The revisions before that event may be compacted.
+  @Test
+  void idleWatchThatFallsBehind_resumesAtTheEventThatItMissed() {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      ProxyFixture.Watching client = proxy.new Watching();
+      WatchTalk shared = opened(member, client, "k", 10);
+      joined(member, client, "k", 10);
+      shared.large(0, 500, 3 << 20, true);
+      createdFrom(member, 500, 500);
+    }
+  }
 
   @Test
   void compaction_endsTheWatchesThatNeedWhatIsGone_andNoOthers() {
@@ -197,6 +254,35 @@ final class SharedWatchesTest {
 
       assertThat(Stream.generate(client::next).limit(4).map(WatchResponse::getWatchId))
           .containsExactly(0L, 0L, 1L, 1L);
+    }
+  }
+
+  @Test
+  void clientTooSlowForFragments_losesItsStream_andResumesAtItsOwnPace() throws Exception {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      var slow = WatchGrpc.newBlockingV2Stub(proxy.channel()).watch();
+      slow.write(
+          WatchRequest.newBuilder().setCreateRequest(watchOf("k").setFragment(true)).build());
+      WatchTalk ownStream = created(member, 10);
+      WatchTalk shared = created(member, 10);
+      ownStream.awaitLeft();
+      for (int i = 0; i < 12; i++) {
+        shared.large(0, 11, 2 << 20, true);
+      }
+      shared.awaitLeft();
+      assertThat(slow.read().getCreated()).isTrue();
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 12; i++) {
+                  assertThat(slow.read().getFragment()).isTrue();
+                }
+              })
+          .hasMessageContainingAll("UNAVAILABLE", "too slow");
+
+      proxy.new Watching().watch(watchOf("k").setFragment(true).setStartRevision(11));
+      createdFrom(member, 11, 11).event(0, 11, 11);
+      createdFrom(member, 12, 11);
     }
   }
 

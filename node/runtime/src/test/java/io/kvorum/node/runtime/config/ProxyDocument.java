@@ -27,9 +27,10 @@ final class ProxyDocument {
 
       - **Watches** with the same keys and options share one watch on a member. Each starts alone, so that
         the member checks it, and joins the shared watch when it has caught up. Events for a slow client
-        are buffered up to 2 MiB per shared watch and 32 MiB in all. Beyond that, the client catches up on
+        are buffered up to 4 MiB of heap per shared watch and 32 MiB in all. Beyond that, the client catches up on
         its own watch. A compaction cancels only the watches that still need the compacted events.
         A proxy with 1Gi holds 200,000 watches of different short keys, or twice as many of the same. Beyond its memory it refuses new ones.
+        The more they take, the less is left for large responses. A revision that does not fit cancels the watches that need it.
       - **When a member is lost**, watches resume on another one. Their streams end after five seconds
         without any member, or at once if the client requires a leader and there is none. Other calls in
         flight fail with `Unavailable`, as they do without a proxy.
