@@ -38,6 +38,12 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private static final Parser<WatchRequest> REQUESTS =
       DiscardUnknownFieldsParser.wrap(WatchRequest.parser());
 
+  /// The own stream is closed when it has not been read for this long. A member counts its unsent
+  /// events against the connection that all clients of the proxy share.
+  private static final long MAX_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private static final long LOOK_MILLIS = 500;
+
   private static final long NO_WATCH = -1;
 
   private static final String DUPLICATE = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -66,7 +72,13 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final ReconnectPolicy losses = new ReconnectPolicy();
   private @Nullable MemberWatchStream ownStream;
   private boolean ownStreamIsRead;
+  private long unreadSinceNanos;
+  private boolean looking;
   private boolean pausing;
+
+  /// Whether the pause lasts until the client has room.
+  private boolean pausingForClient;
+
   private boolean headersSent;
   private boolean requestHeldBack;
   private boolean ended;
@@ -215,6 +227,10 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     if (ended) {
       return;
     }
+    if (pausingForClient && client.isReady()) {
+      pausingForClient = false;
+      goOn();
+    }
     while (!lagging.isEmpty()) {
       ClientWatch watch =
           fragmented != null && lagging.contains(fragmented) ? fragmented : lagging.getFirst();
@@ -340,6 +356,41 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     progress.maybeGoOn();
     maybeCloseOwnStream();
     maybeReadOwnStream();
+    unreadSinceNanos = shared.dependencies().nanoTime().getAsLong();
+    maybeLook();
+  }
+
+  private void maybeLook() {
+    if (!looking && ownStream != null && !ownStreamIsRead) {
+      looking = true;
+      shared.dependencies().later(this::look, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void look() {
+    looking = false;
+    long unread = shared.dependencies().nanoTime().getAsLong() - unreadSinceNanos;
+    if (ownStream != null && !ownStreamIsRead && !client.isReady() && unread >= MAX_UNREAD_NANOS) {
+      if (fragmented == null) {
+        ownStream.close();
+        pause();
+        pausingForClient = true;
+      } else if (connection.isStalled()) {
+        end(TOO_SLOW, new Metadata());
+      }
+    }
+    maybeLook();
+  }
+
+  private List<ClientWatch> onOwnStream() {
+    return all().stream().filter(watch -> watch.place() instanceof Place.Own).toList();
+  }
+
+  private void pause() {
+    ownStream = null;
+    onOwnStream().forEach(watch -> watch.setPlace(new Place.Opening()));
+    pausing = true;
+    progress.disturb();
   }
 
   @Override
@@ -350,19 +401,15 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   @Override
   public void lost(Status status, Metadata trailers) {
     ownStream = null;
-    List<ClientWatch> onOwnStream =
-        all().stream().filter(watch -> watch.place() instanceof Place.Own).toList();
     long pause =
-        onOwnStream.stream().anyMatch(ClientWatch::isBetweenFragments)
+        onOwnStream().stream().anyMatch(ClientWatch::isBetweenFragments)
             ? ReconnectPolicy.GIVE_UP
             : losses.pauseMillis(status, System.nanoTime());
     if (pause == ReconnectPolicy.GIVE_UP) {
       end(ReconnectPolicy.statusForClient(status), trailers);
       return;
     }
-    onOwnStream.forEach(watch -> watch.setPlace(new Place.Opening()));
-    pausing = true;
-    progress.disturb();
+    pause();
     shared.dependencies().later(this::goOn, pause, TimeUnit.MILLISECONDS);
   }
 

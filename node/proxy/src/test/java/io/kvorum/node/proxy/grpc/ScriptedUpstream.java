@@ -10,6 +10,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
@@ -199,6 +200,8 @@ final class ScriptedUpstream implements AutoCloseable {
 
     WatchTalk(StreamObserver<WatchResponse> client) {
       this.client = client;
+      // Without a handler, answering a stream that the proxy has left would throw.
+      ((ServerCallStreamObserver<WatchResponse>) client).setOnCancelHandler(() -> {});
     }
 
     @Override
@@ -285,6 +288,10 @@ final class ScriptedUpstream implements AutoCloseable {
 
     synchronized void end(Status status) {
       client.onError(status.asRuntimeException());
+    }
+
+    boolean isLeft() {
+      return !left.isEmpty();
     }
 
     void awaitLeft() {

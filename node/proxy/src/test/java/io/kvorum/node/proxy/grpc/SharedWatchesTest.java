@@ -11,6 +11,10 @@ import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proxy.grpc.ScriptedUpstream.WatchTalk;
+import io.kvorum.testkit.Await;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -119,6 +123,39 @@ final class SharedWatchesTest {
       opened(member, client, "k", 10).end(Status.RESOURCE_EXHAUSTED);
       createdFrom(member, 11, 11).end(Status.RESOURCE_EXHAUSTED);
       assertThat(client.awaitEnd().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    }
+  }
+
+  @Test
+  void stalledClient_leavesNothingOnTheMember_andResumesWithoutAGap() throws Exception {
+    try (var member = new ScriptedUpstream();
+        var proxy = new ProxyFixture(member)) {
+      var slow = WatchGrpc.newBlockingV2Stub(proxy.channel()).watch();
+      slow.write(
+          WatchRequest.newBuilder().setCreateRequest(watchOf("k").setStartRevision(1)).build());
+      WatchTalk ownStream = created(member, 5_000);
+      for (int revision = 1; revision <= 12; revision++) {
+        ownStream.large(0, revision, 2 << 20, false);
+      }
+      Await.until(
+          "the stream is closed",
+          Duration.ofMinutes(1),
+          () -> {
+            proxy.skip(Duration.ofSeconds(5));
+            return ownStream.isLeft();
+          });
+      assertThat(slow.read().getCreated()).isTrue();
+      var resumed =
+          CompletableFuture.runAsync(() -> {
+            WatchTalk again = member.nextWatches();
+            long start = again.nextCreate().getStartRevision();
+            again.created(0, 5_000);
+            LongStream.rangeClosed(start, 12).forEach(revision -> again.event(0, revision, 5_000));
+          });
+      for (int revision = 1; revision <= 12; revision++) {
+        assertThat(slow.read().getEvents(0).getKv().getModRevision()).isEqualTo(revision);
+      }
+      resumed.join();
     }
   }
 
