@@ -18,10 +18,6 @@ import java.io.UncheckedIOException;
 record WatchReplyReader(Namespace namespace, ProxyHeap heap)
     implements MethodDescriptor.Marshaller<WatchReply> {
 
-  private static final String TOO_WIDE =
-      "kvorum: revision %d has more events than this proxy has memory for; set the watch's"
-          + " fragment option, or read the keys again";
-
   /// A response of tiny events takes this many times its size.
   private static final int MAX_GROWTH = 16;
 
@@ -69,7 +65,11 @@ record WatchReplyReader(Namespace namespace, ProxyHeap heap)
           .clearFragment()
           .setCanceled(true)
           .setCompactRevision(revision + 1)
-          .setCancelReason(TOO_WIDE.formatted(revision));
+          .setCancelReason(
+              "kvorum: revision "
+                  + revision
+                  + " has more events than this proxy has memory for;"
+                  + " set the watch's fragment option, or read the keys again");
     }
     return response.build();
   }
