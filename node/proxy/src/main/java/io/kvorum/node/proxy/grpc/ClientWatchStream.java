@@ -1,6 +1,8 @@
 package io.kvorum.node.proxy.grpc;
 
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -11,6 +13,8 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proxy.grpc.ClientWatch.Place;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.ReplyListener;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -30,6 +34,16 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   /// The limit of requests that wait for the member to answer earlier ones.
   private static final int MAX_UNANSWERED = 256;
 
+  /// Unknown fields would take many times their size.
+  private static final Parser<WatchRequest> REQUESTS =
+      DiscardUnknownFieldsParser.wrap(WatchRequest.parser());
+
+  /// The own stream is closed when it has not been read for this long. A member counts its unsent
+  /// events against the connection that all clients of the proxy share.
+  private static final long MAX_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private static final long LOOK_MILLIS = 500;
+
   private static final long NO_WATCH = -1;
 
   private static final String DUPLICATE = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -44,6 +58,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final ServerCall<RawMessage, RawMessage> client;
   private final SharedWatches shared;
   private final CallerCredentials identity;
+  private final ConnectionMemory connection;
   private final TreeMap<Long, ClientWatch> watches = new TreeMap<>();
 
   /// The watches that lag in their shared watch. `waiting` has those that were detached from it.
@@ -57,7 +72,13 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final ReconnectPolicy losses = new ReconnectPolicy();
   private @Nullable MemberWatchStream ownStream;
   private boolean ownStreamIsRead;
+  private long unreadSinceNanos;
+  private boolean looking;
   private boolean pausing;
+
+  /// Whether the pause lasts until the client has room.
+  private boolean pausingForClient;
+
   private boolean headersSent;
   private boolean requestHeldBack;
   private boolean ended;
@@ -73,6 +94,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   /// The responses that wait for its last fragment. Their sources pause meanwhile.
   private final List<Runnable> deferred = new ArrayList<>();
 
+  /// The memory for the next shared events, or the wait for it.
+  private Reservation memory;
+
   /// A request that must stay in order with unanswered create requests.
   private sealed interface Asked {
     record Creation(ClientWatch watch) implements Asked {}
@@ -85,10 +109,15 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   ClientWatchStream(
-      ServerCall<RawMessage, RawMessage> client, SharedWatches shared, CallerCredentials identity) {
+      ServerCall<RawMessage, RawMessage> client,
+      SharedWatches shared,
+      CallerCredentials identity,
+      ConnectionMemory connection) {
     this.client = client;
     this.shared = shared;
     this.identity = identity;
+    this.connection = connection;
+    this.memory = connection.reservation();
   }
 
   // ---- From the client
@@ -99,7 +128,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
     WatchRequest request;
     try {
-      request = WatchRequest.parseFrom(raw.bytes());
+      request = REQUESTS.parseFrom(raw.bytes());
     } catch (InvalidProtocolBufferException e) {
       end(
           Status.INTERNAL.withDescription(
@@ -198,6 +227,10 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     if (ended) {
       return;
     }
+    if (pausingForClient && client.isReady()) {
+      pausingForClient = false;
+      goOn();
+    }
     while (!lagging.isEmpty()) {
       ClientWatch watch =
           fragmented != null && lagging.contains(fragmented) ? fragmented : lagging.getFirst();
@@ -207,7 +240,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       }
       lagging.remove(watch);
     }
-    while (!waiting.isEmpty() && client.isReady()) {
+    while (!waiting.isEmpty() && client.isReady() && !memory.isWaiting()) {
       ClientWatch watch = waiting.removeFirst();
       watch.setPlace(new Place.Opening());
       if (!pausing) {
@@ -223,6 +256,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   void left() {
     if (!ended) {
       ended = true;
+      memory.close();
       SharedWatchStream sharedStream = shared.findSharedStream(identity);
       if (sharedStream != null) {
         sharedStream.forget(this);
@@ -322,6 +356,41 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     progress.maybeGoOn();
     maybeCloseOwnStream();
     maybeReadOwnStream();
+    unreadSinceNanos = shared.dependencies().nanoTime().getAsLong();
+    maybeLook();
+  }
+
+  private void maybeLook() {
+    if (!looking && ownStream != null && !ownStreamIsRead) {
+      looking = true;
+      shared.dependencies().later(this::look, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void look() {
+    looking = false;
+    long unread = shared.dependencies().nanoTime().getAsLong() - unreadSinceNanos;
+    if (ownStream != null && !ownStreamIsRead && !client.isReady() && unread >= MAX_UNREAD_NANOS) {
+      if (fragmented == null) {
+        ownStream.close();
+        pause();
+        pausingForClient = true;
+      } else if (connection.isStalled()) {
+        end(TOO_SLOW, new Metadata());
+      }
+    }
+    maybeLook();
+  }
+
+  private List<ClientWatch> onOwnStream() {
+    return all().stream().filter(watch -> watch.place() instanceof Place.Own).toList();
+  }
+
+  private void pause() {
+    ownStream = null;
+    onOwnStream().forEach(watch -> watch.setPlace(new Place.Opening()));
+    pausing = true;
+    progress.disturb();
   }
 
   @Override
@@ -332,19 +401,15 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   @Override
   public void lost(Status status, Metadata trailers) {
     ownStream = null;
-    List<ClientWatch> onOwnStream =
-        all().stream().filter(watch -> watch.place() instanceof Place.Own).toList();
     long pause =
-        onOwnStream.stream().anyMatch(ClientWatch::isBetweenFragments)
+        onOwnStream().stream().anyMatch(ClientWatch::isBetweenFragments)
             ? ReconnectPolicy.GIVE_UP
             : losses.pauseMillis(status, System.nanoTime());
     if (pause == ReconnectPolicy.GIVE_UP) {
       end(ReconnectPolicy.statusForClient(status), trailers);
       return;
     }
-    onOwnStream.forEach(watch -> watch.setPlace(new Place.Opening()));
-    pausing = true;
-    progress.disturb();
+    pause();
     shared.dependencies().later(this::goOn, pause, TimeUnit.MILLISECONDS);
   }
 
@@ -459,14 +524,37 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   /// Whether the client has room for events.
-  boolean takesEvents(ClientWatch watch) {
+  private boolean takesEvents(ClientWatch watch) {
     return client.isReady() && (fragmented == null || fragmented == watch);
   }
 
-  /// Sends events of a shared watch.
-  void sendEvents(ClientWatch watch, WatchReply reply, long newest, boolean more) {
+  /// Sends events of a shared watch, unless the client has no room or memory is short. Each client
+  /// needs a copy.
+  boolean maybeSendEvents(ClientWatch watch, WatchReply reply, long newest) {
+    if (!takesEvents(watch) || memory.isWaiting()) {
+      return false;
+    }
+    int bytes = reply.bytes().length;
+    if (memory.isUnused()) {
+      memory.add(bytes);
+    } else if (!memory.maybeAdd(bytes)) {
+      memory.await(bytes, () -> shared.dependencies().hub().execute(this::useMemory), null);
+      return false;
+    }
     send(watch, reply);
-    watch.sent(newest, more);
+    watch.sent(newest, reply.message().getFragment());
+    memory.closeAfterWrite();
+    memory = connection.reservation();
+    return true;
+  }
+
+  private void useMemory() {
+    Reservation granted = memory;
+    boolean isGranted = granted.isUnused();
+    ready();
+    if (isGranted && granted.isUnused()) {
+      granted.reset();
+    }
   }
 
   /// Records that a watch lags. Its shared watch buffers the events until the client has room.

@@ -1,5 +1,6 @@
 package io.kvorum.node.proxy.grpc;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -9,6 +10,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
@@ -198,6 +200,8 @@ final class ScriptedUpstream implements AutoCloseable {
 
     WatchTalk(StreamObserver<WatchResponse> client) {
       this.client = client;
+      // Without a handler, answering a stream that the proxy has left would throw.
+      ((ServerCallStreamObserver<WatchResponse>) client).setOnCancelHandler(() -> {});
     }
 
     @Override
@@ -257,6 +261,13 @@ final class ScriptedUpstream implements AutoCloseable {
       say(answer(id, newest).addEvents(event(revision)));
     }
 
+    /// An event with a value of this size.
+    void large(long id, long revision, int bytes, boolean fragment) {
+      Event.Builder event = event(revision).toBuilder();
+      event.getKvBuilder().setValue(ByteString.copyFrom(new byte[bytes]));
+      say(answer(id, revision).addEvents(event).setFragment(fragment));
+    }
+
     /// One of the events of a revision.
     void part(long id, long revision) {
       say(answer(id, revision).addEvents(event(revision)).setFragment(true));
@@ -277,6 +288,10 @@ final class ScriptedUpstream implements AutoCloseable {
 
     synchronized void end(Status status) {
       client.onError(status.asRuntimeException());
+    }
+
+    boolean isLeft() {
+      return !left.isEmpty();
     }
 
     void awaitLeft() {
