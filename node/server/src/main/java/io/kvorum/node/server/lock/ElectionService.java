@@ -14,6 +14,7 @@ import io.kvorum.node.proto.election.ProclaimRequest;
 import io.kvorum.node.proto.election.ProclaimResponse;
 import io.kvorum.node.proto.election.ResignRequest;
 import io.kvorum.node.proto.election.ResignResponse;
+import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.ResponseHeader;
@@ -51,10 +52,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
             .setRev(WaitQueue.created(entered))
             .setLease(lease)
             .build();
-    if (!entered.getSucceeded()
-        && !request
-            .getValue()
-            .equals(entered.getResponses(0).getResponseRange().getKvs(0).getValue())) {
+    if (!entered.getSucceeded() && !hasValue(store, key, request.getValue())) {
       var _ = proclaim(store, place, request.getValue());
     }
     contest.awaitTurn(key, place.getRev());
@@ -62,6 +60,12 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
       store.submitAndForget(WaitQueue.leaving(key, place.getRev()));
     }
     return CampaignResponse.newBuilder().setHeader(entered.getHeader()).setLeader(place).build();
+  }
+
+  private static boolean hasValue(LocalKvClient store, ByteString key, ByteString value) {
+    var same =
+        Compare.newBuilder().setKey(key).setTarget(Compare.CompareTarget.VALUE).setValue(value);
+    return store.txn(TxnRequest.newBuilder().addCompare(same).build()).getSucceeded();
   }
 
   @Override
@@ -114,12 +118,15 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> client) {
     var store = new LocalKvClient(parts);
-    calls.answer(client, () -> leader(store, request));
+    calls.run(
+        client,
+        () ->
+            store.range(
+                new WaitQueue(store, request.getName()).first(),
+                first -> WaitingCalls.maybeRespond(client, leader(first))));
   }
 
-  private static LeaderResponse leader(LocalKvClient store, LeaderRequest request)
-      throws InterruptedException {
-    RangeResponse first = store.range(new WaitQueue(store, request.getName()).first());
+  private static LeaderResponse leader(RangeResponse first) {
     if (first.getKvsCount() == 0) {
       throw ApiError.NO_ELECTION_LEADER.exception();
     }

@@ -8,7 +8,6 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.server.watch.LocalWatch;
-import java.util.Optional;
 
 /// Streams an election's leader to one client, and every change of leader or value. It runs until
 /// it is interrupted.
@@ -16,6 +15,11 @@ final class LeaderObserver {
   private final LocalKvClient store;
   private final WaitQueue contest;
   private final PacedStream<LeaderResponse> client;
+
+  /// The leader's key at `revision`; empty if there is none. Values may be large, and are not kept.
+  private ByteString leader = ByteString.EMPTY;
+
+  private long revision;
 
   LeaderObserver(LocalKvClient store, WaitQueue contest, PacedStream<LeaderResponse> client) {
     this.store = store;
@@ -25,56 +29,61 @@ final class LeaderObserver {
 
   void run() throws InterruptedException {
     while (true) {
-      RangeResponse first = store.range(contest.first());
-      if (first.getKvsCount() > 0) {
-        follow(leaderResponse(first.getKvs(0), first.getHeader()));
-      } else {
-        Optional<LeaderResponse> leader = awaitLeader(first.getHeader().getRevision());
-        if (leader.isPresent()) {
-          follow(leader.get());
-        }
+      leader = store.range(contest.first(), this::sendFirst);
+      if (leader.isEmpty()) {
+        watch(contest.prefix(), contest.prefixEnd(), this::awaitLeader);
+      }
+      if (!leader.isEmpty()) {
+        watch(leader, ByteString.EMPTY, this::follow);
       }
     }
   }
 
-  /// Waits for the first leader after a revision. Returns empty if the watch is cancelled.
-  private Optional<LeaderResponse> awaitLeader(long revision) throws InterruptedException {
-    try (LocalWatch watch = store.watch(contest.prefix(), contest.prefixEnd(), revision + 1)) {
-      for (WatchResponse response = watch.take();
-          !response.getCanceled();
-          response = watch.take()) {
-        for (Event event : response.getEventsList()) {
-          if (event.getType() == Event.EventType.PUT) {
-            long at = event.getKv().getModRevision();
-            return Optional.of(
-                leaderResponse(
-                    event.getKv(), response.getHeader().toBuilder().setRevision(at).build()));
-          }
-        }
-      }
-      return Optional.empty();
+  private ByteString sendFirst(RangeResponse first) throws InterruptedException {
+    revision = first.getHeader().getRevision();
+    if (first.getKvsCount() == 0) {
+      return ByteString.EMPTY;
+    }
+    send(first.getKvs(0), first.getHeader());
+    return first.getKvs(0).getKey();
+  }
+
+  /// Watches until `step` returns true, or the watch is cancelled.
+  private void watch(ByteString key, ByteString end, LocalWatch.Use<WatchResponse, Boolean> step)
+      throws InterruptedException {
+    try (LocalWatch watch = store.watch(key, end, revision + 1, /* noPuts= */ false)) {
+      boolean done;
+      do {
+        done = watch.take(response -> response.getCanceled() || step.apply(response));
+      } while (!done);
     }
   }
 
-  /// Streams a leader's values until its key is deleted or the watch is cancelled.
-  private void follow(LeaderResponse leader) throws InterruptedException {
-    client.send(leader);
-    long next = leader.getHeader().getRevision() + 1;
-    try (LocalWatch watch = store.watch(leader.getKv().getKey(), ByteString.EMPTY, next)) {
-      for (WatchResponse response = watch.take();
-          !response.getCanceled();
-          response = watch.take()) {
-        for (Event event : response.getEventsList()) {
-          if (event.getType() == Event.EventType.DELETE) {
-            return;
-          }
-          client.send(leaderResponse(event.getKv(), response.getHeader()));
-        }
+  /// Sends the first leader. Returns whether there is one.
+  private boolean awaitLeader(WatchResponse response) throws InterruptedException {
+    for (Event event : response.getEventsList()) {
+      if (event.getType() == Event.EventType.PUT) {
+        leader = event.getKv().getKey();
+        revision = event.getKv().getModRevision();
+        send(event.getKv(), response.getHeader().toBuilder().setRevision(revision).build());
+        return true;
       }
     }
+    return false;
   }
 
-  private static LeaderResponse leaderResponse(KeyValue leader, ResponseHeader header) {
-    return LeaderResponse.newBuilder().setHeader(header).setKv(leader).build();
+  /// Sends the leader's values. Returns whether its key is deleted.
+  private boolean follow(WatchResponse response) throws InterruptedException {
+    for (Event event : response.getEventsList()) {
+      if (event.getType() == Event.EventType.DELETE) {
+        return true;
+      }
+      send(event.getKv(), response.getHeader());
+    }
+    return false;
+  }
+
+  private void send(KeyValue kv, ResponseHeader header) throws InterruptedException {
+    client.send(LeaderResponse.newBuilder().setHeader(header).setKv(kv).build());
   }
 }

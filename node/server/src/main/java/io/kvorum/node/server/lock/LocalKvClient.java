@@ -17,6 +17,8 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
@@ -44,6 +46,7 @@ final class LocalKvClient {
   private final Parts parts;
   private final Context context;
   private final EventExecutor home;
+  private final ConnectionMemory connection;
 
   /// The services that the client calls.
   record Parts(Backend backend, KvService keys, LeaseService leases, WatchHub hub) {}
@@ -51,6 +54,7 @@ final class LocalKvClient {
   /// Creates a client for the current call. Must run on the call's event loop.
   LocalKvClient(Parts parts) {
     this.parts = parts;
+    this.connection = parts.backend().memory().current();
     this.context =
         Context.current().withValue(ClientIdentity.Credentials.KEY, lasting(parts.backend()));
     EventExecutor current = ThreadExecutorMap.currentExecutor();
@@ -76,12 +80,25 @@ final class LocalKvClient {
     return await(client -> parts.keys().txn(request, client));
   }
 
+  /// Reads a range without its values, so that a waiting call may keep it.
+  RangeResponse keys(RangeRequest request) throws InterruptedException {
+    return range(WaitQueue.keysOf(request), found -> found);
+  }
+
   /// Reads a range. Reads have no side effects, so this one is interruptible.
-  RangeResponse range(RangeRequest request) throws InterruptedException {
+  <R> R range(RangeRequest request, LocalWatch.Use<RangeResponse, R> use)
+      throws InterruptedException {
+    Reservation memory = connection.reservation();
     try {
-      return this.<EncodedRange>begin(client -> parts.keys().range(request, client)).get().decode();
+      return use.apply(
+          this.<EncodedRange>begin(
+                  client -> parts.keys().range(request, client), found -> memory.add(found.size()))
+              .get()
+              .decode());
     } catch (ExecutionException failed) {
       throw failure(failed);
+    } finally {
+      connection.execute(memory::close);
     }
   }
 
@@ -93,7 +110,7 @@ final class LocalKvClient {
   /// Submits a change without waiting. If it fails, the lease's expiry cleans up.
   void submitAndForget(TxnRequest request) {
     if (!home.isShuttingDown()) {
-      StreamObserver<TxnResponse> nobody = new Answered<>(new CompletableFuture<>());
+      StreamObserver<TxnResponse> nobody = new Answered<>(new CompletableFuture<>(), _ -> {});
       home.execute(context.wrap(() -> parts.keys().txn(request, nobody)));
     }
   }
@@ -108,30 +125,32 @@ final class LocalKvClient {
   /// Watches keys from a revision on.
   ///
   /// @param rangeEnd as in requests
-  LocalWatch watch(ByteString key, ByteString rangeEnd, long fromRevision) {
+  LocalWatch watch(ByteString key, ByteString rangeEnd, long fromRevision, boolean noPuts) {
     KeyRange range = KeyRange.of(Bytes.wrap(key.toByteArray()), Bytes.wrap(rangeEnd.toByteArray()));
     ClientIdentity caller = ClientIdentity.Credentials.KEY.get(context).caller();
     ApiError refusal = caller.refusal(parts.backend().accounts(), access -> access.read(range));
     if (refusal != null) {
       throw passedOn(refusal.exception());
     }
-    return new LocalWatch(parts.hub(), caller, range, fromRevision);
+    return new LocalWatch(parts.hub(), caller, range, fromRevision, noPuts);
   }
 
   /// Makes the call and waits uninterruptibly, so that the outcome of a change is never lost.
   private <T> T await(Consumer<StreamObserver<T>> call) {
     try {
-      return begin(call).join();
+      return begin(call, _ -> {}).join();
     } catch (CompletionException failed) {
       throw failure(failed);
     }
   }
 
   /// Makes the call as a client on the same connection would.
-  private <T> CompletableFuture<T> begin(Consumer<StreamObserver<T>> call) {
+  ///
+  /// @param count gets the response before the call gives back its memory
+  private <T> CompletableFuture<T> begin(Consumer<StreamObserver<T>> call, Consumer<T> count) {
     var answer = new CompletableFuture<T>();
     try {
-      home.execute(context.wrap(() -> call.accept(new Answered<>(answer))));
+      home.execute(context.wrap(() -> call.accept(new Answered<>(answer, count))));
       return answer;
     } catch (RejectedExecutionException stopped) {
       throw ApiError.STOPPED.exception();
@@ -151,9 +170,11 @@ final class LocalKvClient {
   }
 
   /// The client's side of a call.
-  private record Answered<T>(CompletableFuture<T> answer) implements StreamObserver<T> {
+  private record Answered<T>(CompletableFuture<T> answer, Consumer<T> count)
+      implements StreamObserver<T> {
     @Override
     public void onNext(T response) {
+      count.accept(response);
       answer.complete(response);
     }
 

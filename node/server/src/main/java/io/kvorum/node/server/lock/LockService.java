@@ -38,14 +38,16 @@ final class LockService extends LockGrpc.LockImplBase {
     TxnResponse entered =
         store.txn(
             WaitQueue.entering(key, ByteString.EMPTY, lease)
-                .addSuccess(RequestOp.newBuilder().setRequestRange(contest.first()))
-                .addFailure(RequestOp.newBuilder().setRequestRange(contest.first()))
+                .addSuccess(
+                    RequestOp.newBuilder().setRequestRange(WaitQueue.keysOf(contest.first())))
+                .addFailure(
+                    RequestOp.newBuilder().setRequestRange(WaitQueue.keysOf(contest.first())))
                 .build());
     long created = WaitQueue.created(entered);
     RangeResponse owner = entered.getResponses(1).getResponseRange();
     if (owner.getKvsCount() > 0 && owner.getKvs(0).getCreateRevision() != created) {
       contest.awaitTurn(key, created);
-      RangeResponse own = store.range(WaitQueue.only(key));
+      RangeResponse own = store.keys(WaitQueue.only(key));
       if (own.getKvsCount() == 0) {
         throw ApiError.LOCK_SESSION_EXPIRED.exception();
       }

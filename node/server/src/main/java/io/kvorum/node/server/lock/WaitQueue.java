@@ -53,7 +53,7 @@ final class WaitQueue {
     return TxnRequest.newBuilder()
         .addCompare(createdAt(key, 0))
         .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value, lease)))
-        .addFailure(RequestOp.newBuilder().setRequestRange(only(key)));
+        .addFailure(RequestOp.newBuilder().setRequestRange(keysOf(only(key))));
   }
 
   /// Whether a key is still the one that was created at a revision.
@@ -72,6 +72,10 @@ final class WaitQueue {
 
   static RangeRequest only(ByteString key) {
     return RangeRequest.newBuilder().setKey(key).build();
+  }
+
+  static RangeRequest keysOf(RangeRequest range) {
+    return range.toBuilder().setKeysOnly(true).build();
   }
 
   /// Deletes the key that was created at a revision.
@@ -122,19 +126,20 @@ final class WaitQueue {
   private void awaitOlder(long createRevision) throws InterruptedException {
     RangeRequest before =
         oneByCreation(SortOrder.DESCEND).setMaxCreateRevision(createRevision - 1).build();
-    for (RangeResponse found = store.range(before);
+    for (RangeResponse found = store.keys(before);
         found.getKvsCount() > 0;
-        found = store.range(before)) {
+        found = store.keys(before)) {
       awaitEnd(found.getKvs(0), found.getHeader().getRevision());
     }
   }
 
   /// Waits until a key seen at a revision is deleted, or the watch is cancelled.
   private void awaitEnd(KeyValue seen, long revision) throws InterruptedException {
-    try (LocalWatch watch = store.watch(seen.getKey(), ByteString.EMPTY, revision + 1)) {
+    try (LocalWatch watch =
+        store.watch(seen.getKey(), ByteString.EMPTY, revision + 1, /* noPuts= */ true)) {
       boolean ended;
       do {
-        ended = ends(watch.take());
+        ended = watch.take(WaitQueue::ends);
       } while (!ended);
     }
   }

@@ -35,15 +35,17 @@ final class WaitingCalls {
   }
 
   <T> void answer(StreamObserver<T> client, Answer<T> answer) {
-    run(
-        client,
-        () -> {
-          T response = answer.get();
-          if (isOpen(client)) {
-            client.onNext(response);
-            client.onCompleted();
-          }
-        });
+    run(client, () -> maybeRespond(client, answer.get()));
+  }
+
+  /// Returns false if the client has left.
+  static <T> boolean maybeRespond(StreamObserver<T> client, T response) {
+    boolean open = isOpen(client);
+    if (open) {
+      client.onNext(response);
+      client.onCompleted();
+    }
+    return open;
   }
 
   void run(StreamObserver<?> client, Work work) {

@@ -3,6 +3,7 @@ package io.kvorum.node.server.watch;
 import io.grpc.Status;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -19,21 +20,36 @@ public final class LocalWatch implements AutoCloseable {
 
   private final WatchHub hub;
   private final WatchStream stream;
-  private final BlockingQueue<WatchMessage> responses = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Unread> responses = new LinkedBlockingQueue<>();
+  private volatile boolean closed;
+
+  private record Unread(WatchMessage message, Reservation memory) {}
+
+  /// Uses a response while its memory is counted. It must neither keep it nor wait for the store.
+  @FunctionalInterface
+  public interface Use<T, R> {
+    R apply(T response) throws InterruptedException;
+  }
 
   /// Watches from a revision on, for as long as the owner may read the keys.
-  public LocalWatch(WatchHub hub, ClientIdentity owner, KeyRange range, long startRevision) {
+  public LocalWatch(
+      WatchHub hub, ClientIdentity owner, KeyRange range, long startRevision, boolean noPuts) {
     this.hub = hub;
     this.stream = hub.open(ImmediateEventExecutor.INSTANCE, new Client());
 
-    var options = new Watcher.Options(range, false, false, false, false, false);
+    var options = new Watcher.Options(range, noPuts, false, false, false, false);
     hub.create(new WatchHub.Create(stream, options, owner, 0, startRevision));
   }
 
   private final class Client implements WatchStream.Client {
     @Override
     public void send(WatchMessage response) {
-      responses.add(response);
+      Reservation memory = stream.connection.reservation();
+      memory.add(response.size());
+      responses.add(new Unread(response, memory));
+      if (closed) {
+        dropUnread();
+      }
     }
 
     /// The caller then reads again, and learns whether it still may.
@@ -49,19 +65,31 @@ public final class LocalWatch implements AutoCloseable {
   }
 
   /// Blocks for the next response. The first confirms the creation, and a cancellation is the last.
-  public WatchResponse take() throws InterruptedException {
-    WatchResponse response = responses.take().decode();
-    if (response.getCancelReason().equals(CancelReason.NO_MEMORY.text().value)) {
-      throw ApiError.TOO_MANY_REQUESTS.exception();
+  public <R> R take(Use<WatchResponse, R> use) throws InterruptedException {
+    Unread next = responses.take();
+    try {
+      if (next.message().head().getCancelReason().equals(CancelReason.NO_MEMORY.text().value)) {
+        throw ApiError.TOO_MANY_REQUESTS.exception();
+      }
+      if (stream.isLagging()) {
+        hub.ready(stream);
+      }
+      return use.apply(next.message().decode());
+    } finally {
+      next.memory().closeAfterWrite();
     }
-    if (stream.isLagging()) {
-      hub.ready(stream);
-    }
-    return response;
   }
 
   @Override
   public void close() {
+    closed = true;
     hub.closed(stream);
+    dropUnread();
+  }
+
+  private void dropUnread() {
+    for (Unread next = responses.poll(); next != null; next = responses.poll()) {
+      next.memory().close();
+    }
   }
 }
