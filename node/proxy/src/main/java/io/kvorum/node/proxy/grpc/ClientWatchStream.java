@@ -538,7 +538,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     if (memory.isUnused()) {
       memory.add(bytes);
     } else if (!memory.maybeAdd(bytes)) {
-      memory.await(bytes, () -> shared.dependencies().hub().execute(this::useMemory), null);
+      memory.awaitWhole(bytes, () -> shared.dependencies().hub().execute(this::useMemory), null);
       return false;
     }
     send(watch, reply);

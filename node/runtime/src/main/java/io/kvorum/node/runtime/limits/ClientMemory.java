@@ -168,7 +168,7 @@ public final class ClientMemory {
   }
 
   /// The memory for reserved and unsent bytes. Work goes on however much is kept.
-  private long room() {
+  synchronized long room() {
     return Math.max(capacity - allKept(), capacity / 4);
   }
 

@@ -147,6 +147,12 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     await(new Wait(0, bytes, onTurn, onDeadline));
   }
 
+  /// Like [#await], for a message that is then sent whatever was granted. The little that slow
+  /// clients leave is not enough: the overdraft would close them.
+  public void awaitWhole(long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {
+    await(new Wait(Math.min(bytes, memory.room() / 4 * 3), bytes, onTurn, onDeadline));
+  }
+
   private void await(Wait next) {
     needed = 0;
     isKnownToAccount = true;

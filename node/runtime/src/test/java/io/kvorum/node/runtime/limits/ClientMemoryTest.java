@@ -162,6 +162,24 @@ final class ClientMemoryTest {
   }
 
   @Test
+  void wholeMessage_waitsForASlowReader_andHoldsUpNobody() {
+    Client slow = new Client().send(12 * MEBIBYTE);
+    new Client()
+        .connection
+        .reservation()
+        .awaitWhole(12 * MEBIBYTE, () -> events.add("whole"), null);
+    new Client().ask("modest", MEBIBYTE);
+    pass(Duration.ofSeconds(3));
+    assertThat(events).containsExactly("modest");
+
+    slow.read(Integer.MAX_VALUE);
+    pass(Duration.ofSeconds(1));
+    pass(Duration.ofSeconds(1));
+
+    assertThat(events).containsExactly("modest", "whole");
+  }
+
+  @Test
   void work_isRefusedOnlyAfterItsDeadline() {
     new Client().ask("holder", CAPACITY);
     new Client().ask("waiter", MEBIBYTE);

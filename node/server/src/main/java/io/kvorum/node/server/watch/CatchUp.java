@@ -26,6 +26,7 @@ final class CatchUp {
   private final Watchers watchers;
   private final WideDelivery wideDelivery;
   private final WatchSource source;
+  private final EventQuery.Bounds bounds;
   private final Executor readers;
   private final Executor hub;
   private final Consumer<Throwable> onFailure;
@@ -47,15 +48,9 @@ final class CatchUp {
   /// The part of history to read.
   private record Range(long from, int fromSub, long to, boolean previousWanted, boolean inParts) {
 
-    EventQuery query(KeyFilter filter, long current) {
+    EventQuery query(KeyFilter filter, EventQuery.Bounds bounds, long current) {
       return new EventQuery(
-          from,
-          fromSub,
-          Math.min(to, current),
-          filter,
-          EventQuery.Bounds.DEFAULT,
-          previousWanted,
-          inParts);
+          from, fromSub, Math.min(to, current), filter, bounds, previousWanted, inParts);
     }
   }
 
@@ -63,12 +58,14 @@ final class CatchUp {
       Watchers watchers,
       WideDelivery wideDelivery,
       WatchSource source,
+      EventQuery.Bounds bounds,
       Executor readers,
       Executor hub,
       Consumer<Throwable> onFailure) {
     this.watchers = watchers;
     this.wideDelivery = wideDelivery;
     this.source = source;
+    this.bounds = bounds;
     this.readers = readers;
     this.hub = hub;
     this.onFailure = onFailure;
@@ -177,7 +174,7 @@ final class CatchUp {
                 chosen,
                 wanted,
                 view.compactRevision(),
-                view.events(range.query(filter, view.revision())));
+                view.events(range.query(filter, bounds, view.revision())));
         hub.execute(() -> take(page));
       } catch (RuntimeException failure) {
         // Without its events, a watcher would silently wait forever.

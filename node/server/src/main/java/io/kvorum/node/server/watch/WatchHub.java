@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.EventQuery;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.api.ClientIdentity;
@@ -90,7 +91,9 @@ public final class WatchHub implements StateObserver {
     watchers = new Watchers(source, responses, counters, settings.watcherBytes());
     wideDelivery = new WideDelivery(watchers, responses);
     rejoin = new Rejoin(watchers, source);
-    catchUp = new CatchUp(watchers, wideDelivery, source, readers, this::postPage, onFailure);
+    // A watcher gets a page at once. Its connection would be closed for one that does not fit.
+    var page = EventQuery.Bounds.DEFAULT.within(settings.memory().capacity() / 3);
+    catchUp = new CatchUp(watchers, wideDelivery, source, page, readers, this::postPage, onFailure);
     progress = new ProgressNotifier(watchers, responses, source, settings.progressNanos());
     live = new LiveEvents(watchers, responses, progress);
     requests = new WatchRequests(watchers, responses, source, progress, settings.watcherBytes());

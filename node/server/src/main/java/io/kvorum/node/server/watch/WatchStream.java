@@ -200,7 +200,7 @@ final class WatchStream {
     long bytes = wanted;
     wanted = 0;
     if (bytes > 0) {
-      memory.await(bytes, onTurn, null);
+      memory.awaitWhole(bytes, onTurn, null);
     }
     return bytes > 0;
   }

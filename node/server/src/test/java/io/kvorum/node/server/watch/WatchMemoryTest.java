@@ -3,6 +3,7 @@ package io.kvorum.node.server.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
@@ -32,6 +33,24 @@ final class WatchMemoryTest {
     assertThat(client.responses)
         .extracting(WatchResponse::getCancelReason)
         .containsExactly(CancelReason.NO_MEMORY.text().value, "");
+  }
+
+  @Test
+  void history_comesInPortionsThatFitASmallAccount() {
+    int capacity = 2 << 20;
+    var small = new HandDrivenHub(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), capacity);
+    for (int i = 0; i < 40; i++) {
+      small.put("k", Bytes.wrap(new byte[100_000]));
+    }
+    var client = small.new Client();
+    client.stopsAfter(2);
+    client.watch("k", "", 2);
+    small.settle();
+    assertThat(client.messages.stream().mapToInt(WatchMessage::size).sum()).isLessThan(capacity);
+
+    client.reads(true);
+    small.settle();
+    assertThat(client.revisions()).hasSize(40);
   }
 
   @Test

@@ -39,6 +39,12 @@ public record EventQuery(
           maxEvents > 0 && maxBytes > 0 && maxRows > 0, "page bounds are positive", this);
     }
 
+    /// Returns bounds under which a page fits in this memory, even with a large last revision.
+    public Bounds within(long memoryBytes) {
+      return new Bounds(
+          maxEvents, Math.clamp(memoryBytes / (1 + PAGES_OF_ONE_REVISION), 1, maxBytes), maxRows);
+    }
+
     public boolean isTooWide(int eventsOfRevision, long bytesOfRevision) {
       return eventsOfRevision > PAGES_OF_ONE_REVISION * maxEvents
           || bytesOfRevision > PAGES_OF_ONE_REVISION * maxBytes;
