@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.election.ElectionGrpc;
+import io.kvorum.node.proto.election.LeaderRequest;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthRoleGetRequest;
 import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.node.proto.etcd.AuthUserAddRequest;
 import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
@@ -18,6 +23,8 @@ import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.lock.LockRequest;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.MemberProcess;
@@ -32,9 +39,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -238,6 +247,75 @@ final class MemoryLimitIT {
       var _ = auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("r").build());
       assertThat(client.put("k".repeat(8_192), MEGABYTE.repeat(4))).isPositive();
     }
+  }
+
+  @Test
+  void largeLeaderValue_andLargeRole_reachManyCallers() throws Exception {
+    try (var member = MemberProcess.named("infra0", folder, "localhost");
+        var client = new StoreClient(member.endpoint(), BOUND)) {
+      List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
+      member.start(
+          member
+              .launch()
+              .environment("KVORUM_JAVA_OPTS", "-Xmx64m")
+              .with(flags.toArray(String[]::new)));
+      member.awaitHealthy();
+      var name = ByteString.copyFromUtf8("e");
+      int callers = 80;
+      client.put("e/1", MEGABYTE);
+      var sizes = new LinkedBlockingQueue<Integer>();
+      var locks = new ArrayList<Future<?>>();
+      var grant = LeaseGrantRequest.newBuilder().setTTL(1_000).build();
+      long lease = LeaseGrpc.newBlockingStub(client.channel()).leaseGrant(grant).getID();
+      for (int i = 0; i < callers; i++) {
+        ElectionGrpc.newStub(client.channel())
+            .observe(LeaderRequest.newBuilder().setName(name).build(), new Sizes<>(sizes));
+        locks.add(
+            LockGrpc.newFutureStub(client.channel())
+                .lock(LockRequest.newBuilder().setName(name).setLease(lease).build()));
+      }
+      assertLarge(sizes, callers);
+      client.put("e/1", MEGABYTE);
+      assertLarge(sizes, callers);
+
+      var auth = AuthGrpc.newBlockingStub(client.channel());
+      var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+      for (int i = 0; i < 20; i++) {
+        var permit = AuthRoleGrantPermissionRequest.newBuilder().setName("r");
+        permit.getPermBuilder().setKey(ByteString.copyFromUtf8(i + "k".repeat(60_000)));
+        var _ = auth.roleGrantPermission(permit.build());
+      }
+      for (int i = 0; i < callers; i++) {
+        AuthGrpc.newStub(client.channel())
+            .roleGet(AuthRoleGetRequest.newBuilder().setRole("r").build(), new Sizes<>(sizes));
+      }
+      assertLarge(sizes, callers);
+      assertThat(locks).noneMatch(Future::isDone);
+    }
+  }
+
+  private static void assertLarge(BlockingQueue<Integer> sizes, int count)
+      throws InterruptedException {
+    for (int i = 0; i < count; i++) {
+      assertThat(sizes.poll(BOUND.toSeconds(), TimeUnit.SECONDS)).isGreaterThan(MEGABYTE.length());
+    }
+  }
+
+  /// Records the size of each response, and -1 for a failure.
+  private record Sizes<T extends MessageLite>(BlockingQueue<Integer> sizes)
+      implements StreamObserver<T> {
+    @Override
+    public void onNext(T response) {
+      sizes.add(response.getSerializedSize());
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      sizes.add(-1);
+    }
+
+    @Override
+    public void onCompleted() {}
   }
 
   /// Every member keeps all leases in memory, also after a restart.
