@@ -3,12 +3,12 @@
 
 tool_cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/kvorum/tools
 # Debian has dnsmasq in /usr/sbin, which is not on every PATH.
-export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sbin:$tool_cache/debian/bin:$tool_cache/go/bin
+export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sbin:$tool_cache/debian/bin:$tool_cache/debian/sbin:$tool_cache/go/bin
 
 # Programs as command:Debian package.
 debian_tools=(etcdctl:etcd-client etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
   script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git patronictl:python3-etcd patronictl:patroni
-  chromium:chromium)
+  chromium:chromium strace:strace mkfs.ext4:e2fsprogs mount:mount)
 
 get_all_tools() {
   get_debian_tools

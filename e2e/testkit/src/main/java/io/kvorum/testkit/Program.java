@@ -113,6 +113,12 @@ public final class Program implements AutoCloseable {
       return this;
     }
 
+    /// Has another program, such as strace, run the command.
+    public Launch under(String... wrapper) {
+      command.addAll(0, List.of(wrapper));
+      return this;
+    }
+
     /// Sets an environment variable. An empty value removes it.
     public Launch environment(String name, String value) {
       environment.put(name, value);
