@@ -341,11 +341,13 @@ final class PodWorker {
       String hosts = "-Djdk.net.hosts.file=" + site.hosts().path();
       line.environment().putAll(Processes.launcherEnvironment(hosts + memoryFlag(run)));
     }
+    String cpus = Json.text(run.spec(), "resources", "limits", "cpu");
     return new Processes.Start(
         uid + "-" + run.name(),
         line,
         mounted ? site.hosts().path() : null,
         Volumes.readOnly(run.spec(), place),
+        cpus.isEmpty() ? 0 : Quantity.thousandths(cpus),
         folder,
         LogServer.file(site.stateFolder(), place.pod(), run.name(), run.nextRestartCount()));
   }

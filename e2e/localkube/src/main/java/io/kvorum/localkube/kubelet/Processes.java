@@ -55,11 +55,13 @@ public final class Processes implements AutoCloseable {
   /// @param name the name of its file in `pids/`
   /// @param hosts a file to mount over `/etc/hosts`, or null
   /// @param readOnly the directories that it cannot write to
+  /// @param cpuMillicores its CPU limit, or 0
   record Start(
       String name,
       ContainerCommand line,
       @Nullable Path hosts,
       List<Path> readOnly,
+      long cpuMillicores,
       Path folder,
       Path log) {}
 
@@ -73,7 +75,7 @@ public final class Processes implements AutoCloseable {
   public Process start(String name, List<String> command, Map<String, String> environment, Path log)
       throws IOException {
     var line = new ContainerCommand(command, environment);
-    return start(new Start(name, line, null, List.of(), log.resolveSibling(""), log));
+    return start(new Start(name, line, null, List.of(), 0, log.resolveSibling(""), log));
   }
 
   /// Starts it; standard output and error are appended to the log.
@@ -106,6 +108,10 @@ public final class Processes implements AutoCloseable {
 
   private List<String> wrapped(Start start) throws IOException {
     var command = new ArrayList<String>();
+    if (start.cpuMillicores() > 0) {
+      CpuGroups.create(start.name(), start.cpuMillicores())
+          .ifPresent(group -> command.addAll(shellStep("echo $$ >\"$0\"", group)));
+    }
     if ((start.hosts() != null || !start.readOnly().isEmpty()) && mayMount()) {
       command.addAll(List.of("unshare", unsharing));
       if (start.hosts() != null) {
@@ -149,6 +155,7 @@ public final class Processes implements AutoCloseable {
           .start()
           .onExit()
           .join();
+      CpuGroups.remove(name);
       Files.deleteIfExists(pids.resolve(name));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot clean up after the process " + name, e);
@@ -163,6 +170,7 @@ public final class Processes implements AutoCloseable {
         if (parts.length == 2 && startTime(Long.parseLong(parts[0])).equals(parts[1])) {
           ProcessHandle.of(Long.parseLong(parts[0])).ifPresent(Processes::kill);
         }
+        CpuGroups.remove(file.getFileName().toString());
         Files.deleteIfExists(file);
       }
     } catch (IOException e) {

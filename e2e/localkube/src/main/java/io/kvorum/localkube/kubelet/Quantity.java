@@ -15,13 +15,19 @@ final class Quantity {
 
   /// The number, rounded up.
   static long parse(String text) {
+    return exact(text).setScale(0, RoundingMode.CEILING).longValue();
+  }
+
+  static long thousandths(String text) {
+    return exact(text).movePointRight(3).longValue();
+  }
+
+  private static BigDecimal exact(String text) {
     String digits = text.replaceFirst("[a-zA-Z]+$", "");
     String suffix = text.substring(digits.length()) + " ";
     var number = new BigDecimal(digits);
-    BigDecimal exact =
-        suffix.contains("i")
-            ? number.multiply(BigDecimal.TWO.pow(10 * BINARY.indexOf(suffix.charAt(0))))
-            : number.scaleByPowerOfTen(3 * DECIMAL.indexOf(suffix.charAt(0)) - 9);
-    return exact.setScale(0, RoundingMode.CEILING).longValue();
+    return suffix.contains("i")
+        ? number.multiply(BigDecimal.TWO.pow(10 * BINARY.indexOf(suffix.charAt(0))))
+        : number.scaleByPowerOfTen(3 * DECIMAL.indexOf(suffix.charAt(0)) - 9);
   }
 }
