@@ -1,6 +1,7 @@
 package io.kvorum.operator.members;
 
 import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.MemberPhase;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
@@ -11,6 +12,7 @@ import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +27,9 @@ public final class MembershipRules {
 
   /// How long a learner may take to start before it is removed. It blocks other new members.
   static final Duration LEARNER_START_LIMIT = Duration.ofMinutes(10);
+
+  /// How long a running learner may be silent after that.
+  private static final Duration LEARNER_SILENCE_LIMIT = Duration.ofMinutes(2);
 
   /// How long the successor in an optional move may wait for a node.
   private static final Duration MOVE_PLACEMENT_LIMIT = Duration.ofMinutes(1);
@@ -292,10 +297,11 @@ public final class MembershipRules {
         .filter(next ->
             !next.seesLeader()
                 && (refused
-                    || !s.operationIsYoungerThan(
-                        next.has(PodState.Trouble.UNSCHEDULABLE)
-                            ? MOVE_PLACEMENT_LIMIT
-                            : LEARNER_START_LIMIT)))
+                    || (!mayBeBusy(s, next)
+                        && !s.operationIsYoungerThan(
+                            next.has(PodState.Trouble.UNSCHEDULABLE)
+                                ? MOVE_PLACEMENT_LIMIT
+                                : LEARNER_START_LIMIT))))
         .map(next ->
             new Step.UpdateClusterState(
                 s.clusterRecord().moveFailed(s.observed().now()),
@@ -385,6 +391,13 @@ public final class MembershipRules {
         || (diagnosis.remedy().replaces() && hasLostItsNode(listed, learner))) {
       return Optional.of(diagnosis.why());
     }
+    return isLate(s, learner) && !mayBeBusy(s, learner)
+        ? Optional.of("it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes")
+        : Optional.empty();
+  }
+
+  /// Whether a learner should have a leader by now, and is not seen to have one.
+  static boolean isLate(Situation s, ObservedMember learner) {
     // Prefer a time from the operator's own clock, because the API server's may differ.
     Instant limit =
         s.operation()
@@ -392,10 +405,18 @@ public final class MembershipRules {
             .map(ClusterRecord.Operation::startedAt)
             .orElse(learner.createdAt())
             .plus(LEARNER_START_LIMIT);
-    boolean late = !learner.seesLeader() && !s.observed().now().isBefore(limit);
-    return late
-        ? Optional.of("it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes")
-        : Optional.empty();
+    return !learner.seesLeader() && !s.observed().now().isBefore(limit);
+  }
+
+  /// A learner that has been catching up for long must not lose that for one missed call.
+  private static boolean mayBeBusy(Situation s, ObservedMember learner) {
+    StoreMemberRecord.Outage outage = learner.record().outage();
+    return learner.record().phase() == MemberPhase.LEARNER
+        && learner.pod() instanceof PodState.Present pod
+        && pod.phase() == PodState.Phase.RUNNING
+        && !s.isCrashLooping(learner)
+        && (outage == null
+            || s.observed().now().isBefore(outage.since().plus(LEARNER_SILENCE_LIMIT)));
   }
 
   /// A learner has no vote and blocks other new members, so a lost node is not waited for. One that

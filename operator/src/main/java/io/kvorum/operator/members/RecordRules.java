@@ -108,7 +108,11 @@ public final class RecordRules {
     }
     String url = listed.entry().peerUrl();
     if (listed.entry().learner()) {
-      return new StoreMemberRecord(MemberPhase.LEARNER, url, id, volume, old.node(), null, "");
+      StoreMemberRecord.Outage outage =
+          MembershipRules.isLate(s, member)
+              ? StoreMemberRecord.Outage.extend(old.outage(), s.observed().now(), false)
+              : null;
+      return new StoreMemberRecord(MemberPhase.LEARNER, url, id, volume, old.node(), outage, "");
     }
     return voter(
         s,
@@ -183,6 +187,9 @@ public final class RecordRules {
     }
     if (!old.node().equals(learned.node())) {
       return "recording its node";
+    }
+    if (learned.phase() == MemberPhase.LEARNER) {
+      return learned.outage() == null ? "its outage has ended" : "the learner is overdue";
     }
     return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
   }

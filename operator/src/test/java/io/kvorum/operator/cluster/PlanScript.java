@@ -361,7 +361,7 @@ final class PlanScript {
     @Nullable String volume = line.containsKey("noVolume") ? null : "v";
     if (line.containsKey("suspect")) {
       return new StoreMemberRecord(
-          MemberPhase.UNREACHABLE,
+          learner ? MemberPhase.LEARNER : MemberPhase.UNREACHABLE,
           url,
           memberId,
           volume,
