@@ -61,18 +61,21 @@ spec:
               path: /readyz
               port: http
             periodSeconds: 1
-            failureThreshold: 120
+            timeoutSeconds: 5
+            failureThreshold: 900
           livenessProbe:
             httpGet:
               path: /livez
               port: http
             periodSeconds: 20
+            timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
             httpGet:
               path: /readyz
               port: http
             periodSeconds: 5
+            timeoutSeconds: 5
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             limits:
