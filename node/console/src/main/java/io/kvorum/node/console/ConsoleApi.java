@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.net.limits.CpuLimit;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,7 +24,7 @@ final class ConsoleApi {
   private static final long GRACE_SECONDS = 60;
 
   /// A login may be the first call, whose TLS handshake takes seconds with little CPU.
-  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration LOGIN_TIMEOUT = CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(20));
 
   private record Connected(Fleet.Address address, Client client, MemberSurvey survey, Instant at) {}
 

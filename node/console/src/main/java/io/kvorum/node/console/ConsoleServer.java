@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsServer;
 import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.net.tls.ServerNames;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +33,7 @@ import java.util.stream.Stream;
 public final class ConsoleServer implements AutoCloseable {
   private static final int MAX_BODY_BYTES = 12 << 20;
   private static final int MAX_LOGIN_BYTES = 4_096;
-  private static final Duration QUEUE_LIMIT = Duration.ofSeconds(10);
+  private static final Duration QUEUE_LIMIT = CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(10));
   private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d{1,3}){3}|\\[::1]");
   private static final Pattern FILE = Pattern.compile("/assets/[\\w.-]+\\.(js|css|svg|txt)");
   private static final Map<String, String> TYPES =

@@ -5,6 +5,7 @@ import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.CtlChannels;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
@@ -28,7 +29,7 @@ import java.util.stream.Collectors;
 
 /// Asks each member for its status and its counters.
 final class MemberSurvey {
-  private static final Duration TIMEOUT = Duration.ofMillis(1_500);
+  private static final Duration TIMEOUT = CpuLimit.OF_PROCESS.stretch(Duration.ofMillis(1_500));
 
   /// etcd has no metric for whole writes, so there the log's syncs stand in.
   private static final Pattern COUNTER =

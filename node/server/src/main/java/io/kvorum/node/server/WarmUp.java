@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
@@ -82,11 +83,12 @@ final class WarmUp implements AutoCloseable {
     this.nodes = nodes;
   }
 
-  /// Begins in the background, unless the limit is zero or this JVM has no memory or compiler for
-  /// it.
+  /// Begins in the background, unless the limit is zero or this JVM has no memory, CPU or compiler
+  /// for it. With less than one CPU it would starve the real member, and still compile little.
   static WarmUp begin(Duration limit, LocalStatus member, Function<NodeConfig, Node> nodes) {
     var warmUp = new WarmUp(member, nodes);
     if (limit.isPositive()
+        && !CpuLimit.OF_PROCESS.isBelowOneCpu()
         && Runtime.getRuntime().maxMemory() >= MIN_HEAP_BYTES
         && ManagementFactory.getCompilationMXBean() != null) {
       member.counters().warmingUp.increment();

@@ -11,6 +11,7 @@ import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.client.MetricProbe;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
@@ -32,7 +33,7 @@ import java.util.stream.Collectors;
 final class FollowerChoice {
 
   /// The timeout of a small call unless `--command-timeout` is set. Nobody waits for a backup.
-  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CALL_TIMEOUT = CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(30));
 
   /// A Kvorum member answers this header with its version and its feature level in trailers.
   private static final Metadata.Key<String> VERSION =

@@ -12,6 +12,7 @@ import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.console.PasswordPrompt;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
+import io.kvorum.node.net.limits.CpuLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -135,11 +136,11 @@ public record CtlConfig(
         flags.text("write-out"),
         flags.on("hex"),
         flags.on("debug"),
-        flags.duration("command-timeout"),
+        timeout(flags, "command-timeout"),
         new Timeouts(
-            flags.duration("dial-timeout"),
+            timeout(flags, "dial-timeout"),
             flags.duration("keepalive-time"),
-            flags.duration("keepalive-timeout")),
+            timeout(flags, "keepalive-timeout")),
         limits(flags),
         new Tls(
             flags.text("cert"),
@@ -149,6 +150,13 @@ public record CtlConfig(
             !flags.on("insecure-transport"),
             SrvEndpoints.serverName(flags)),
         new Credentials(flags.text("user"), flags.text("password")));
+  }
+
+  /// A CPU limit stretches a default, but not what the user has asked for.
+  private static Duration timeout(FlagValues flags, String name) {
+    return flags.isSet(name)
+        ? flags.duration(name)
+        : CpuLimit.OF_PROCESS.stretch(flags.duration(name));
   }
 
   private static Limits limits(FlagValues flags) {

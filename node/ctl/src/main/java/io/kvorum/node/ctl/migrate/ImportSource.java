@@ -7,6 +7,7 @@ import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.standby.SourceFacts;
 import io.kvorum.node.standby.Phases;
@@ -36,7 +37,7 @@ import java.util.stream.Stream;
 /// The running store that a standby copies: the endpoints in the command's argument, and the URLs
 /// that its members advertise. A fence must be lifted whichever member is lost.
 public final class ImportSource {
-  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration TIMEOUT = CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(15));
   private static final int DIAL_MILLIS = 2_000;
 
   private enum Dial {

@@ -1,5 +1,7 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.net.limits.CpuLimit;
+
 /// The timeouts for slow clients.
 ///
 /// @param decisionMillis for the TLS handshake and the first bytes: many round trips on the worst
@@ -12,5 +14,5 @@ public record ClientTimeouts(
     long decisionMillis, long requestMillis, long bodyMillis, long idleMillis, long lingerMillis) {
 
   public static final ClientTimeouts USUAL =
-      new ClientTimeouts(10_000, 15_000, 60_000, 120_000, 2_000);
+      new ClientTimeouts(CpuLimit.OF_PROCESS.stretch(10_000), 15_000, 60_000, 120_000, 2_000);
 }

@@ -5,6 +5,7 @@ import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -16,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 final class PlainOrTls extends ByteToMessageDecoder {
 
   /// A connection that sends nothing for this long is closed.
-  private static final long DECISION_SECONDS = 10;
+  private static final long DECISION_SECONDS = CpuLimit.OF_PROCESS.stretch(10);
 
   private final GrpcHttp2ConnectionHandler grpc;
   private final ProtocolNegotiator tls;

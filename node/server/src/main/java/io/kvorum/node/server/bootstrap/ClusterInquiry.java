@@ -1,5 +1,6 @@
 package io.kvorum.node.server.bootstrap;
 
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.Url;
@@ -50,7 +51,10 @@ final class ClusterInquiry {
   /// @param objections how long to wait for a veto after the others agree
   record Timeouts(Duration silence, Duration objections) {
     /// Longer than a slow machine's first call, and than any later call to a live member.
-    static final Timeouts USUAL = new Timeouts(Duration.ofSeconds(10), Duration.ofSeconds(2));
+    static final Timeouts USUAL =
+        new Timeouts(
+            CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(10)),
+            CpuLimit.OF_PROCESS.stretch(Duration.ofSeconds(2)));
   }
 
   /// What the answers are for.

@@ -6,6 +6,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.server.status.LocalStatus;
 
 /// Answers the request header `kvorum-version` with trailers for what etcd's Status response has no
@@ -28,6 +29,9 @@ public record StatusTrailers(String version, LocalStatus member) implements Serv
           @Override
           public void close(Status status, Metadata trailers) {
             trailers.put(VERSION, version);
+            trailers.put(
+                key("kvorum-throttling-millicores"),
+                Integer.toString(CpuLimit.OF_PROCESS.throttlingMillicores()));
             trailers.put(key("kvorum-start-millis"), Long.toString(START_MILLIS));
             trailers.put(key("kvorum-feature-level"), Integer.toString(summary.featureLevel()));
             trailers.put(key("kvorum-live-bytes"), Long.toString(summary.liveBytes()));

@@ -3,6 +3,7 @@ package io.kvorum.node.server.peer;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.runtime.tls.PeerTls;
@@ -18,13 +19,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
-/// A [ClusterProbe] that calls the peer port.
+/// A [ClusterProbe] that calls the peer port. A CPU limit stretches its deadline.
 public final class GrpcClusterProbe implements ClusterProbe {
-  private static final long CLOSE_MILLIS = 1_000;
+  private static final long CLOSE_MILLIS = CpuLimit.OF_PROCESS.stretch(1_000);
 
   @Override
   public Answer ask(List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis) {
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
+    long deadline =
+        System.nanoTime()
+            + TimeUnit.MILLISECONDS.toNanos(CpuLimit.OF_PROCESS.stretch(deadlineMillis));
     var attempts = new ArrayList<String>();
     var loops =
         new MultiThreadIoEventLoopGroup(

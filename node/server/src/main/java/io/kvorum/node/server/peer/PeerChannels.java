@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.runtime.config.Endpoint;
 import io.kvorum.node.runtime.tls.PeerTls;
 import io.kvorum.node.runtime.tls.ReloadingSslContext;
@@ -51,7 +52,7 @@ final class PeerChannels {
             .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
+            .keepAliveTimeout(CpuLimit.OF_PROCESS.stretch(KEEP_ALIVE_SECONDS / 2), TimeUnit.SECONDS)
             .disableRetry();
     if ("https".equals(url.getScheme()) && tls.isPresent()) {
       builder

@@ -6,6 +6,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.peer.Letter;
 import io.kvorum.node.proto.peer.Parcel;
 import io.kvorum.node.proto.peer.PeerGrpc;
@@ -31,9 +32,9 @@ final class PeerStream {
   /// How long the peer may take to accept the stream. Then a new connection is tried, because this
   /// one may hang at a stale address. A JVM's first TLS handshakes take half a second, and aborting
   /// them only adds load. The timeout grows, for slow machines.
-  private static final long FIRST_TIMEOUT_MILLIS = 1_000;
+  private static final long FIRST_TIMEOUT_MILLIS = CpuLimit.OF_PROCESS.stretch(1_000);
 
-  private static final long LAST_TIMEOUT_MILLIS = 8_000;
+  private static final long LAST_TIMEOUT_MILLIS = 8 * FIRST_TIMEOUT_MILLIS;
 
   /// A parcel is sent at this size, so that later messages do not wait long.
   private static final long PARCEL_BYTES = 1 << 20;
