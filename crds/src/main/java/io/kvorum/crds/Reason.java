@@ -95,6 +95,7 @@ public enum Reason implements ApiName {
   RESTORED_WITH_WARNING,
   UNDECLARED_USERS,
   BOOTSTRAP_IGNORED,
+  THROTTLED,
 
   // A standby.
   CATCHING_UP,

@@ -179,6 +179,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     member.role() == MemberStatus.Role.LEARNER,
                     member.version(),
                     0,
+                    0,
                     SpaceUsage.UNKNOWN,
                     List.of(),
                     0,

@@ -142,6 +142,7 @@ final class PluginPageTest {
                   "node-" + (world.nodeOf(member.name()) + 1),
                   member.answers() ? settings.spec().version() : null,
                   0,
+                  0,
                   member.answers() ? 50_000_000 : 0,
                   null,
                   false,

@@ -575,6 +575,9 @@ public final class Observer {
               pod.getSpec().getNodeName(),
               reply == null ? null : reply.version(),
               reply == null ? 0 : reply.featureLevel(),
+              reply == null
+                  ? PodMapper.throttlingMillicores(pod, now)
+                  : reply.throttlingMillicores(),
               reply == null ? 0 : reply.space().databaseBytes(),
               unbound.or(() -> trouble(pod, reply != null, now)).orElse(null),
               unbound.isPresent(),

@@ -3,6 +3,7 @@ package io.kvorum.operator.members;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateRunning;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
@@ -12,6 +13,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.operator.model.NodeView;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.PodState.NodeState;
@@ -103,6 +105,24 @@ public final class PodMapper {
         .map(ContainerStateRunning::getStartedAt)
         .filter(start -> isLongAgo(start, now))
         .isPresent();
+  }
+
+  /// The CPU limit of a member that is starting, if it is below one CPU; otherwise 0. The Pod is
+  /// asked and not the spec, because a LimitRange may have set it.
+  public static int throttlingMillicores(Pod pod, Instant now) {
+    boolean starts =
+        container(pod).map(ContainerStatus::getState).map(ContainerState::getRunning).isPresent()
+            && !isStable(pod, now)
+            && !isReady(pod)
+            && role(pod) != Role.SUSPENDED;
+    return pod.getSpec().getContainers().stream()
+        .filter(each -> starts && PodTemplate.CONTAINER.equals(each.getName()))
+        .findFirst()
+        .map(Container::getResources)
+        .map(resources -> resources.getLimits().get("cpu"))
+        .map(cpus -> cpus.getNumericalAmount().movePointRight(3).intValue())
+        .filter(millicores -> millicores < CpuLimit.ONE_CPU_MILLICORES)
+        .orElse(0);
   }
 
   private static boolean isLongAgo(String time, Instant now) {

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// What only the status needs to know of a member.
 ///
+/// @param throttlingMillicores its CPU limit while that slows it down, and otherwise 0
 /// @param trouble Kubernetes' message on why the Pod is not running
 /// @param unbound whether that message is about a claim that gets no volume
 /// @param since the Pod's creation time
@@ -13,11 +14,12 @@ public record MemberDetails(
     @Nullable String node,
     @Nullable String version,
     int featureLevel,
+    int throttlingMillicores,
     long databaseBytes,
     @Nullable String trouble,
     boolean unbound,
     Instant since,
     Instant expandedAt) {
   public static final MemberDetails NONE =
-      new MemberDetails(null, null, 0, 0, null, false, Instant.MAX, Instant.MIN);
+      new MemberDetails(null, null, 0, 0, 0, null, false, Instant.MAX, Instant.MIN);
 }

@@ -92,6 +92,7 @@ public final class AdminClient implements AutoCloseable {
 
   private static final Metadata.Key<String> FEATURE_LEVEL = key("kvorum-feature-level");
 
+  private static final Metadata.Key<String> THROTTLING = key("kvorum-throttling-millicores");
   private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
   private static final Metadata.Key<String> DISK_FREE_BYTES = key("kvorum-disk-free-bytes");
   private static final Metadata.Key<String> DISK_TOTAL_BYTES = key("kvorum-disk-total-bytes");
@@ -224,6 +225,7 @@ public final class AdminClient implements AutoCloseable {
         response.getIsLearner(),
         Objects.requireNonNullElse(trailers.get(PRODUCT_VERSION), response.getVersion()),
         (int) figure(trailers, FEATURE_LEVEL, 0),
+        (int) figure(trailers, THROTTLING, 0),
         new SpaceUsage(
             response.getDbSize(),
             figure(trailers, LIVE_BYTES, response.getDbSizeInUse()),

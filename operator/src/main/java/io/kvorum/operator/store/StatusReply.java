@@ -5,7 +5,8 @@ import io.kvorum.operator.model.StoreAlarm;
 import java.util.List;
 
 /// A member's response to Status. IDs are hexadecimal. `leader` is empty if it has no leader, and
-/// `featureLevel` is 0 for upstream etcd.
+/// `featureLevel` is 0 for upstream etcd. `throttlingMillicores` is its CPU limit while that slows
+/// it down, and otherwise 0.
 public record StatusReply(
     String clusterId,
     String memberId,
@@ -13,6 +14,7 @@ public record StatusReply(
     boolean learner,
     String version,
     int featureLevel,
+    int throttlingMillicores,
     SpaceUsage space,
     List<StoreAlarm> alarms,
     long revision,
@@ -25,6 +27,7 @@ public record StatusReply(
         learner,
         version,
         featureLevel,
+        throttlingMillicores,
         otherSpace,
         alarms,
         revision,

@@ -57,6 +57,28 @@ final class PodMapperTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "cpu: 100m, running: {startedAt: @59}, 100",
+    "cpu: 100m, running: {startedAt: @40}, 0",
+    "cpu: 100m, waiting: {reason: ErrImagePull}, 0",
+    "cpu: 2, running: {startedAt: @59}, 0",
+    "memory: 1Gi, running: {startedAt: @59}, 0"
+  })
+  void smallCpuLimit_explainsOnlyASlowStart(String limit, String state, int millicores) {
+    Pod pod =
+        parse(
+            """
+            metadata: {uid: u}
+            spec: {containers: [{name: store, resources: {limits: {%s}}}]}
+            status: {containerStatuses: [{name: store, state: {%s}}]}
+            """
+                .formatted(limit, state),
+            Pod.class);
+
+    assertThat(PodMapper.throttlingMillicores(pod, NOW)).isEqualTo(millicores);
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =

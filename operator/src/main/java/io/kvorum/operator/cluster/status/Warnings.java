@@ -27,6 +27,7 @@ final class Warnings {
             cluster.alarm(),
             cluster.whyUnreachable().map(why -> new Finding(Reason.UNREACHABLE, why)),
             otherCluster(cluster),
+            throttled(cluster),
             StandbyHealthRules.draining(cluster.situation()),
             ignoredBootstrap(cluster),
             unusedVolumes(cluster),
@@ -70,6 +71,18 @@ final class Warnings {
                             .formatted(member.name(), id)))
                 : Stream.empty())
         .findFirst();
+  }
+
+  private static Optional<Finding> throttled(ClusterHealth cluster) {
+    return cluster.observed().members().stream()
+        .filter(member -> cluster.details(member).throttlingMillicores() > 0)
+        .map(member ->
+            "%s (%dm)".formatted(member.name(), cluster.details(member).throttlingMillicores()))
+        .reduce((first, second) -> first + ", " + second)
+        .map(members ->
+            new Finding(
+                Reason.THROTTLED,
+                "the CPU limit slows down %s; raise spec.resources.limits.cpu".formatted(members)));
   }
 
   /// A manifest that may start empty is meant to stay as it is. So is an import, which is followed.

@@ -77,6 +77,16 @@ final class StatusBuilderTest {
   }
 
   @Test
+  void warning_namesTheLimitOfAThrottledMember() {
+    var members = List.of(voter(new MemberHealth.Silent("refused")));
+    var slow = new MemberDetails(null, null, 0, 100, 0, null, false, Instant.EPOCH, Instant.MIN);
+
+    assertThat(
+            status(members, new ReadResult.Unknown<>(""), Map.of("demo-1", slow), null).warnings())
+        .anyMatch(each -> each.message().startsWith("the CPU limit slows down demo-1 (100m);"));
+  }
+
+  @Test
   void whatTurnsBad_isNewsOnce() {
     StoreClusterStatus well = status(0, Trouble.NONE);
     StoreClusterStatus bad = status(0, Trouble.IMAGE);
@@ -110,7 +120,7 @@ final class StatusBuilderTest {
     var members = List.of(member(1, MemberPhase.VOTER, pod(0, Trouble.NONE, true), silent));
     var old =
         new MemberDetails(
-            null, null, 0, 0, null, false, Instant.EPOCH.minusSeconds(600), Instant.MIN);
+            null, null, 0, 0, 0, null, false, Instant.EPOCH.minusSeconds(600), Instant.MIN);
 
     assertThat(
             condition(
@@ -156,6 +166,7 @@ final class StatusBuilderTest {
                 new MemberDetails(
                     null,
                     null,
+                    0,
                     0,
                     0,
                     null,
