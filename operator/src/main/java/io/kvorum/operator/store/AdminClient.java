@@ -80,6 +80,12 @@ public final class AdminClient implements AutoCloseable {
   /// A leadership transfer waits for the new leader, and a removal for the member's clients.
   private static final long HAND_OVER_MILLIS = 5_000;
 
+  /// These calls hash a password. A new member needs half a second of CPU time for that, and may
+  /// have a tenth of a CPU.
+  private static final Set<String> PASSWORD_METHODS = Set.of("Authenticate", "UserAdd", "UserChangePassword");
+
+  private static final long PASSWORD_MILLIS = 20_000;
+
   /// A longer compaction, defragmentation or hash goes on, but the operator no longer waits for it.
   private static final long LONG_CALL_MILLIS = 30_000;
 
@@ -431,11 +437,12 @@ public final class AdminClient implements AutoCloseable {
   }
 
   private static <Q, S> S unary(Channel channel, MethodDescriptor<Q, S> method, Q request) {
-    return ClientCalls.blockingUnaryCall(channel, method, slowCall(), request);
+    boolean hashes = PASSWORD_METHODS.contains(String.valueOf(method.getBareMethodName()));
+    return ClientCalls.blockingUnaryCall(channel, method, within(hashes ? PASSWORD_MILLIS : HAND_OVER_MILLIS), request);
   }
 
-  private static CallOptions slowCall() {
-    return CallOptions.DEFAULT.withDeadlineAfter(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
+  private static CallOptions within(long millis) {
+    return CallOptions.DEFAULT.withDeadlineAfter(millis, TimeUnit.MILLISECONDS);
   }
 
   /// Gets a new token if a call was refused for lack of one. A learner logs nobody in, so the other
@@ -455,7 +462,8 @@ public final class AdminClient implements AutoCloseable {
         try {
           var next = new Login(account.getName(), account.getPassword());
           login = next;
-          next.logIn(channel(endpoint), slowCall());
+          // Only the refusing member is known to be alive.
+ next.logIn(channel(endpoint), within(endpoint.equals(refusing) ? PASSWORD_MILLIS : HAND_OVER_MILLIS));
           // The user may have lost its role.
           var _ =
               unary(

@@ -1,5 +1,6 @@
 package io.kvorum.operator.users;
 
+import java.util.function.LongSupplier;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.kvorum.node.client.ErrorType;
@@ -47,13 +48,15 @@ final class AccountCalls {
   /// The users' loops share one read for this time, unless the operator changes the store.
   private static final Duration CACHE_TTL = Duration.ofSeconds(2);
 
-  /// No call of a step begins after this time. A later step makes the rest.
+  /// No call of a step begins after this time. A later step makes the rest. The time starts again
+  /// after a password: until its Secret is written, each pass begins with a new one.
   private static final Duration MAX_STEP_TIME = Duration.ofSeconds(1);
 
   /// Stands for the revision of a password that the operator has just set.
   private static final long JUST_SET = -1;
 
   private final AdminClient stores;
+  private final LongSupplier nanos;
   private final AtomicLong writes = new AtomicLong();
   private volatile @Nullable Read last;
 
@@ -67,7 +70,8 @@ final class AccountCalls {
 
   private record Password(String text, long revision) {}
 
-  AccountCalls(AdminClient stores) {
+  AccountCalls(AdminClient stores, LongSupplier nanos) {
+ this.nanos = nanos;
     this.stores = stores;
   }
 
@@ -192,7 +196,7 @@ final class AccountCalls {
   }
 
   void perform(MemberEndpoint member, AccountStep.Update step) {
-    long beganNanos = System.nanoTime();
+    long beganNanos = nanos.getAsLong();
     for (AccountRules.Change change : step.changes()) {
       forget(change.request());
       try {
@@ -207,10 +211,11 @@ final class AccountCalls {
       }
       if (change.request() instanceof AuthUserAddRequest add) {
         passwords.put(add.getName(), new Password(add.getPassword(), JUST_SET));
+ beganNanos = nanos.getAsLong();
       } else if (change.request() instanceof AuthUserChangePasswordRequest set) {
         passwords.put(set.getName(), new Password(set.getPassword(), JUST_SET));
-      }
-      if (System.nanoTime() - beganNanos > MAX_STEP_TIME.toNanos()) {
+ beganNanos = nanos.getAsLong();
+      } else if (nanos.getAsLong() - beganNanos > MAX_STEP_TIME.toNanos()) {
         return;
       }
     }

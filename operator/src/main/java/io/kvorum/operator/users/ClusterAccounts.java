@@ -249,7 +249,7 @@ public final class ClusterAccounts {
         before == null || isOtherStore
             ? new Session(
                 cluster,
-                new AccountCalls(stores),
+                new AccountCalls(stores, System::nanoTime),
                 ConcurrentHashMap.newKeySet(),
                 new AtomicReference<>())
             : new Session(cluster, before.calls(), before.verified(), new AtomicReference<>());

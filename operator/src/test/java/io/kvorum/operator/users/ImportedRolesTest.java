@@ -38,7 +38,7 @@ final class ImportedRolesTest {
             .start();
     try {
       var stores = new AdminClient(new SeenRevisions(), () -> {});
-      var calls = new AccountCalls(stores);
+      var calls = new AccountCalls(stores, System::nanoTime);
       var member = new MemberEndpoint("127.0.0.1", etcd.getPort(), "demo-1", null);
       // The first call of a JVM can take longer than its deadline.
       Await.until(
