@@ -82,7 +82,8 @@ public final class AdminClient implements AutoCloseable {
 
   /// These calls hash a password. A new member needs half a second of CPU time for that, and may
   /// have a tenth of a CPU.
-  private static final Set<String> PASSWORD_METHODS = Set.of("Authenticate", "UserAdd", "UserChangePassword");
+  private static final Set<String> PASSWORD_METHODS =
+      Set.of("Authenticate", "UserAdd", "UserChangePassword");
 
   private static final long PASSWORD_MILLIS = 20_000;
 
@@ -438,7 +439,8 @@ public final class AdminClient implements AutoCloseable {
 
   private static <Q, S> S unary(Channel channel, MethodDescriptor<Q, S> method, Q request) {
     boolean hashes = PASSWORD_METHODS.contains(String.valueOf(method.getBareMethodName()));
-    return ClientCalls.blockingUnaryCall(channel, method, within(hashes ? PASSWORD_MILLIS : HAND_OVER_MILLIS), request);
+    return ClientCalls.blockingUnaryCall(
+        channel, method, within(hashes ? PASSWORD_MILLIS : HAND_OVER_MILLIS), request);
   }
 
   private static CallOptions within(long millis) {
@@ -463,7 +465,9 @@ public final class AdminClient implements AutoCloseable {
           var next = new Login(account.getName(), account.getPassword());
           login = next;
           // Only the refusing member is known to be alive.
- next.logIn(channel(endpoint), within(endpoint.equals(refusing) ? PASSWORD_MILLIS : HAND_OVER_MILLIS));
+          next.logIn(
+              channel(endpoint),
+              within(endpoint.equals(refusing) ? PASSWORD_MILLIS : HAND_OVER_MILLIS));
           // The user may have lost its role.
           var _ =
               unary(

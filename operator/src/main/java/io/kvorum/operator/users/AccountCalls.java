@@ -1,6 +1,5 @@
 package io.kvorum.operator.users;
 
-import java.util.function.LongSupplier;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.kvorum.node.client.ErrorType;
@@ -33,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +71,7 @@ final class AccountCalls {
   private record Password(String text, long revision) {}
 
   AccountCalls(AdminClient stores, LongSupplier nanos) {
- this.nanos = nanos;
+    this.nanos = nanos;
     this.stores = stores;
   }
 
@@ -211,10 +211,10 @@ final class AccountCalls {
       }
       if (change.request() instanceof AuthUserAddRequest add) {
         passwords.put(add.getName(), new Password(add.getPassword(), JUST_SET));
- beganNanos = nanos.getAsLong();
+        beganNanos = nanos.getAsLong();
       } else if (change.request() instanceof AuthUserChangePasswordRequest set) {
         passwords.put(set.getName(), new Password(set.getPassword(), JUST_SET));
- beganNanos = nanos.getAsLong();
+        beganNanos = nanos.getAsLong();
       } else if (nanos.getAsLong() - beganNanos > MAX_STEP_TIME.toNanos()) {
         return;
       }
