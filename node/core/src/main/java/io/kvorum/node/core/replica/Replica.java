@@ -1,5 +1,6 @@
 package io.kvorum.node.core.replica;
 
+import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Command;
@@ -361,6 +362,10 @@ public final class Replica {
       answerAll(proposals.takeAskingFor(removal), new Answer.MembersChanged(done.after()));
     }
   }
+
+  /// A witness has just seen the other members serve with a quorum. Its word counts for
+  /// [Verdict#WITNESS_MILLIS], and only while [Verdict#wantsWitness]. Repeat it until that ends.
+  public void witnessed() {}
 
   /// Advances the clock by one tick.
   public void tick() {

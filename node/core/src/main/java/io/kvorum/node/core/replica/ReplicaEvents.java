@@ -1,5 +1,6 @@
 package io.kvorum.node.core.replica;
 
+import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.raft.Leadership;
 
 /// Notifications from a replica to the code that drives it.
@@ -12,6 +13,10 @@ public interface ReplicaEvents {
   /// The cluster knows this member, and this member has a quorum and knows the cluster's version:
   /// it can serve clients.
   void published();
+
+  /// The step or the wish for a witness changed. A member starts with [Verdict#HEALTHY]. The
+  /// replica hands over the leadership itself.
+  default void healthChanged(Verdict verdict) {}
 
   /// This member was removed from its cluster.
   void removed();
