@@ -43,6 +43,15 @@ public enum PlantedBug {
   /// A commit that waited goes to all followers, also to those that lack the entries.
   TELLS_ALL_OF_HELD_COMMIT,
 
+  /// A sync is measured when it ends, so one that hangs is never seen.
+  TIMES_ONLY_FINISHED_SYNCS,
+
+  /// A witness vouches for any peer that runs, with or without a quorum.
+  WITNESS_NEEDS_NO_QUORUM,
+
+  /// A client that is sent away repeats its unanswered writes on the next member.
+  REPEATS_WRITES_WHEN_SENT_AWAY,
+
   /// A member that finds its log damaged loses its keys. Only a run that loses its quorum with that
   /// member can show this.
   LOSES_KEYS_WITH_DAMAGED_LOG

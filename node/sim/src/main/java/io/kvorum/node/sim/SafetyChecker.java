@@ -171,6 +171,15 @@ final class SafetyChecker {
     return events == null ? List.of() : events;
   }
 
+  /// For runs in which every write has a value of its own.
+  void requireNothingWrittenTwice() {
+    var values = new HashSet<Bytes>();
+    events.values().stream()
+        .flatMap(List::stream)
+        .forEach(
+            event -> check(values.add(event.current().value()), "nothing is written twice", event));
+  }
+
   private void changed(long revision, List<Event> changes) {
     List<Event> earlier = events.putIfAbsent(revision, changes);
     check(

@@ -140,7 +140,10 @@ final class SimulatedApplyStage {
   private void beginIfIdle() {
     if (!busy && !waiting.isEmpty()) {
       busy = true;
-      process.later(random.nextInt(1, process.simulation.maxApplyDelay() + 1), this::perform);
+      long stall =
+          Math.max(0, process.machine.applyStalledUntil - process.simulation.schedule.now());
+      process.later(
+          stall + random.nextInt(1, process.simulation.maxApplyDelay() + 1), this::perform);
     }
   }
 

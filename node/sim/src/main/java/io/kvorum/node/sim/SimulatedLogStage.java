@@ -20,6 +20,9 @@ final class SimulatedLogStage {
   private final ArrayDeque<LogWork> waiting = new ArrayDeque<>();
   private HardState lastHardState;
   private boolean busy;
+  private long busySince;
+  private long syncs;
+  private long lastSyncMillis;
 
   /// The term in which this member was elected, until its log is checked for leader completeness.
   private long completeInTerm = NONE;
@@ -39,6 +42,15 @@ final class SimulatedLogStage {
 
   Log log() {
     return log;
+  }
+
+  long syncs() {
+    return syncs;
+  }
+
+  long syncMillis() {
+    boolean running = busy && process.simulation.bug != PlantedBug.TIMES_ONLY_FINISHED_SYNCS;
+    return Math.max(lastSyncMillis, running ? process.simulation.schedule.now() - busySince : 0);
   }
 
   void accept(LogWork work) {
@@ -61,9 +73,10 @@ final class SimulatedLogStage {
   private void beginIfIdle() {
     if (!busy && (!waiting.isEmpty() || writtenNumber != NONE)) {
       busy = true;
+      busySince = process.simulation.schedule.now();
       long delay =
           process.machine.stalledFor() + random.nextInt(1, process.simulation.maxSyncDelay() + 1);
-      process.later(delay, this::perform);
+      process.later(delay + process.machine.syncDelay, this::perform);
     }
   }
 
@@ -76,6 +89,10 @@ final class SimulatedLogStage {
       }
       switch (waiting.removeFirst()) {
         case LogWork.Persist persist -> persist(persist);
+        case LogWork.Probe _ -> {
+          log.touch();
+          log.sync();
+        }
         case LogWork.Cut(long index) -> log.compactTo(Math.min(index, log.lastIndex()));
       }
     }
@@ -86,6 +103,8 @@ final class SimulatedLogStage {
       writtenNumber = NONE;
       checkCompleteness();
     }
+    syncs++;
+    lastSyncMillis = process.simulation.schedule.now() - busySince;
     busy = false;
   }
 

@@ -33,6 +33,21 @@ final class SimulatedMachine {
   final SimulatedDisk disk;
   final RandomGenerator random;
 
+  /// If not, the member acts like a version that sends no health reports.
+  boolean judgesHealth;
+
+  /// What each sync takes in addition.
+  int syncDelay;
+
+  /// The CPU that the process uses.
+  int millicores = 1_000;
+
+  /// How far the clock of the health readings has jumped.
+  long clockJump;
+
+  long applyStalledUntil;
+  int reportsSent;
+
   private MemoryStore store = new MemoryStore();
 
   /// The store that a snapshot replaced, while a crash could still bring it back.
@@ -66,6 +81,7 @@ final class SimulatedMachine {
     this.id = id;
     this.founders = List.copyOf(founders);
     this.simulation = simulation;
+    this.judgesHealth = simulation.plan.judgesHealth();
     this.disk =
         new SimulatedDisk(simulation.randomness.stream(Randomness.Purpose.DISK, id.value()));
     this.random = simulation.randomness.stream(Randomness.Purpose.DRIVER, id.value());

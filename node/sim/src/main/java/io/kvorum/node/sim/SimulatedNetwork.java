@@ -10,6 +10,11 @@ import java.util.random.RandomGenerator;
 
 /// Links between members that delay, lose, duplicate and reorder messages, and that break.
 final class SimulatedNetwork {
+  /// TCP's shortest retransmission timeout.
+  private static final int RESEND_DELAY = 200;
+
+  private static final int MAX_RESENDS = 4;
+
   private record Link(MemberId from, MemberId to) implements Comparable<Link> {
     @Override
     public int compareTo(Link other) {
@@ -20,6 +25,8 @@ final class SimulatedNetwork {
   private static final class Line {
     final RandomGenerator random;
     long lastArrival;
+    int extraDelay;
+    double packetLoss;
 
     Line(RandomGenerator random) {
       this.random = random;
@@ -65,12 +72,25 @@ final class SimulatedNetwork {
   private void transmit(Link link, Runnable arrives, Runnable lost) {
     Line line = line(link);
     long delay = line.random.nextInt(1, faultsEnded ? 5 : faultProfile.maxDelay());
+    delay += line.extraDelay;
+    for (int i = 0;
+        i < MAX_RESENDS && line.packetLoss > 0 && line.random.nextDouble() < line.packetLoss;
+        i++) {
+      delay += (long) RESEND_DELAY << i;
+    }
     if (faultProfile.orderedLinks()) {
       long arrival = Math.max(line.lastArrival + 1, schedule.now() + delay);
       line.lastArrival = arrival;
       delay = arrival - schedule.now();
     }
     schedule.in(delay, () -> (cuts.contains(link) ? lost : arrives).run());
+  }
+
+  /// Slows one direction down. A lost packet is sent again, and holds up those behind it.
+  void degrade(MemberId from, MemberId to, int extraDelay, double packetLoss) {
+    Line line = line(new Link(from, to));
+    line.extraDelay = extraDelay;
+    line.packetLoss = packetLoss;
   }
 
   /// Breaks one direction for a while.

@@ -1,6 +1,9 @@
 package io.kvorum.node.sim;
 
 import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.health.Readings;
+import io.kvorum.node.core.health.Report;
+import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
@@ -94,6 +97,9 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private long ticks;
   private final TickGaps gaps;
   private long leadingTerm;
+  private final long startedAt;
+  private Verdict verdict = Verdict.HEALTHY;
+  private long cpuMillis;
 
   /// A snapshot that another member reads from this one.
   private static final class Fetch {
@@ -110,6 +116,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     this.simulation = machine.simulation;
     this.random = machine.random;
     this.number = number;
+    this.startedAt = simulation.schedule.now();
     this.ids = new RequestIds(machine.id.value() * 1_000_000_000L + number * 1_000_000L);
     this.tickUnits = random.nextInt(MIN_TICK_UNITS, MAX_TICK_UNITS + 1);
     KvStateMachine kv = machine.open(machine.store());
@@ -232,6 +239,10 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     return gaps.since(nanos());
   }
 
+  Verdict verdict() {
+    return verdict;
+  }
+
   Log log() {
     return logStage.log();
   }
@@ -298,6 +309,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   }
 
   private void scheduleTick() {
+    long due = simulation.schedule.now() + tickUnits;
     later(
         tickUnits,
         () -> {
@@ -306,12 +318,25 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
           post(replica -> {
             gaps.ticked(nanos());
             replica.tick();
+            if (machine.judgesHealth) {
+              replica.judge(readings(due));
+            }
           });
           checkConnections();
           if (ticks % HOUSEKEEPING_TICKS == 0) {
             reportFlushed();
           }
         });
+  }
+
+  private Readings readings(long due) {
+    long late = simulation.schedule.now() - due;
+    cpuMillis += (tickUnits + late) * machine.millicores / 1_000;
+    return new Readings(uptimeMillis(), late, cpuMillis, logStage.syncs(), logStage.syncMillis());
+  }
+
+  private long uptimeMillis() {
+    return simulation.schedule.now() - startedAt + machine.clockJump;
   }
 
   private void tickLessor() {
@@ -460,6 +485,21 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
         machine.id, to, () -> simulation.deliver(machine.id, to, message), () -> unreachable(to));
   }
 
+  @Override
+  public void report(MemberId to, Report report) {
+    machine.reportsSent++;
+    simulation.network.send(
+        machine.id,
+        to,
+        () -> {
+          SimulatedProcess peer = simulation.process(to);
+          if (peer != null) {
+            peer.post(replica -> replica.reported(machine.id, report, peer.uptimeMillis()));
+          }
+        },
+        () -> {});
+  }
+
   private void unreachable(MemberId to) {
     if (random.nextInt(4) == 0) {
       later(1, () -> post(replica -> replica.peerUnreachable(to)));
@@ -559,6 +599,12 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   @Override
   public void clusterChanged(Cluster cluster) {
     simulation.timeline.add(machine.id, "members are", cluster.membership());
+  }
+
+  @Override
+  public void healthChanged(Verdict now) {
+    simulation.timeline.add(machine.id, "finds itself", now);
+    verdict = now;
   }
 
   @Override

@@ -156,6 +156,7 @@ public final class Simulation {
   ReplicaConfig replicaConfig(MemberId id) {
     return new ReplicaConfig(
         id,
+        TICK,
         REQUEST_TICKS,
         ELECTION_TICKS,
         // Members may differ in this flag.
@@ -238,6 +239,7 @@ public final class Simulation {
 
   private void carryOut() {
     found();
+    GrayFault.of(plan.seed()).ifPresent(fault -> new GrayFailure(this, fault).run());
     int next = 0;
     for (int tick = 0; tick < plan.faultProfile().ticks(); tick++) {
       while (next < plan.steps().size() && plan.steps().get(next).tick() <= tick) {

@@ -26,6 +26,9 @@ record SimulationPlan(
   }
 
   static SimulationPlan of(long seed) {
+    if (GrayFault.of(seed).isPresent()) {
+      return new SimulationPlan(seed, FaultProfile.fair(GrayFault.members(seed)), List.of());
+    }
     SimulationPlan plan = withoutShortcuts(seed);
     boolean shortcuts = new Randomness(seed).stream(Randomness.Purpose.SHORTCUTS, 0).nextInt(4) > 0;
     return new SimulationPlan(seed, plan.faultProfile, plan.steps, shortcuts);
@@ -85,6 +88,11 @@ record SimulationPlan(
       }
       steps.add(place, new PlanStep(steps.size(), tick, flip));
     }
+  }
+
+  /// Members judge their health in the runs of a [GrayFault], and in as many others.
+  boolean judgesHealth() {
+    return GrayFault.of(seed).isPresent() || GrayFault.of(seed + 8).isPresent();
   }
 
   SimulationPlan with(FaultProfile other, List<PlanStep> fewer) {

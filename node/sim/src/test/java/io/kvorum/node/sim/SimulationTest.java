@@ -17,6 +17,8 @@ import java.util.function.ToIntFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Many runs, each from its seed; `-Dseeds=N` runs more.
 class SimulationTest {
@@ -40,6 +42,15 @@ class SimulationTest {
   @Test
   void cluster_isSafeUnderFaultsAndLiveAfterThem() {
     Seeds.forEachSeed(DEFAULT_SEEDS, (seed, _) -> Simulation.run(seed, PlantedBug.NONE));
+  }
+
+  /// The fixed seeds of the other tests meet few of these stories.
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  void halfAliveMember_losesItsClientsOnlyToAHealthyMajority(GrayFault fault) {
+    Simulation.run(fault.seed(0), PlantedBug.NONE);
+    Simulation.run(fault.seed(1), PlantedBug.NONE);
   }
 
   /// A simulation in which nothing happens finds nothing. Averages need many seeds, so their number

@@ -16,6 +16,9 @@ import java.util.Map;
 final class Follower implements Role {
   private static final int NOT_SUSPECTED = -1;
 
+  /// How many election timeouts a sick member leaves to the others: enough for one split vote.
+  private static final int YIELDED_ELECTIONS = 3;
+
   private final Raft raft;
   private final int electionTimeout;
 
@@ -54,12 +57,17 @@ final class Follower implements Role {
     }
     boolean timedOut = electionElapsed >= electionTimeout;
     if (timedOut || suspectedFor == earlyCampaignDelay()) {
-      if (raft.canCampaign()) {
+      if (raft.canCampaign() && !yieldsToOthers()) {
         raft.becomePreCandidate();
       } else if (timedOut) {
         forgetLeader();
       }
     }
+  }
+
+  private boolean yieldsToOthers() {
+    return raft.isSick(raft.config.self())
+        && electionElapsed < electionTimeout + YIELDED_ELECTIONS * raft.config.electionTicks();
   }
 
   /// A member that cannot campaign, such as a learner, must still forget a silent leader, because

@@ -371,7 +371,8 @@ final class Leader implements Role {
   Optional<MemberId> bestSuccessor() {
     Peer best = null;
     for (Peer peer : peers) {
-      boolean fit = raft.membership().isVoter(peer.id) && peer.isRecentlyActive();
+      boolean fit =
+          raft.membership().isVoter(peer.id) && peer.isRecentlyActive() && !raft.isSick(peer.id);
       if (fit
           && (best == null
               || peer.match() > best.match()

@@ -31,6 +31,7 @@ public final class Raft {
   private Role role;
   private long ticks;
   private long lastReady;
+  private List<MemberId> sick = List.of();
 
   /// The hard state last passed to the log stage.
   private HardState issuedHardState;
@@ -367,6 +368,16 @@ public final class Raft {
     return role instanceof Leader leader ? leader.bestSuccessor() : Optional.empty();
   }
 
+  /// Names the members that should not lead. They are no successors, and campaign late. They do
+  /// campaign, because one of them may have the only complete log.
+  public void setSick(List<MemberId> members) {
+    sick = members;
+  }
+
+  public boolean isSick(MemberId member) {
+    return sick.contains(member);
+  }
+
   /// Reports a broken connection or dropped messages. Step the connection's received messages
   /// first, because any message from the leader ends a follower's suspicion.
   ///
@@ -546,7 +557,7 @@ public final class Raft {
     return ticks;
   }
 
-  Membership membership() {
+  public Membership membership() {
     return membership;
   }
 

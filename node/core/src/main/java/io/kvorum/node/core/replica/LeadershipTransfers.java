@@ -22,6 +22,10 @@ final class LeadershipTransfers {
   }
 
   void start(Request.MoveLeadership move, long deadline) {
+    if (raft.isLeader() && raft.isSick(move.target())) {
+      answers.answer(move.caller(), new Answer.BadTransferee());
+      return;
+    }
     switch (raft.transferLeadership(move.target())) {
       case TransferOutcome.Started _, TransferOutcome.InProgress _ ->
           moves.add(new Move(move.target(), move.caller(), deadline));

@@ -57,6 +57,10 @@ final class Publication {
         .isPresent();
   }
 
+  boolean isDone() {
+    return state == State.DONE;
+  }
+
   /// Returns true once, when the member becomes ready.
   boolean becomesReady(Cluster cluster) {
     boolean ready = state == State.STANDS && !cluster.version().isEmpty();

@@ -1,5 +1,8 @@
 package io.kvorum.node.core.replica;
 
+import io.kvorum.node.core.health.Health;
+import io.kvorum.node.core.health.Readings;
+import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
@@ -48,6 +51,10 @@ public final class Replica {
   /// How often a leader checks for abandoned snapshot transfers, in election timeouts.
   private static final int SNAPSHOT_CHECK_ELECTIONS = 3;
 
+  /// How often a sick leader tries to hand over, in election timeouts. A transfer that fails holds
+  /// up all writes for one.
+  private static final int HAND_OVER_ELECTIONS = 4;
+
   private final ReplicaConfig config;
   private final Raft raft;
   private final RequestIds ids;
@@ -60,6 +67,7 @@ public final class Replica {
   private final HeldCommits commits;
   private final MembershipAdmission admission;
   private final LeadershipTransfers transfers;
+  private final Health health;
 
   private final Proposals proposals = new Proposals();
   private final PendingReads reads = new PendingReads();
@@ -76,6 +84,14 @@ public final class Replica {
   private @Nullable Snapshot fetched;
   private boolean upgradeInProgress;
   private boolean removed;
+  private Verdict verdict = Verdict.HEALTHY;
+  private long nextHandOverTick;
+
+  /// Whether the leader's heartbeat, or a reply to its own, has come since the last judgement.
+  private boolean inContact;
+
+  /// The index of the last snapshot handed to the apply stage.
+  private long restoredIndex;
 
   /// Whether the first election is still to be hastened.
   private boolean shortensElectionTimeout;
@@ -136,8 +152,10 @@ public final class Replica {
     this.outbox = ports.outbox();
     this.answers = ports.answers();
     this.events = ports.events();
+    long session = ids.next();
+    this.health = new Health(config.self(), session, config.tickMillis());
     this.router =
-        new ProposalRouter(config, raft, proposals, contacts, outbox, this::answer, ids.next());
+        new ProposalRouter(config, raft, proposals, contacts, outbox, this::answer, session);
     this.commits = new HeldCommits(outbox, config.busyAppends());
     this.admission = new MembershipAdmission(config, raft, contacts);
     this.transfers = new LeadershipTransfers(raft, this::answer);
@@ -215,6 +233,11 @@ public final class Replica {
     if (stopped) {
       return;
     }
+    inContact |=
+        raft.isLeader()
+            ? message instanceof PeerMessage.Consensus(Message.HeartbeatReply _)
+            : message instanceof PeerMessage.Consensus(Message.Heartbeat _)
+                && from.equals(leadership.leader());
     if (message instanceof PeerMessage.Forward
         || message instanceof PeerMessage.Consensus(Message.ReadIndexRequest _)) {
       commits.requestFrom(from);
@@ -365,7 +388,44 @@ public final class Replica {
 
   /// A witness has just seen the other members serve with a quorum. Its word counts for
   /// [Verdict#WITNESS_MILLIS], and only while [Verdict#wantsWitness]. Repeat it until that ends.
-  public void witnessed() {}
+  public void witnessed() {
+    health.witnessed();
+  }
+
+  /// A peer's health report arrived at this time, on the clock of the [Readings].
+  public void reported(MemberId from, Report report, long arrivalMillis) {
+    health.receive(from, report, arrivalMillis);
+  }
+
+  /// Judges this member's health. The driver calls it with every tick.
+  public void judge(Readings readings) {
+    if (stopped) {
+      return;
+    }
+    long firstUnapplied = applied >= restoredIndex && applied < dispatched ? applied + 1 : 0;
+    Health.Outcome outcome =
+        health.tick(
+            readings,
+            new Health.Situation(
+                raft.membership(),
+                leadership.leader(),
+                publication.isDone(),
+                inContact,
+                firstUnapplied));
+    inContact = false;
+    outcome.reports().forEach(outbox::report);
+    raft.setSick(outcome.sick());
+    if (outcome.probesDisk()) {
+      stages.log(new LogWork.Probe());
+    }
+    if (raft.isSick(config.self()) && tick >= nextHandOverTick && maybeHandOver()) {
+      nextHandOverTick = tick + (long) HAND_OVER_ELECTIONS * config.electionTicks();
+    }
+    if (!outcome.verdict().equals(verdict)) {
+      verdict = outcome.verdict();
+      events.healthChanged(verdict);
+    }
+  }
 
   /// Advances the clock by one tick.
   public void tick() {
@@ -574,6 +634,7 @@ public final class Replica {
 
   private void restore(Snapshot snapshot) {
     dispatched = snapshot.position().index();
+    restoredIndex = dispatched;
     dispatchedTerm = snapshot.position().term();
     proposals.onEntriesSkipped();
     stages.apply(new ApplyWork.Restore(snapshot));

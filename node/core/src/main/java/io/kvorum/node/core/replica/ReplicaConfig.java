@@ -4,6 +4,7 @@ import io.kvorum.node.core.raft.MemberId;
 
 /// The settings of a replica. Times are ticks.
 ///
+/// @param tickMillis the length of a tick
 /// @param requestTicks how long a request may wait
 /// @param electionTicks shortest election timeout
 /// @param hastensFirstElection whether a newly started member that reaches a majority shortens its
@@ -20,6 +21,7 @@ import io.kvorum.node.core.raft.MemberId;
 ///   next append
 public record ReplicaConfig(
     MemberId self,
+    int tickMillis,
     int requestTicks,
     int electionTicks,
     boolean hastensFirstElection,

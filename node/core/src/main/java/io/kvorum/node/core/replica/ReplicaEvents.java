@@ -14,8 +14,8 @@ public interface ReplicaEvents {
   /// it can serve clients.
   void published();
 
-  /// The step or the wish for a witness changed. A member starts with [Verdict#HEALTHY]. The
-  /// replica hands over the leadership itself.
+  /// The step, its evidence or the wish for a witness changed. A member starts with
+  /// [Verdict#HEALTHY]. The replica hands over the leadership itself.
   default void healthChanged(Verdict verdict) {}
 
   /// This member was removed from its cluster.

@@ -2,6 +2,7 @@ package io.kvorum.node.core.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
@@ -78,6 +79,9 @@ final class HeldCommitsTest implements PeerSender {
   public void send(MemberId to, PeerMessage message) {
     sent.add(((PeerMessage.Consensus) message).message());
   }
+
+  @Override
+  public void report(MemberId to, Report report) {}
 
   @Override
   public boolean transfersSnapshotTo(MemberId peer) {

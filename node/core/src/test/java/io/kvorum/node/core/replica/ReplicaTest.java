@@ -2,6 +2,7 @@ package io.kvorum.node.core.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
@@ -112,6 +113,9 @@ final class ReplicaTest {
     }
 
     @Override
+    public void report(MemberId to, Report report) {}
+
+    @Override
     public boolean transfersSnapshotTo(MemberId peer) {
       return false;
     }
@@ -163,6 +167,7 @@ final class ReplicaTest {
     var config =
         new ReplicaConfig(
             self,
+            100,
             REQUEST_TICKS,
             ELECTION_TICKS,
             true,

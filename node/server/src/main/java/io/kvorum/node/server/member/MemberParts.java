@@ -354,6 +354,7 @@ final class MemberParts {
     var replicaConfig =
         new ReplicaConfig(
             self,
+            timing.tickMillis(),
             ticks(timing.requestTimeoutMillis()),
             timing.electionTicks(),
             timing.hastensFirstElection(),

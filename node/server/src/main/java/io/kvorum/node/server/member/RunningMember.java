@@ -103,6 +103,7 @@ public final class RunningMember implements Member {
     parts.raftStage.start(
         new RaftStage.Running(
             parts.replica(new ReplicaListener()),
+            parts.log.gauges(),
             parts::appliedIndex,
             parts.backend::publish,
             parts::flush));

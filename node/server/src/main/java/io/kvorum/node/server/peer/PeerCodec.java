@@ -2,6 +2,8 @@ package io.kvorum.node.server.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.node.core.health.Delays;
+import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.raft.Entry;
@@ -20,6 +22,7 @@ import io.kvorum.node.proto.peer.ChangeRefused;
 import io.kvorum.node.proto.peer.Commit;
 import io.kvorum.node.proto.peer.Forward;
 import io.kvorum.node.proto.peer.ForwardMembership;
+import io.kvorum.node.proto.peer.HealthReport;
 import io.kvorum.node.proto.peer.Heartbeat;
 import io.kvorum.node.proto.peer.HeartbeatReply;
 import io.kvorum.node.proto.peer.HigherTerm;
@@ -142,6 +145,49 @@ final class PeerCodec {
               .setData(shared(entry.data())));
     }
     return written.build();
+  }
+
+  static HealthReport writeReport(Report report) {
+    Delays delays = report.delays();
+    Report.Echo echo = report.echo();
+    return HealthReport.newBuilder()
+        .setSick(report.sick())
+        .setAlert(report.alert())
+        .setHealthyVoters(report.healthyVoters())
+        .setCutOff(delays.cutOff())
+        .setCpuDelay(delays.cpu())
+        .setDiskDelay(delays.disk())
+        .setApplyDelay(delays.apply())
+        .setQuorumLinkDelay(delays.link())
+        .setLastSync(report.syncMillis())
+        .setPeakMillicores(report.peakMillicores())
+        .setSession(echo.sent().session())
+        .setSent(echo.sent().millis())
+        .setEchoedSession(echo.received().session())
+        .setEchoedSent(echo.received().millis())
+        .setHeld(echo.heldMillis())
+        .setLinkDelay(echo.delayMillis())
+        .build();
+  }
+
+  static Report readReport(HealthReport report) {
+    return new Report(
+        report.getSick(),
+        report.getAlert(),
+        report.getHealthyVoters(),
+        new Delays(
+            report.getCutOff(),
+            report.getCpuDelay(),
+            report.getDiskDelay(),
+            report.getApplyDelay(),
+            report.getQuorumLinkDelay()),
+        report.getLastSync(),
+        report.getPeakMillicores(),
+        new Report.Echo(
+            new Report.Stamp(report.getSession(), report.getSent()),
+            new Report.Stamp(report.getEchoedSession(), report.getEchoedSent()),
+            report.getHeld(),
+            report.getLinkDelay()));
   }
 
   private static ByteString shared(byte[] bytes) {

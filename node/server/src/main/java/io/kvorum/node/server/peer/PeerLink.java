@@ -3,9 +3,11 @@ package io.kvorum.node.server.peer;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.replica.PeerMessage;
+import io.kvorum.node.proto.peer.Parcel;
 import io.kvorum.node.runtime.logging.RateLimitedLog;
 import io.kvorum.node.server.peer.PeerHeaders.Refusal;
 import io.netty.channel.EventLoop;
@@ -36,6 +38,9 @@ final class PeerLink {
   private long openedNanos;
   private long lastReceivedNanos;
   private boolean announced;
+
+  /// Whether a health report has taken the place of the next keep-alive.
+  private boolean reported;
 
   /// The connection failure that was logged last.
   private String loggedFailure = "";
@@ -117,6 +122,11 @@ final class PeerLink {
     };
   }
 
+  void report(Report report) {
+    reported = true;
+    control.sendSign(Parcel.newBuilder().setHealth(PeerCodec.writeReport(report)).build());
+  }
+
   void flush() {
     control.flush();
     bulk.flush();
@@ -145,7 +155,10 @@ final class PeerLink {
 
   /// Sends a keep-alive and reconnects if the peer is silent. Called every second.
   void watch(long nowNanos) {
-    control.sendSign();
+    if (!reported) {
+      control.sendSign(Parcel.getDefaultInstance());
+    }
+    reported = false;
     if (announced
         && nowNanos - openedNanos > SILENCE_NANOS
         && nowNanos - lastReceivedNanos > SILENCE_NANOS) {

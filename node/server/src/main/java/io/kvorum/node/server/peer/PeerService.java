@@ -132,6 +132,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     @Override
     public void onNext(Parcel parcel) {
       transport.recordReceived(sender.from(), parcel.getSerializedSize());
+      if (!refused && parcel.hasHealth()) {
+        raftStage.reported(sender.from(), PeerCodec.readReport(parcel.getHealth()));
+      }
       if (refused || parcel.getLettersCount() == 0) {
         return;
       }

@@ -175,11 +175,12 @@ final class PeerStream {
     }
   }
 
-  /// Sends an empty parcel as a keep-alive.
-  void sendSign() {
+  /// Sends a parcel without letters, unless the stream is closed or congested.
+  void sendSign(Parcel sign) {
     Attempt open = attempt;
-    if (open != null && open.accepted && queue.isEmpty() && open.call.isReady()) {
-      open.call.sendMessage(Parcel.getDefaultInstance());
+    if (open != null && open.accepted && open.call.isReady()) {
+      owner.sent(sign.getSerializedSize());
+      open.call.sendMessage(sign);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.peer;
 
 import io.grpc.Metadata;
+import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.replica.Cluster;
@@ -187,6 +188,14 @@ public final class PeerTransport implements PeerSender {
         link.asked(round, System.nanoTime());
       }
       link.send(message);
+    }
+  }
+
+  @Override
+  public void report(MemberId to, Report report) {
+    PeerLink link = links.get(to);
+    if (link != null) {
+      link.report(report);
     }
   }
 

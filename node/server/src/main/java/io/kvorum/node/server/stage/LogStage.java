@@ -25,6 +25,7 @@ public final class LogStage {
   private final Restores restores;
   private final MemberEvents events;
   private final StageThread writer;
+  private final Gauges gauges = new Gauges();
 
   /// Confined to the writer thread.
   private HardState lastHardState;
@@ -57,6 +58,10 @@ public final class LogStage {
     writer.start();
   }
 
+  public Gauges gauges() {
+    return gauges;
+  }
+
   public void accept(LogWork work) {
     if (mailbox.add(work) == Mailbox.Offer.FIRST) {
       writer.wake();
@@ -72,6 +77,7 @@ public final class LogStage {
     long lastNumber = 0;
     int entries = 0;
     long bytes = 0;
+    boolean probes = false;
     for (LogWork work : batch) {
       switch (work) {
         case LogWork.Persist persist -> {
@@ -80,11 +86,18 @@ public final class LogStage {
           entries += persist.entries().size();
           bytes += Entry.sizeOf(persist.entries());
         }
+        case LogWork.Probe _ -> {
+          probes = true;
+          gauges.writing(0);
+          log.touch();
+        }
         case LogWork.Cut(long index) -> log.compactTo(Math.min(index, log.lastIndex()));
       }
     }
-    if (lastNumber > 0) {
+    if (lastNumber > 0 || probes) {
       sync(entries, bytes);
+    }
+    if (lastNumber > 0) {
       onSynced.accept(lastNumber);
     }
     return true;
@@ -98,12 +111,14 @@ public final class LogStage {
     }
     if (snapshot != null) {
       log.sync();
+      gauges.synced();
       restores.restored(snapshot).join();
       log.restart(snapshot.position(), lastHardState);
       restores.logFollows(snapshot);
       hardState = null;
     }
     if (!persist.entries().isEmpty() || hardState != null) {
+      gauges.writing(Entry.sizeOf(persist.entries()));
       log.append(persist.entries(), hardState);
     }
   }
@@ -112,6 +127,7 @@ public final class LogStage {
     long start = System.nanoTime();
     log.sync();
     long nanos = System.nanoTime() - start;
+    gauges.synced();
     events.logSynced(entries, bytes, nanos);
     if (nanos > SLOW_SYNC_NANOS) {
       LOG.atWarn()

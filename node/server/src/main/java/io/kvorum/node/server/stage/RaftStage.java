@@ -1,6 +1,8 @@
 package io.kvorum.node.server.stage;
 
+import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.lease.TickGaps;
+import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.Request;
@@ -52,7 +54,11 @@ public final class RaftStage {
   /// @param published called after the inputs and after the replica advances, to publish its state
   /// @param flushed called at the end of a run, to send the queued messages and start applying
   public record Running(
-      Replica replica, LongSupplier appliedIndex, Consumer<Replica> published, Runnable flushed) {}
+      Replica replica,
+      Gauges gauges,
+      LongSupplier appliedIndex,
+      Consumer<Replica> published,
+      Runnable flushed) {}
 
   public RaftStage(EventLoop loop, int tickMillis, Consumer<Throwable> onFailure) {
     this.loop = loop;
@@ -71,7 +77,7 @@ public final class RaftStage {
   public void start(Running with) {
     loop.execute(() -> {
       running = with;
-      scheduleTick();
+      scheduleTick(with.gauges());
       run();
     });
   }
@@ -115,6 +121,12 @@ public final class RaftStage {
     }
   }
 
+  /// Posts a peer's health report, from the replica's own loop.
+  public void reported(MemberId from, Report report) {
+    long arrivalMillis = Gauges.nowMillis();
+    postLocally(replica -> replica.reported(from, report, arrivalMillis));
+  }
+
   /// How long Raft may have been paused. A leader that was paused cannot be sure that it still
   /// leads.
   public long nanosSinceTick() {
@@ -127,16 +139,18 @@ public final class RaftStage {
 
   /// Schedules the next tick. Missed ticks are skipped, so that a paused member does not find all
   /// its timeouts expired.
-  private void scheduleTick() {
+  private void scheduleTick(Gauges gauges) {
+    long dueMillis = Gauges.nowMillis() + tickMillis;
     Timers.after(
         loop,
         tickMillis,
         TimeUnit.MILLISECONDS,
         () -> {
           if (!failed.get()) {
-            scheduleTick();
+            scheduleTick(gauges);
             gaps.ticked(System.nanoTime());
             inputs.add(Replica::tick);
+            inputs.add(replica -> replica.judge(gauges.read(dueMillis)));
             run();
           }
         });

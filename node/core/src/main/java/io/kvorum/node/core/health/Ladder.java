@@ -1,0 +1,96 @@
+package io.kvorum.node.core.health;
+
+import io.kvorum.node.core.health.Verdict.Step;
+import java.util.Optional;
+
+/// When a member takes the next step, and when it counts as recovered.
+final class Ladder {
+  /// A finding must last this long. After an election or a pause, a peer's report may arrive just
+  /// before the leader's first message.
+  private static final long CONFIRM_MILLIS = 1_000;
+
+  /// The time to see whether giving up the leadership was enough.
+  private static final long HAND_OVER_MILLIS = 3_000;
+
+  /// How long a partition must be over. Each relapse doubles it.
+  private static final long RECONNECTED_MILLIS = 3_000;
+
+  /// How long a slowdown must be over. Each relapse makes it four times as long, because a member
+  /// may look well only while it has no clients.
+  private static final long RECOVERED_MILLIS = 10_000;
+
+  private static final int MAX_RELAPSES = 3;
+
+  /// After this long in good health, falling sick is no relapse.
+  private static final long RELAPSE_MILLIS = 600_000;
+
+  private Step step = Step.HEALTHY;
+  private Optional<Evidence> evidence = Optional.empty();
+  private long stepMillis;
+  private long noFindingMillis;
+  private long symptomMillis;
+  private int relapses;
+
+  /// Moves a healthy member.
+  void maybeEnter(long nowMillis, Optional<Evidence> finding) {
+    if (finding.isEmpty()) {
+      noFindingMillis = nowMillis;
+    } else if (nowMillis - noFindingMillis >= CONFIRM_MILLIS) {
+      relapses = nowMillis - stepMillis < RELAPSE_MILLIS ? relapses : 0;
+      evidence = finding;
+      symptomMillis = nowMillis;
+      take(isPartitioned() ? Step.UNREADY : Step.HAND_OVER, nowMillis);
+    }
+  }
+
+  /// Moves a sick member. Every further step needs a finding of its own.
+  ///
+  /// @param lingers whether the symptom of the evidence still shows, if only weakly
+  void move(long nowMillis, Optional<Evidence> finding, boolean lingers) {
+    if (lingers || finding.isPresent()) {
+      symptomMillis = nowMillis;
+    }
+    long wait = step == Step.HAND_OVER ? HAND_OVER_MILLIS : Verdict.UNREADY_MILLIS;
+    if (finding.isPresent() && step != Step.SEND_AWAY && nowMillis - stepMillis >= wait) {
+      evidence = finding;
+      take(step == Step.HAND_OVER ? Step.UNREADY : Step.SEND_AWAY, nowMillis);
+    } else if (finding.isPresent() && !lingers) {
+      evidence = finding;
+    } else if (nowMillis - symptomMillis >= recoveryMillis()) {
+      relapses = Math.min(relapses + 1, MAX_RELAPSES);
+      leave(nowMillis);
+    }
+  }
+
+  private long recoveryMillis() {
+    return isPartitioned() ? RECONNECTED_MILLIS << relapses : RECOVERED_MILLIS << (2 * relapses);
+  }
+
+  private boolean isPartitioned() {
+    return evidence.orElseThrow().symptom() == Symptom.PARTITIONED;
+  }
+
+  void leave(long nowMillis) {
+    evidence = Optional.empty();
+    noFindingMillis = nowMillis;
+    take(Step.HEALTHY, nowMillis);
+  }
+
+  /// The process did not run for this long, so the time confirms nothing.
+  void paused(long millis) {
+    noFindingMillis += millis;
+  }
+
+  private void take(Step next, long nowMillis) {
+    step = next;
+    stepMillis = nowMillis;
+  }
+
+  Step step() {
+    return step;
+  }
+
+  Optional<Evidence> evidence() {
+    return evidence;
+  }
+}

@@ -1,0 +1,35 @@
+package io.kvorum.node.core.health;
+
+import java.util.Arrays;
+
+/// One sample for each of the last periods. Missing samples count as 0.
+///
+/// A member compares its own median with its peers' upper quartile. So when all slow down together,
+/// each sees the others' trouble before its own.
+final class Window {
+  private static final int PERIODS = 15;
+
+  private final long[] samples = new long[PERIODS];
+  private final long[] sorted = new long[PERIODS];
+  private int newest;
+
+  void add(long sample) {
+    newest = (newest + 1) % PERIODS;
+    samples[newest] = sample;
+    System.arraycopy(samples, 0, sorted, 0, PERIODS);
+    Arrays.sort(sorted);
+  }
+
+  /// The median, or the newest sample if that is less: trouble that has ended does not count.
+  long lasting() {
+    return Math.min(median(), samples[newest]);
+  }
+
+  long median() {
+    return sorted[PERIODS / 2];
+  }
+
+  long upperQuartile() {
+    return sorted[PERIODS * 3 / 4];
+  }
+}

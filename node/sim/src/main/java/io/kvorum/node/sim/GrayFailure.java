@@ -1,0 +1,205 @@
+package io.kvorum.node.sim;
+
+import io.kvorum.node.core.health.Verdict.Step;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.sim.GrayFault.Rule;
+import io.kvorum.node.sim.ServiceClients.Mode;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.random.RandomGenerator;
+
+/// A run with one lasting [GrayFault]. It checks that clients leave a sick member in time, and that
+/// no other member takes a step. Then the clients fall silent. The member must stay on the ladder
+/// until the fault ends, and leave it afterwards.
+final class GrayFailure {
+  private static final int SECOND = 10 * Simulation.TICK;
+  private static final int START_SECONDS = 8;
+  private static final int LOAD_SECONDS = 35;
+  private static final int IDLE_SECONDS = 25;
+  private static final int RECOVERY_SECONDS = 30;
+  private static final int DURATION = (LOAD_SECONDS + IDLE_SECONDS) * SECOND;
+  private static final int QUIET_SECONDS = 4;
+
+  /// How long a witness waits for its read.
+  private static final int WITNESS_DELAY = 200;
+
+  private final Simulation simulation;
+  private final GrayFault fault;
+  private final RandomGenerator random;
+  private final List<SimulatedMachine> all;
+  private final ServiceClients clients;
+  private SimulatedMachine victim;
+  private Step reached = Step.HEALTHY;
+  private boolean lasts;
+
+  GrayFailure(Simulation simulation, GrayFault fault) {
+    this.simulation = simulation;
+    this.fault = fault;
+    this.random = simulation.randomness.stream(Randomness.Purpose.PLAN, 0);
+    this.all = simulation.machines();
+    this.clients = new ServiceClients(simulation, random);
+    this.victim = all.getFirst();
+  }
+
+  void run() {
+    if (fault == GrayFault.FAR_AWAY) {
+      degrade(victim, all, 150, 0);
+    }
+    pass(START_SECONDS, Mode.IDLE);
+    simulation.pass(random.nextInt(10));
+    begin();
+    int allowed = fault.rule == Rule.SERVED_IN_10_SECONDS ? 10 : 30;
+    pass(allowed, Mode.PATIENT);
+    pass(LOAD_SECONDS - allowed, fault.rule == Rule.NO_STEP ? Mode.PATIENT : Mode.DEMANDING);
+    pass(IDLE_SECONDS, Mode.IDLE);
+    end();
+    pass(RECOVERY_SECONDS, Mode.IDLE);
+    Invariant.check(reached == Step.HEALTHY, "a member recovers without clients", fault);
+    requireQuiet();
+    simulation.oracle.requireNothingWrittenTwice();
+  }
+
+  private void begin() {
+    SimulatedMachine leader =
+        simulation.processes().stream()
+            .filter(SimulatedProcess::isLeader)
+            .findFirst()
+            .map(process -> process.machine)
+            .orElse(victim);
+    victim = fault.hitsLeader(simulation.plan.seed()) ? leader : allBut(leader).getFirst();
+    simulation.timeline.add(victim.id, "meets", fault);
+    lasts = true;
+    List<SimulatedMachine> others = allBut(victim);
+    int delay = random.nextInt(150, 400);
+    double loss = random.nextDouble(0.2, 0.3);
+    switch (fault) {
+      case PARTITION -> bothWays(victim, others, this::cut);
+      case HEARS_NOBODY -> others.forEach(other -> cut(other, victim));
+      case HEARD_BY_NOBODY -> others.forEach(other -> cut(victim, other));
+      case CUT_FROM_LEADER -> bothWays(victim, List.of(leader), this::cut);
+      case SLOW_DISK -> victim.syncDelay = delay;
+      case STALLED_DISK -> victim.stall(DURATION);
+      case STALLED_APPLY -> victim.applyStalledUntil = simulation.schedule.now() + DURATION;
+      case STARVED_CPU -> makeLate(victim, 50, 2 * delay);
+      case SLOW_LINKS -> degrade(victim, others, delay, 0);
+      case LOSSY_LINKS -> degrade(victim, others, 0, loss);
+      case LOSSY_OUTBOUND ->
+          others.forEach(other -> simulation.network.degrade(victim.id, other.id, 0, loss));
+      case LOSSY_TO_LEADER -> degrade(victim, List.of(leader), 0, loss);
+      case ALL_DISKS_SLOW -> all.forEach(each -> each.syncDelay = random.nextInt(delay, 2 * delay));
+      case ALL_DISKS_STALLED -> all.forEach(each -> each.stall(DURATION));
+      case ALL_STARVED -> all.forEach(each -> makeLate(each, 50, delay));
+      case ALL_LINKS_LOSSY -> all.forEach(each -> degrade(each, all, 0, loss / 2));
+      case QUORUM_LOST ->
+          others.stream().skip(all.size() / 2 - 1).forEach(each -> bothWays(each, all, this::cut));
+      case SLOW_BUT_NEEDED -> {
+        victim.syncDelay = delay;
+        others.stream().limit(all.size() / 2).forEach(other -> other.kill(DURATION));
+      }
+      case SLOW_AMONG_OLD_VERSIONS -> {
+        victim.syncDelay = delay;
+        others.forEach(other -> other.judgesHealth = false);
+      }
+      case BUSY -> makeLate(victim, 1_000, delay);
+      case FAR_AWAY -> {}
+      case ONE_PAUSE -> victim.pause(random.nextInt(20 * SECOND));
+      case RESTART -> victim.kill(random.nextInt(20 * SECOND));
+      case CLOCK_JUMP -> victim.clockJump = random.nextInt(3_600 * SECOND);
+    }
+  }
+
+  private List<SimulatedMachine> allBut(SimulatedMachine one) {
+    return all.stream().filter(machine -> machine != one).toList();
+  }
+
+  private static void bothWays(
+      SimulatedMachine one,
+      List<SimulatedMachine> others,
+      BiConsumer<SimulatedMachine, SimulatedMachine> act) {
+    for (SimulatedMachine other : others) {
+      act.accept(one, other);
+      act.accept(other, one);
+    }
+  }
+
+  private void cut(SimulatedMachine from, SimulatedMachine to) {
+    simulation.network.cut(from.id, to.id, DURATION);
+  }
+
+  private void degrade(
+      SimulatedMachine one, List<SimulatedMachine> others, int delay, double loss) {
+    bothWays(one, others, (from, to) -> simulation.network.degrade(from.id, to.id, delay, loss));
+  }
+
+  /// Lets the process react only now and then, while it uses this much CPU.
+  private void makeLate(SimulatedMachine machine, int millicores, int maxPause) {
+    if (lasts) {
+      int pause = random.nextInt(maxPause / 2, maxPause);
+      machine.millicores = millicores;
+      machine.pause(pause);
+      simulation.schedule.in(pause + 20L, () -> makeLate(machine, millicores, maxPause));
+    }
+  }
+
+  private void end() {
+    lasts = false;
+    for (SimulatedMachine machine : all) {
+      machine.syncDelay = 0;
+      degrade(machine, all, 0, 0);
+    }
+  }
+
+  private void pass(int seconds, Mode mode) {
+    for (int tick = 0; tick < seconds * SECOND / Simulation.TICK; tick++) {
+      clients.tick(mode);
+      simulation.pass(1);
+      for (SimulatedProcess process : simulation.processes()) {
+        check(process);
+        if (process.verdict().wantsWitness() && tick % 10 == 0) {
+          simulation.processes().forEach(peer -> askWitness(process, peer));
+        }
+      }
+    }
+  }
+
+  private void check(SimulatedProcess process) {
+    Step step = process.verdict().step();
+    if (process.machine != victim || fault.rule == Rule.NO_STEP) {
+      Invariant.check(step == Step.HEALTHY, "only a sick minority takes a step", process.verdict());
+      return;
+    }
+    boolean steady = lasts ? step.isAtLeast(reached) : step == reached || step == Step.HEALTHY;
+    Invariant.check(steady, "nothing flaps", fault);
+    Invariant.check(step != Step.SEND_AWAY || !process.isLeader(), "no sick member leads", fault);
+    reached = step;
+  }
+
+  /// The peer is reached as a client reaches it. A linearizable read proves its quorum.
+  private void askWitness(SimulatedProcess asker, SimulatedProcess peer) {
+    ClientOperation read = simulation.clients.get(peer, SimulationPlan.KEYS - 1);
+    asker.later(
+        WITNESS_DELAY,
+        () -> {
+          if (read.result() instanceof ClientOperation.Result.Seen
+              || simulation.bug == PlantedBug.WITNESS_NEEDS_NO_QUORUM) {
+            asker.post(Replica::witnessed);
+          }
+        });
+  }
+
+  private void requireQuiet() {
+    long syncs = syncs();
+    victim.reportsSent = 0;
+    pass(QUIET_SECONDS, Mode.IDLE);
+    Invariant.check(syncs() == syncs, "idle members do not sync", fault);
+    Invariant.check(
+        victim.reportsSent <= (QUIET_SECONDS + 1) * (all.size() - 1),
+        "an idle member reports once a second",
+        fault);
+  }
+
+  private long syncs() {
+    return simulation.processes().stream().mapToLong(process -> process.logStage().syncs()).sum();
+  }
+}
