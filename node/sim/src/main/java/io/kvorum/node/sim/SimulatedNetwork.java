@@ -13,7 +13,8 @@ final class SimulatedNetwork {
   /// TCP's shortest retransmission timeout.
   private static final int RESEND_DELAY = 200;
 
-  private static final int MAX_RESENDS = 4;
+  /// One more would stop the link for three seconds, which is a partition.
+  private static final int MAX_RESENDS = 3;
 
   private record Link(MemberId from, MemberId to) implements Comparable<Link> {
     @Override

@@ -35,7 +35,7 @@ public final class Health {
   /// Staying on the ladder allows older ones, or a lossy link would make the member flap.
   private static final int RECENT_PERIODS = 10;
 
-  /// A sick member waits this long for the others to elect a leader.
+  /// Peers may miss their leader for this long: during an election, or because it is the sick one.
   private static final int ELECTION_PERIODS = 4;
 
   /// A slowdown that begins this soon after a peer fell sick has probably come with its load.
@@ -277,7 +277,7 @@ public final class Health {
 
   private Optional<Evidence> finding() {
     if (isCutOff()) {
-      return isWitnessed() || isVouchedFor()
+      return (isWitnessed() || isVouchedFor()) && !isUsualGap()
           ? Optional.of(new Evidence(Symptom.PARTITIONED, cutOffMillis(), 0))
           : Optional.empty();
     }
@@ -292,6 +292,12 @@ public final class Health {
       }
     }
     return Optional.empty();
+  }
+
+  /// Where the others' links are lossy too, every member misses its leader now and then.
+  private boolean isUsualGap() {
+    long excess = cutOffMillis() - CUT_OFF_PERIODS * periodMillis;
+    return count(RECENT_PERIODS, peer -> excess < STEP_RATIO * peer.delays().link()) > 0;
   }
 
   /// A member that catches up applies large batches, so only a standstill counts there.
@@ -311,7 +317,7 @@ public final class Health {
 
   /// A busy member is late too. A starved one also gets far less CPU than the peer can get.
   private boolean wouldServeBetter(Report peer, Symptom symptom, long own) {
-    return servesWithOthers(peer, 1)
+    return servesWithOthers(peer, ELECTION_PERIODS)
         && isBetter(peer, symptom, own, STEP_RATIO)
         && (symptom != Symptom.STARVED_CPU
             || STEP_RATIO * vitals.millicores.median()

@@ -5,9 +5,12 @@ import java.util.Optional;
 
 /// When a member takes the next step, and when it counts as recovered.
 final class Ladder {
-  /// A finding must last this long. After an election or a pause, a peer's report may arrive just
+  /// A partition must last this long. After an election or a pause, a peer's report may arrive just
   /// before the leader's first message.
-  private static final long CONFIRM_MILLIS = 1_000;
+  private static final long CONFIRM_PARTITION_MILLIS = 1_000;
+
+  /// A slowdown must last this long. That is time to measure an idle disk again.
+  private static final long CONFIRM_SLOWDOWN_MILLIS = 3_000;
 
   /// The time to see whether giving up the leadership was enough.
   private static final long HAND_OVER_MILLIS = 3_000;
@@ -31,16 +34,28 @@ final class Ladder {
   private long symptomMillis;
   private int relapses;
 
+  /// A lossy link holds up the reports that prove it. So its findings may have gaps.
+  private long gapUntilMillis;
+
   /// Moves a healthy member.
   void maybeEnter(long nowMillis, Optional<Evidence> finding) {
+    if (finding.isPresent() && finding.get().symptom() == Symptom.LOSSY_LINK) {
+      gapUntilMillis = nowMillis + CONFIRM_SLOWDOWN_MILLIS;
+    }
     if (finding.isEmpty()) {
-      noFindingMillis = nowMillis;
-    } else if (nowMillis - noFindingMillis >= CONFIRM_MILLIS) {
+      noFindingMillis = nowMillis < gapUntilMillis ? noFindingMillis : nowMillis;
+    } else if (nowMillis - noFindingMillis >= confirmationMillis(finding.get())) {
       relapses = nowMillis - stepMillis < RELAPSE_MILLIS ? relapses : 0;
       evidence = finding;
       symptomMillis = nowMillis;
       take(isPartitioned() ? Step.UNREADY : Step.HAND_OVER, nowMillis);
     }
+  }
+
+  private static long confirmationMillis(Evidence finding) {
+    return finding.symptom() == Symptom.PARTITIONED
+        ? CONFIRM_PARTITION_MILLIS
+        : CONFIRM_SLOWDOWN_MILLIS;
   }
 
   /// Moves a sick member. Every further step needs a finding of its own.

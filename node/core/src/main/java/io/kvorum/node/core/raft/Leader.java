@@ -33,6 +33,7 @@ final class Leader implements Role {
   private long losses;
   private MemberId transferTarget = MemberId.NONE;
   private int transferElapsed;
+  private int sickElapsed;
 
   /// Whether something has happened that may allow messages to be sent.
   private boolean maySend = true;
@@ -104,7 +105,7 @@ final class Leader implements Role {
       }
     }
     tickTransfer();
-    if (handOverIfStalled()) {
+    if (handOverIfUnfit()) {
       return;
     }
     heartbeatElapsed++;
@@ -132,14 +133,16 @@ final class Leader implements Role {
     }
   }
 
-  /// A leader with a stalled disk cannot apply entries, so it can neither serve nor acknowledge. It
-  /// transfers its leadership, and steps down if that fails for another election timeout. Returns
+  /// A leader with a stalled disk cannot apply entries, and a sick one slows all clients down. It
+  /// transfers its leadership, and steps down if that fails for an election timeout. Returns
   /// whether it stepped down.
-  private boolean handOverIfStalled() {
-    if (!raft.isStalled() || raft.membership().voters().size() == 1) {
+  private boolean handOverIfUnfit() {
+    sickElapsed = raft.isSick(config.self()) ? sickElapsed + 1 : 0;
+    if ((sickElapsed == 0 && !raft.isStalled()) || raft.membership().voters().size() == 1) {
       return false;
     }
-    if (raft.unsyncedTicks() >= config.stallTicks() + config.electionTicks()) {
+    if (sickElapsed > config.electionTicks()
+        || raft.unsyncedTicks() >= config.stallTicks() + config.electionTicks()) {
       raft.becomeFollower(raft.term(), MemberId.NONE);
       return true;
     }

@@ -368,8 +368,8 @@ public final class Raft {
     return role instanceof Leader leader ? leader.bestSuccessor() : Optional.empty();
   }
 
-  /// Names the members that should not lead. They are no successors, and campaign late. They do
-  /// campaign, because one of them may have the only complete log.
+  /// Names the members that should not lead. They hand over, are no successors, and campaign late.
+  /// They do campaign, because one of them may have the only complete log.
   public void setSick(List<MemberId> members) {
     sick = members;
   }

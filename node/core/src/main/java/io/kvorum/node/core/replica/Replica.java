@@ -51,10 +51,6 @@ public final class Replica {
   /// How often a leader checks for abandoned snapshot transfers, in election timeouts.
   private static final int SNAPSHOT_CHECK_ELECTIONS = 3;
 
-  /// How often a sick leader tries to hand over, in election timeouts. A transfer that fails holds
-  /// up all writes for one.
-  private static final int HAND_OVER_ELECTIONS = 4;
-
   private final ReplicaConfig config;
   private final Raft raft;
   private final RequestIds ids;
@@ -85,7 +81,6 @@ public final class Replica {
   private boolean upgradeInProgress;
   private boolean removed;
   private Verdict verdict = Verdict.HEALTHY;
-  private long nextHandOverTick;
 
   /// Whether the leader's heartbeat, or a reply to its own, has come since the last judgement.
   private boolean inContact;
@@ -417,9 +412,6 @@ public final class Replica {
     raft.setSick(outcome.sick());
     if (outcome.probesDisk()) {
       stages.log(new LogWork.Probe());
-    }
-    if (raft.isSick(config.self()) && tick >= nextHandOverTick && maybeHandOver()) {
-      nextHandOverTick = tick + (long) HAND_OVER_ELECTIONS * config.electionTicks();
     }
     if (!outcome.verdict().equals(verdict)) {
       verdict = outcome.verdict();

@@ -1,0 +1,163 @@
+package io.kvorum.node.core.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.core.health.Verdict.Step;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.raft.Membership;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// Stories with more than one event. The simulator has those with a single fault.
+final class HealthTest {
+  private static final int TICK_MILLIS = 100;
+
+  private final Member leader = new Member(1);
+  private final Member second = new Member(2);
+  private final Member third = new Member(3);
+  private final List<Member> running = new ArrayList<>(List.of(leader, second, third));
+  private Membership membership = Membership.of(List.of(leader.id, second.id, third.id), List.of());
+  private long now;
+
+  private static final class Member {
+    final MemberId id;
+    final Health health;
+    Verdict verdict = Verdict.HEALTHY;
+    long syncMillis = 2;
+    long lateMillis;
+    long millicores = 100;
+    long cpuMillis;
+
+    Member(long id) {
+      this.id = new MemberId(id);
+      this.health = new Health(this.id, id, TICK_MILLIS);
+    }
+  }
+
+  @Test
+  void slowDisk_isNamedWithItsNumbers() {
+    sicken(third);
+    assertThat(third.verdict.evidence().map(Evidence::describe))
+        .contains("a sync of its log takes 300 ms, against 2 ms on its peers");
+  }
+
+  @Test
+  void diskThatIsSlowerButFastEnough_isHealthy() {
+    third.syncMillis = 60;
+    assertStaysHealthy(third);
+  }
+
+  @Test
+  void oneOfTwoVoters_andALearner_takeNoStep() {
+    membership = Membership.of(List.of(leader.id, second.id), List.of(third.id));
+    third.syncMillis = 300;
+    assertStaysHealthy(third);
+    third.syncMillis = 2;
+    second.syncMillis = 300;
+    assertStaysHealthy(second);
+  }
+
+  @Test
+  void sickMember_servesAgainWhenAPeerDies() {
+    sicken(third);
+    running.remove(second);
+    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThanOrEqualTo(5);
+    assertStaysHealthy(third);
+  }
+
+  @Test
+  void sickMember_servesAgainWhenAPeerIsAsSlow() {
+    sicken(third);
+    second.syncMillis = 300;
+    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThanOrEqualTo(5);
+    assertStaysHealthy(third);
+    assertStaysHealthy(second);
+  }
+
+  @Test
+  void slowdownThatFollowsTheClients_movesThemOnce() {
+    sicken(third);
+    third.syncMillis = 2;
+    second.syncMillis = 300;
+    assertStaysHealthy(second);
+    second.syncMillis = 5_000;
+    assertThat(secondsUntil(second, Step.SEND_AWAY)).as("a stall has no excuse").isLessThan(30);
+  }
+
+  @Test
+  void memberAtACpuLimit_isSickOnlyIfItsPeersCanGetMore() {
+    third.lateMillis = 90;
+    third.syncMillis = 90;
+    assertStaysHealthy(third);
+    leader.millicores = 1_000;
+    second.millicores = 1_000;
+    assertThat(secondsUntil(third, Step.SEND_AWAY)).isLessThan(30);
+    assertThat(third.verdict.evidence().map(Evidence::symptom)).contains(Symptom.STARVED_CPU);
+  }
+
+  @Test
+  void relapses_lengthenTheRecovery() {
+    var seconds = new ArrayList<Integer>();
+    for (int i = 0; i < 5; i++) {
+      sicken(third);
+      third.syncMillis = 2;
+      seconds.add(secondsUntil(third, Step.HEALTHY));
+    }
+    assertThat(seconds).containsExactly(22, 52, 172, 652, 652);
+  }
+
+  @Test
+  void witness_countsOnlyForAMemberThatIsCutOff_andNotForLong() {
+    passSecond();
+    third.health.witnessed();
+    running.retainAll(List.of(third));
+    assertStaysHealthy(third);
+    assertThat(third.verdict.wantsWitness()).isTrue();
+    third.health.witnessed();
+    assertThat(secondsUntil(third, Step.SEND_AWAY)).isEqualTo(5);
+    assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(5);
+  }
+
+  private void sicken(Member member) {
+    member.syncMillis = 300;
+    assertThat(secondsUntil(member, Step.SEND_AWAY)).isLessThan(20);
+  }
+
+  private void assertStaysHealthy(Member member) {
+    for (int i = 0; i < 120; i++) {
+      passSecond();
+      assertThat(member.verdict.step()).isEqualTo(Step.HEALTHY);
+    }
+  }
+
+  private int secondsUntil(Member member, Step step) {
+    int seconds = 0;
+    for (; seconds < 1_000 && member.verdict.step() != step; seconds++) {
+      passSecond();
+    }
+    return seconds;
+  }
+
+  private void passSecond() {
+    for (int tick = 0; tick < 1_000 / TICK_MILLIS; tick++) {
+      now += TICK_MILLIS;
+      running.forEach(this::tick);
+    }
+  }
+
+  private void tick(Member member) {
+    member.cpuMillis += member.millicores * TICK_MILLIS / 1_000;
+    Health.Outcome outcome =
+        member.health.tick(
+            new Readings(now, member.lateMillis, member.cpuMillis, now, member.syncMillis),
+            new Health.Situation(membership, leader.id, true, running.contains(leader), 0));
+    member.verdict = outcome.verdict();
+    for (Member peer : running) {
+      Report report = outcome.reports().get(peer.id);
+      if (report != null) {
+        peer.health.receive(member.id, report, now);
+      }
+    }
+  }
+}
