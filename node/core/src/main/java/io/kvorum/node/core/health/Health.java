@@ -56,6 +56,9 @@ public final class Health {
   /// A late event loop explains other delays of up to this many times its lateness.
   private static final int LATENESS_RATIO = 3;
 
+  /// TCP's shortest retransmission timeout. It doubles with each loss, so gaps can last seconds.
+  private static final long RESEND_MILLIS = 200;
+
   private static final long CORE_MILLICORES = 1_000;
   private static final long NEVER = Long.MIN_VALUE / 2;
   private static final List<Symptom> SLOWDOWNS =
@@ -270,6 +273,8 @@ public final class Health {
       ladder.maybeEnter(nowMillis, judged ? finding() : Optional.empty());
     } else if (judged && othersStillServe(evidence.get())) {
       ladder.move(nowMillis, finding(), lingers(evidence.get().symptom()));
+    } else if (judged && finding().isPresent()) {
+      ladder.move(nowMillis, finding(), false);
     } else {
       ladder.leave(nowMillis);
     }
@@ -297,7 +302,9 @@ public final class Health {
   /// Where the others' links are lossy too, every member misses its leader now and then.
   private boolean isUsualGap() {
     long excess = cutOffMillis() - CUT_OFF_PERIODS * periodMillis;
-    return count(RECENT_PERIODS, peer -> excess < STEP_RATIO * peer.delays().link()) > 0;
+    return count(RECENT_PERIODS, peer -> excess < STEP_RATIO * peer.delays().link()) > 0
+        || (excess < RECENT_PERIODS * periodMillis
+            && count(CUT_OFF_PERIODS, peer -> peer.delays().link() >= RESEND_MILLIS) > 0);
   }
 
   /// A member that catches up applies large batches, so only a standstill counts there.
@@ -384,13 +391,6 @@ public final class Health {
 
   private Map<MemberId, Report> report(Readings readings, boolean judged) {
     reportedMillis = nowMillis;
-    var delays =
-        new Delays(
-            cutOffMillis(),
-            vitals.lateness.upperQuartile(),
-            vitals.syncs.upperQuartile(),
-            vitals.applyStalls.upperQuartile(),
-            delayToQuorum(Window::upperQuartile));
     boolean sick = ladder.evidence().isPresent();
     int healthy = (sick ? 0 : 1) + count(FRESH_PERIODS, peer -> !peer.sick());
     var reports = new TreeMap<MemberId, Report>();
@@ -403,12 +403,24 @@ public final class Health {
               sick,
               isAlert(),
               judged ? others : 0,
-              delays,
+              delaysFor(peer),
               readings.syncMillis(),
               vitals.peakMillicores(),
               link.echo(nowMillis)));
     });
     return reports;
+  }
+
+  /// Another follower must learn that the leader's link to this member is bad too. The leader must
+  /// learn that this member would do well without it.
+  private Delays delaysFor(MemberId peer) {
+    long toLeader = peer.equals(leader) ? 0 : own(Symptom.LOSSY_LINK, Window::upperQuartile);
+    return new Delays(
+        cutOffMillis(),
+        vitals.lateness.upperQuartile(),
+        vitals.syncs.upperQuartile(),
+        vitals.applyStalls.upperQuartile(),
+        Math.max(toLeader, delayToQuorum(Window::upperQuartile)));
   }
 
   private List<MemberId> sickMembers() {

@@ -119,6 +119,37 @@ final class HealthTest {
     assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(5);
   }
 
+  @Test
+  void secondSymptom_keepsTheStepWhenThePeersGetTheFirst() {
+    leader.millicores = 1_000;
+    second.millicores = 1_000;
+    third.lateMillis = 90;
+    third.syncMillis = 5_000;
+    secondsUntil(third, Step.SEND_AWAY);
+    second.lateMillis = 90;
+    assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(1_000);
+  }
+
+  @Test
+  void followerOfALossyLeader_doesNotBlameItselfForAGap() {
+    running.retainAll(List.of(third));
+    var stamp = new Report.Stamp(0, 0);
+    var lossy =
+        new Report(
+            false,
+            true,
+            2,
+            new Delays(0, 0, 0, 0, 250),
+            2,
+            100,
+            new Report.Echo(stamp, stamp, 0, 0));
+    for (int i = 0; i < 10; i++) {
+      third.health.receive(second.id, lossy, now);
+      passSecond();
+      assertThat(third.verdict.step()).isEqualTo(Step.HEALTHY);
+    }
+  }
+
   private void sicken(Member member) {
     member.syncMillis = 300;
     assertThat(secondsUntil(member, Step.SEND_AWAY)).isLessThan(20);
