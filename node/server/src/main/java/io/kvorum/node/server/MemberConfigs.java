@@ -8,6 +8,7 @@ import io.kvorum.node.runtime.tls.NodeTls;
 import io.kvorum.node.server.bootstrap.Bootstrap;
 import io.kvorum.node.server.config.MemberConfig;
 import java.net.URI;
+import java.util.Optional;
 
 /// Derives a [MemberConfig] from the flags and the bootstrap decision.
 final class MemberConfigs {
@@ -18,7 +19,8 @@ final class MemberConfigs {
       NodeConfig config,
       Bootstrap.Decision decision,
       MemberConfig.Folders folders,
-      MemberConfig.Peers peers) {
+      MemberConfig.Peers peers,
+      NodeTls tls) {
     return new MemberConfig(
         decision.identity(),
         decision.founding(),
@@ -30,7 +32,8 @@ final class MemberConfigs {
         config.memoryRequestBytes(),
         config.comparisons(),
         new MemberConfig.Versions(Version.ETCD_API, Version.product()),
-        config.auth());
+        config.auth(),
+        Optional.of(tls.witnesses()));
   }
 
   static MemberConfig.Peers peers(NodeConfig config, NodeTls tls) {

@@ -241,7 +241,7 @@ final class Node {
       try {
         member =
             start.start(
-                MemberConfigs.of(config, decision, directory.folders(), peers),
+                MemberConfigs.of(config, decision, directory.folders(), peers, tls),
                 port,
                 new RecordingFront(front, directory),
                 new Events(directory, damage, metrics));

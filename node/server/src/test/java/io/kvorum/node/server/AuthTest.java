@@ -9,12 +9,15 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.election.ElectionGrpc;
@@ -58,6 +61,9 @@ import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.config.TokenSpec;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.auth.OperatorWitness;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Files;
@@ -69,6 +75,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -120,6 +127,34 @@ class AuthTest {
       headers.put(TOKEN, token);
     }
     return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  @Test
+  void witness_isOnlyRoot_andNamesThisCluster() {
+    try (var cluster = LocalCluster.started(folder, 1)) {
+      enable(cluster.node(1));
+      var backend = (Backend) cluster.node(1).status();
+      String own = Long.toHexString(backend.clusterId());
+
+      assertThat(isBelieved(backend, false, "root", own)).isTrue();
+      assertThat(isBelieved(backend, false, "user", own)).isFalse();
+      assertThat(isBelieved(backend, false, "root", own + "0")).isFalse();
+      assertThat(isBelieved(backend, true, "root", own)).as("beside an admin port").isFalse();
+    }
+  }
+
+  @SuppressWarnings("NullAway") // Only the admin port looks at the call.
+  private static boolean isBelieved(
+      Backend backend, boolean hasAdminPort, String user, String clusterId) {
+    var believed = new AtomicBoolean();
+    var witness = new OperatorWitness(backend, hasAdminPort, () -> believed.set(true));
+    var headers = new Metadata();
+    headers.put(Metadata.Key.of("kvorum-witness", Metadata.ASCII_STRING_MARSHALLER), clusterId);
+    var caller = new ClientIdentity.Known(new Identity(user, backend.accounts().revision(), true));
+    Context.current()
+        .withValue(ClientIdentity.Credentials.KEY, () -> caller)
+        .run(() -> witness.interceptCall(null, headers, (_, _) -> new ServerCall.Listener<>() {}));
+    return believed.get();
   }
 
   /// What a stream said of its caller when it began counts once that is asked for.

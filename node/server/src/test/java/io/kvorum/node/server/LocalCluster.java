@@ -276,7 +276,8 @@ public final class LocalCluster implements AutoCloseable {
           0,
           comparisons,
           new MemberConfig.Versions("3.6.11", "0.1.0"),
-          auth);
+          auth,
+          Optional.empty());
     }
 
     void awaitOpen() {

@@ -31,4 +31,9 @@ public record Verdict(Step step, Optional<Evidence> evidence, boolean wantsWitne
       return compareTo(other) >= 0;
     }
   }
+
+  /// The evidence in words, if it is bad enough to make the member unready.
+  public Optional<String> sickness() {
+    return evidence.filter(_ -> step.isAtLeast(Step.UNREADY)).map(Evidence::describe);
+  }
 }

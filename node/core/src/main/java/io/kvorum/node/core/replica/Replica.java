@@ -375,7 +375,8 @@ public final class Replica {
     tick++;
     commits.tick();
     raft.tick();
-    expire();
+    expire(tick);
+    transfers.expire(tick);
     publish();
     maybeUpgradeVersions();
     if (raft.isLeader() && tick % ((long) SNAPSHOT_CHECK_ELECTIONS * config.electionTicks()) == 0) {
@@ -383,10 +384,14 @@ public final class Replica {
     }
   }
 
-  private void expire() {
-    proposals.takeExpired(tick, this::timeOut);
-    answerAll(reads.takeExpired(tick), new Answer.TimedOut(Answer.Cause.UNKNOWN));
-    transfers.expire(tick);
+  /// Ends the waiting proposals and reads as their deadlines would.
+  public void timeOutAll() {
+    expire(Long.MAX_VALUE);
+  }
+
+  private void expire(long upToTick) {
+    proposals.takeExpired(upToTick, this::timeOut);
+    answerAll(reads.takeExpired(upToTick), new Answer.TimedOut(Answer.Cause.UNKNOWN));
   }
 
   private void timeOut(Waiting waiting) {

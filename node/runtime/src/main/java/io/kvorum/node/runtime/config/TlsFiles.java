@@ -55,6 +55,25 @@ public record TlsFiles(
         selfSignedYears);
   }
 
+  /// Returns a copy for dialling another member's client port. The allowed names are those of
+  /// clients, so they do not apply. Without a CA for clients, that of the peers is trusted.
+  public TlsFiles towardsMembers(TlsFiles peers) {
+    return new TlsFiles(
+        certificate,
+        key,
+        dialCertificate,
+        dialKey,
+        authorities.isEmpty() && !isSelfSigned() ? peers.authorities : authorities,
+        false,
+        revocations,
+        List.of(),
+        List.of(),
+        cipherSuites,
+        minVersion,
+        maxVersion,
+        selfSignedYears);
+  }
+
   /// Whether there is a certificate and key for listeners.
   public boolean canListen() {
     return !certificate.isEmpty() && !key.isEmpty();

@@ -48,9 +48,12 @@ final class OpenConnections {
     return System.nanoTime() - refusedUntilNanos >= 0;
   }
 
-  /// Drains the open connections, and refuses new ones for this long.
+  /// Drains the open connections, and refuses new ones for this long. With 0, an earlier refusal
+  /// goes on.
   void drain(long refuseMillis) {
-    refusedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(refuseMillis);
+    if (refuseMillis > 0) {
+      refusedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(refuseMillis);
+    }
     // A task of the loop does not run before a connection has its handlers.
     open.forEach((channel, connection) -> channel.eventLoop().execute(connection.drain()));
   }

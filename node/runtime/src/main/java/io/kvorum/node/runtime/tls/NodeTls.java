@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.tls;
 
+import com.google.common.base.Suppliers;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.TlsFiles;
 import io.kvorum.node.runtime.config.Url;
@@ -18,8 +19,14 @@ public final class NodeTls {
   private final @Nullable ServerTls clients;
   private final @Nullable ServerTls admin;
   private final Optional<PeerTls> peers;
+  private final PeerTls witnesses;
 
-  private NodeTls(@Nullable ServerTls clients, @Nullable ServerTls admin, Optional<PeerTls> peers) {
+  private NodeTls(
+      @Nullable ServerTls clients,
+      @Nullable ServerTls admin,
+      Optional<PeerTls> peers,
+      PeerTls witnesses) {
+    this.witnesses = witnesses;
     this.clients = clients;
     this.admin = admin;
     this.peers = peers;
@@ -32,7 +39,8 @@ public final class NodeTls {
         config.listen().adminUrls().isEmpty()
             ? null
             : acceptingClients("--peer-", config.peerTls(), true),
-        peers(withOwnPair(config.peerTls(), config, "peer", peerHosts(config))));
+        peers(withOwnPair(config.peerTls(), config, "peer", peerHosts(config))),
+        onDemand(client.towardsMembers(config.peerTls())));
   }
 
   /// Returns the TLS for a proxy's listeners, or null if there is no certificate.
@@ -104,6 +112,18 @@ public final class NodeTls {
     return Optional.of(
         new PeerTls(
             Optional.ofNullable(accepting), TlsReloader.ofContext(files(files), plane::dialling)));
+  }
+
+  /// Returns the TLS for calls to the other members' client ports.
+  public PeerTls witnesses() {
+    return witnesses;
+  }
+
+  private static PeerTls onDemand(TlsFiles files) {
+    var contexts =
+        Suppliers.memoize(() ->
+            TlsReloader.ofContext(files(files), new TlsContextFactory("--", files)::dialling));
+    return new PeerTls(Optional.empty(), () -> contexts.get().get());
   }
 
   private static ServerTls accepting(

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// The open long-lived client calls. The member ends all of them when it stops. It ends those that
 /// require a leader when it has had none for a while, so that their clients move to another member.
@@ -17,7 +18,8 @@ public final class OpenStreams {
   private final Set<Stream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
 
-  private record Stream(EventExecutor home, Consumer<Status> end, boolean leaderRequired) {
+  private record Stream(
+      EventExecutor home, Consumer<Status> end, boolean leaderRequired, boolean resumable) {
     void end(ApiError reason) {
       home.execute(() -> end.accept(reason.status()));
     }
@@ -28,12 +30,22 @@ public final class OpenStreams {
   /// @param end ends the call, on its event loop
   /// @return a callback to run when the call ends
   public Runnable register(Consumer<Status> end) {
+    return add(end, false);
+  }
+
+  /// The same for a stream that clients open again by themselves.
+  public Runnable registerResumable(Consumer<Status> end) {
+    return add(end, true);
+  }
+
+  private Runnable add(Consumer<Status> end, boolean resumable) {
     EventExecutor current = ThreadExecutorMap.currentExecutor();
     var stream =
         new Stream(
             current == null ? ImmediateEventExecutor.INSTANCE : current,
             end,
-            PreconditionInterceptor.LEADER_REQUIRED.get(Context.current()));
+            PreconditionInterceptor.LEADER_REQUIRED.get(Context.current()),
+            resumable);
     streams.add(stream);
     // Read after the add: either stop() sees this call, or this call sees the flag.
     if (stopped) {
@@ -53,8 +65,17 @@ public final class OpenStreams {
 
   /// Ends all calls, so that their clients move to another member.
   public void endAll() {
+    end(_ -> true);
+  }
+
+  /// Ends the calls that clients open again by themselves.
+  public void endResumable() {
+    end(Stream::resumable);
+  }
+
+  private void end(Predicate<Stream> which) {
     for (Stream stream : List.copyOf(streams)) {
-      if (streams.remove(stream)) {
+      if (which.test(stream) && streams.remove(stream)) {
         stream.end(ApiError.STOPPED);
       }
     }

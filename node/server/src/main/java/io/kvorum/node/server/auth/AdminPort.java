@@ -100,7 +100,7 @@ public final class AdminPort implements ServerInterceptor {
   }
 
   /// The handshake has verified it.
-  private static boolean hasCertificate(ServerCall<?, ?> call) {
+  static boolean hasCertificate(ServerCall<?, ?> call) {
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     try {
       return session != null && session.getPeerCertificates().length > 0;

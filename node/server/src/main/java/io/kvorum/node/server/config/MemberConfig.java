@@ -23,6 +23,7 @@ import java.util.Optional;
 /// @param comparisons when it compares its state with the other members'
 /// @param versions the versions that it publishes
 /// @param auth how users are authenticated
+/// @param witnessTls how it dials the other members' client URLs
 public record MemberConfig(
     Identity identity,
     Founding founding,
@@ -34,7 +35,8 @@ public record MemberConfig(
     long memoryRequestBytes,
     NodeConfig.Comparisons comparisons,
     Versions versions,
-    AuthSettings auth) {
+    AuthSettings auth,
+    Optional<PeerTls> witnessTls) {
 
   public MemberConfig {
     advertiseClientUrls = List.copyOf(advertiseClientUrls);

@@ -75,7 +75,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     call.disableAutoRequest();
     call.setOnReadyHandler(this::maybeRead);
     call.setOnCancelHandler(this::leave);
-    unregister = streams.register(this::end);
+    unregister = streams.registerResumable(this::end);
     call.request(1);
   }
 

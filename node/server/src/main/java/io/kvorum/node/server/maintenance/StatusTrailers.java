@@ -28,6 +28,7 @@ public record StatusTrailers(String version, LocalStatus member) implements Serv
           @Override
           public void close(Status status, Metadata trailers) {
             trailers.put(VERSION, version);
+            member.verdict().sickness().ifPresent(why -> trailers.put(key("kvorum-sickness"), why));
             trailers.put(key("kvorum-start-millis"), Long.toString(START_MILLIS));
             trailers.put(key("kvorum-feature-level"), Integer.toString(summary.featureLevel()));
             trailers.put(key("kvorum-live-bytes"), Long.toString(summary.liveBytes()));

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
@@ -37,7 +38,9 @@ import io.kvorum.node.server.watch.WatchSource;
 import io.kvorum.node.storage.disk.DiskSpace;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -58,6 +61,8 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   private volatile long committed;
   private volatile int pending;
   private volatile boolean draining;
+  private volatile Verdict verdict = Verdict.HEALTHY;
+  private final Set<CompletableFuture<Probe>> probes = ConcurrentHashMap.newKeySet();
 
   /// The parts behind the backend.
   ///
@@ -95,6 +100,26 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
     }
     committed = replica.committed();
     pending = replica.pendingRequests();
+  }
+
+  /// Probes that wait learn of it too, because a kubelet sends one at a time.
+  void publish(Verdict next) {
+    verdict = next;
+    unreadiness().ifPresent(why -> probes.forEach(probe -> probe.complete(why)));
+  }
+
+  /// A member that is cut off would fail its probe anyway. Its unready Pod wakes the operator.
+  private Optional<Probe> unreadiness() {
+    Verdict now = verdict;
+    return now.sickness()
+        .map(why -> "this member is sick: " + why)
+        .or(() -> Optional.of("this member reaches no quorum").filter(_ -> now.wantsWitness()))
+        .map(Probe.Unhealthy::new);
+  }
+
+  @Override
+  public Verdict verdict() {
+    return verdict;
   }
 
   void drain() {
@@ -297,6 +322,13 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
     if (!linearizable || readsAlone) {
       return CompletableFuture.completedFuture(probeLocally());
     }
+    CompletableFuture<Probe> probe = readThroughQuorum();
+    probes.add(probe);
+    unreadiness().ifPresent(probe::complete);
+    return probe.whenComplete((_, _) -> probes.remove(probe));
+  }
+
+  CompletableFuture<Probe> readThroughQuorum() {
     var probe = new CompletableFuture<Probe>();
     submit(
         new Request.Read(

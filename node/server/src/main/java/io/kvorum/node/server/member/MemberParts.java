@@ -3,7 +3,6 @@ package io.kvorum.node.server.member;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.protobuf.services.HealthStatusManager;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -37,6 +36,7 @@ import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
+import io.kvorum.node.server.auth.OperatorWitness;
 import io.kvorum.node.server.auth.TenancyService;
 import io.kvorum.node.server.backup.ArchiveService;
 import io.kvorum.node.server.comparison.StateComparison;
@@ -50,6 +50,7 @@ import io.kvorum.node.server.lock.ConcurrencyServices;
 import io.kvorum.node.server.maintenance.Defragmentation;
 import io.kvorum.node.server.maintenance.MaintenanceService;
 import io.kvorum.node.server.maintenance.StatusTrailers;
+import io.kvorum.node.server.peer.HealthService;
 import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerPort;
 import io.kvorum.node.server.snapshot.SnapshotFetch;
@@ -420,12 +421,16 @@ final class MemberParts {
                         config.versions().api(),
                         new Defragmentation(
                             () -> stateHolder.current().store().defragment(), backend.counters())),
+                    new OperatorWitness(
+                        backend,
+                        config.auth().hasAdminPort(),
+                        () -> raftStage.post(Replica::witnessed)),
                     new StatusTrailers(Version.product(), backend)),
             new ArchiveService(backend, admission),
             new StandbyService(backend, admission),
             new TenancyService(backend, admission),
             authentication.service(admission),
-            new HealthStatusManager().getHealthService());
+            new HealthService(backend.clusterId(), backend));
     return Stream.concat(own, concurrency.services().stream())
         .map(service -> ServerInterceptors.intercept(service, authentication.interceptor(), gate))
         .toList();

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.RoleName;
@@ -190,6 +191,8 @@ public final class RunningMember implements Member {
 
   /// Handles the replica's events, on the Raft loop.
   private final class ReplicaListener implements ReplicaEvents {
+    private final HealthLadder ladder =
+        new HealthLadder(parts, front, config.timing().requestTimeoutMillis());
     private long leading;
     private MemberId leader = MemberId.NONE;
 
@@ -223,6 +226,11 @@ public final class RunningMember implements Member {
       } else {
         LOG.info("raft.node: {} changed leader from {} to {} at term {}", self, leader, next, term);
       }
+    }
+
+    @Override
+    public void healthChanged(Verdict verdict) {
+      ladder.follow(verdict);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.metrics;
 
+import io.kvorum.node.core.health.Symptom;
 import io.kvorum.node.runtime.config.FeatureGates;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Version;
@@ -25,6 +26,7 @@ import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.io.File;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -86,6 +88,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
             .register(registry);
     registerVersions();
     registerStatusGauges();
+    registerHealth();
     registerTotals();
     registerFeatures(comparisons);
     registerVolume(dataDirectory.toFile());
@@ -234,6 +237,25 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .name(name)
         .help(help)
         .callback(callback -> callback.call((double) value.getAsLong()))
+        .register(registry);
+  }
+
+  private void registerHealth() {
+    total(
+        "kvorum_health_steps_total",
+        "Steps that this member took because it was sick.",
+        c -> c.healthSteps);
+    GaugeWithCallback.builder()
+        .name("kvorum_sick")
+        .help("Whether this member serves much worse than its peers.")
+        .labelNames("symptom")
+        .callback(callback -> {
+          var evidence = member().flatMap(m -> m.verdict().evidence());
+          for (Symptom symptom : Symptom.values()) {
+            boolean has = evidence.filter(found -> found.symptom() == symptom).isPresent();
+            callback.call(has ? 1 : 0, symptom.name().toLowerCase(Locale.ROOT));
+          }
+        })
         .register(registry);
   }
 

@@ -4,6 +4,7 @@ import io.grpc.ServerInterceptors;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.PeerSender;
+import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.runtime.rpc.RequestDecoding;
 import io.kvorum.node.server.api.Backend;
@@ -30,6 +31,8 @@ public final class PeerNetwork {
   private final PeerTransport transport;
   private final LeaderClient leaderClient;
   private final Hooks hooks;
+  private final Supplier<WitnessSearch> newSearch;
+  private @Nullable WitnessSearch search;
   private @Nullable PeerService service;
 
   /// Hooks of the network into the member.
@@ -52,6 +55,9 @@ public final class PeerNetwork {
     List<String> urls = config.peers().advertiseUrls().stream().map(URI::toString).toList();
     var self = new Self(identity.clusterId(), new MemberId(identity.memberId()), urls);
     channels = new PeerChannels(port.loops(), raftStage.loop(), config.peers().tls());
+    var toClientPorts = new PeerChannels(port.loops(), raftStage.loop(), config.witnessTls());
+    newSearch =
+        () -> new WitnessSearch(toClientPorts, backend, () -> raftStage.post(Replica::witnessed));
     transport =
         new PeerTransport(
             self,
@@ -62,6 +68,16 @@ public final class PeerNetwork {
             hooks.snapshotReaders());
     leaderClient =
         new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
+  }
+
+  /// Begins or ends a [WitnessSearch].
+  public synchronized void seekWitnesses(boolean wanted) {
+    if (wanted && search == null) {
+      search = newSearch.get();
+    } else if (!wanted && search != null) {
+      search.close();
+      search = null;
+    }
   }
 
   public PeerSender outbox() {
@@ -130,6 +146,7 @@ public final class PeerNetwork {
   public record SnapshotLine(io.grpc.ManagedChannel channel, io.grpc.Metadata headers) {}
 
   public void close() {
+    seekWitnesses(false);
     raftStage
         .loop()
         .execute(() -> {

@@ -13,8 +13,12 @@ import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.EntryApplier;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -59,6 +63,10 @@ public final class ApplyStage {
   /// The pieces of work that the thread has got and not finished.
   private final AtomicInteger handedOver = new AtomicInteger();
 
+  /// The thread's work whose callers wait. Whoever removes a piece answers them.
+  private final Set<ApplyWork> unanswered =
+      Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+
   /// Belongs to the thread while it has work, and otherwise to the Raft loop.
   private final EntryApplier applier;
 
@@ -94,11 +102,14 @@ public final class ApplyStage {
     this.applier = new EntryApplier(kv, cluster);
     this.appliedIndex = kv.appliedIndex();
     this.cluster = cluster;
-    this.answers =
-        new ResponseBatch(
-            (own, answer) -> wiring.raftStage().post(replica -> replica.ownAnswer(own, answer)));
+    this.answers = newResponseBatch();
     this.thread = new StageThread("apply", this::run, onFailure);
     kv.readPreviousOf(this::wantsPrevious);
+  }
+
+  private ResponseBatch newResponseBatch() {
+    return new ResponseBatch(
+        (own, answer) -> wiring.raftStage().post(replica -> replica.ownAnswer(own, answer)));
   }
 
   private boolean wantsPrevious(Bytes key) {
@@ -122,12 +133,32 @@ public final class ApplyStage {
     for (ApplyWork work : accepted) {
       if (handedOver.get() > 0 || !maybePerformAtOnce(work)) {
         handedOver.incrementAndGet();
+        unanswered.add(work);
         if (mailbox.add(work) == Mailbox.Offer.FIRST) {
           thread.wake();
         }
       }
     }
     accepted.clear();
+  }
+
+  /// Times out the callers that wait for the thread. Their entries are still applied.
+  public void timeOutAll() {
+    ResponseBatch timeouts = newResponseBatch();
+    for (ApplyWork work : unanswered.toArray(ApplyWork[]::new)) {
+      List<? extends @Nullable Caller> callers =
+          switch (work) {
+            case ApplyWork.Entries entries -> entries.callers();
+            case ApplyWork.Reads reads -> reads.callers();
+            case ApplyWork.Restore _ -> List.of();
+          };
+      if (unanswered.remove(work)) {
+        callers.stream()
+            .filter(Objects::nonNull)
+            .forEach(caller -> timeouts.answer(caller, new Answer.TimedOut(Answer.Cause.UNKNOWN)));
+      }
+    }
+    timeouts.flush();
   }
 
   private boolean maybePerformAtOnce(ApplyWork work) {
@@ -197,16 +228,21 @@ public final class ApplyStage {
     return switch (works.get(from)) {
       case ApplyWork.Entries first -> {
         int until = endOfBatch(works, from);
-        ApplyWork.Entries all = until == from + 1 ? first : merged(works.subList(from, until));
+        List<ApplyWork> parts = works.subList(from, until);
+        List<Entry> entries = parts.size() == 1 ? first.entries() : merged(parts);
         long start = System.nanoTime();
-        announce(all, applier.apply(all.entries()), start);
+        EntryApplier.Batch batch = applier.apply(entries);
+        announce(new ApplyWork.Entries(entries, takeCallers(parts)), batch, start);
         yield until;
       }
       case ApplyWork.Reads reads -> {
-        release(reads);
+        if (unanswered.remove(reads)) {
+          release(reads);
+        }
         yield from + 1;
       }
       case ApplyWork.Restore(Snapshot snapshot) -> {
+        unanswered.remove(works.get(from));
         restore(snapshot);
         yield from + 1;
       }
@@ -228,16 +264,25 @@ public final class ApplyStage {
     return until;
   }
 
-  private static ApplyWork.Entries merged(List<ApplyWork> works) {
+  private static List<Entry> merged(List<ApplyWork> works) {
     var entries = new ArrayList<Entry>();
-    var callers = new ArrayList<@Nullable Caller>();
     for (ApplyWork work : works) {
       if (work instanceof ApplyWork.Entries part) {
         entries.addAll(part.entries());
-        callers.addAll(part.callers());
       }
     }
-    return new ApplyWork.Entries(entries, callers);
+    return entries;
+  }
+
+  private List<@Nullable Caller> takeCallers(List<ApplyWork> works) {
+    var callers = new ArrayList<@Nullable Caller>();
+    for (ApplyWork work : works) {
+      if (work instanceof ApplyWork.Entries part) {
+        boolean waiting = unanswered.remove(part);
+        part.callers().forEach(caller -> callers.add(waiting ? caller : null));
+      }
+    }
+    return callers;
   }
 
   private void release(ApplyWork.Reads reads) {

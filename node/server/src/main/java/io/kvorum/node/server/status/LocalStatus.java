@@ -1,5 +1,6 @@
 package io.kvorum.node.server.status;
 
+import io.kvorum.node.core.health.Verdict;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +17,8 @@ public interface LocalStatus {
   boolean certificatesAreUsers();
 
   /// Reads the store the way a client would: through a quorum when linearizable, else locally.
-  /// Completes within the request timeout.
+  /// Completes within the request timeout. A linearizable probe fails at once while the member is
+  /// sick or cut off.
   CompletableFuture<Probe> probe(boolean linearizable);
 
   /// A snapshot of a member's status.
@@ -78,5 +80,10 @@ public interface LocalStatus {
   /// Whether the store takes writes only from the follower of an import.
   default boolean isStandby() {
     return false;
+  }
+
+  /// What the member thinks of its own health.
+  default Verdict verdict() {
+    return Verdict.HEALTHY;
   }
 }

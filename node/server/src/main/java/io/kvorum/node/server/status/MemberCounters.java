@@ -10,6 +10,7 @@ public final class MemberCounters {
   public final LongAdder writesDelayed = new LongAdder();
   public final LongAdder readsFailed = new LongAdder();
   public final LongAdder leaderChanges = new LongAdder();
+  public final LongAdder healthSteps = new LongAdder();
   public final LongAdder heartbeatsFailed = new LongAdder();
 
   /// Reads that waited longer than etcd's retry interval for a read index.

@@ -57,7 +57,7 @@ public final class WatchService implements BindableService {
   private StreamObserver<WatchRequest> watch(StreamObserver<WatchMessage> responses) {
     var call = (ServerCallStreamObserver<WatchMessage>) responses;
     var connection = new Connection(hub, backend, call);
-    connection.unregister = streams.register(connection::end);
+    connection.unregister = streams.registerResumable(connection::end);
     return connection;
   }
 

@@ -21,6 +21,7 @@ import io.netty.channel.local.LocalIoHandler;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -70,6 +71,34 @@ final class ApplyStageTest implements StateObserver, MemberEvents {
     assertThat(appliedOnLoop).isPositive();
     assertThat(appliedOnThread).isPositive();
     assertThat(appliedOnLoop + appliedOnThread).isEqualTo(index);
+  }
+
+  @Test
+  void callers_thatTimeOutBehindAStalledThread_areAnsweredOnce() throws Exception {
+    var answers = new CopyOnWriteArrayList<Answer>();
+    Supplier<Caller> callers =
+        () ->
+            new PendingCall() {
+              @Override
+              protected void answered(Answer answer) {
+                answers.add(answer);
+              }
+            };
+    var put = Command.Put.of(Bytes.utf8("key"), Bytes.utf8("value"));
+    var entry = new Entry(1, 1, EntryType.COMMAND, CommandCodec.encode(1, put));
+    stage.accept(new ApplyWork.Entries(List.of(entry), List.of(callers.get())));
+    stage.accept(new ApplyWork.Reads(List.of(callers.get())));
+    // The thread has not started, so the refresh holds up what follows.
+    stage.refresh(() -> {});
+    loop.submit(stage::flush).get();
+
+    stage.timeOutAll();
+    stage.start();
+    stage.close();
+    var _ = loop.parent().shutdownGracefully(0, 0, TimeUnit.SECONDS);
+
+    assertThat(answers).hasSize(2).hasOnlyElementsOfType(Answer.TimedOut.class);
+    assertThat(stage.appliedIndex()).isEqualTo(1);
   }
 
   /// Passes in a few writes, each with a read behind it, and goes on when the last is answered.
