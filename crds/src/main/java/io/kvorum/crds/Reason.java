@@ -67,6 +67,7 @@ public enum Reason implements ApiName {
   NOT_RESPONDING,
   RESTARTING,
   NO_LEADER,
+  SICK,
   POD_MISSING,
   EVICTED,
   NODE_CORDONED,

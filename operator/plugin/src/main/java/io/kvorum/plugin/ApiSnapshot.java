@@ -182,7 +182,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     SpaceUsage.UNKNOWN,
                     List.of(),
                     0,
-                    "")));
+                    "",
+                    StatusView.sickness(member))));
       }
     }
     List<MemberListEntry> list =

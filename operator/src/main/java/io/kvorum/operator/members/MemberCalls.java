@@ -69,7 +69,7 @@ public final class MemberCalls implements MemberStatusSource {
     statuses.forEach((name, outcome) -> {
       if (health(clusterRecord, outcome) instanceof MemberHealth.Up
           && outcome instanceof StatusOutcome.Replied(var reply)) {
-        replies.put(name, reply);
+        replies.put(name, confirmed(reply, Objects.requireNonNull(endpoints.get(name))));
       }
     });
     Map<String, String> hashes = dataHashes(replies, endpoints);
@@ -81,10 +81,30 @@ public final class MemberCalls implements MemberStatusSource {
                     space(settings, Objects.requireNonNull(pods.get(name)), reply),
                     hashes.getOrDefault(name, "")))));
     stores.keepOnly(List.copyOf(endpoints.values()));
-    return new Answers(
-        statuses,
-        endpoints,
-        listed(settings, clusterRecord, list(clusterRecord, statuses, endpoints), records));
+    ReadResult<List<MemberReply>> list = list(clusterRecord, statuses, endpoints);
+    String clusterId = clusterRecord.clusterId();
+    if (list instanceof ReadResult.Known<?> && clusterId != null && !settings.runsEtcd()) {
+      // A member that hears no peer cannot know that its clients would be served elsewhere.
+      replies.forEach((name, reply) -> {
+        if (reply.leader().isEmpty()) {
+          stores.witness(Objects.requireNonNull(endpoints.get(name)), clusterId);
+        }
+      });
+    }
+    return new Answers(statuses, endpoints, listed(settings, clusterRecord, list, records));
+  }
+
+  /// A sick member counts towards the quorum only if it keeps up with its leader. One whose disk
+  /// hangs, or whose messages are lost, still names a leader.
+  private StatusReply confirmed(StatusReply reply, MemberEndpoint endpoint) {
+    try {
+      if (!reply.sickness().isEmpty() && !reply.leader().isEmpty()) {
+        stores.read(endpoint);
+      }
+      return reply;
+    } catch (StoreException _) {
+      return reply.withoutLeader();
+    }
   }
 
   @Override
@@ -290,7 +310,8 @@ public final class MemberCalls implements MemberStatusSource {
                   reply.space(),
                   reply.alarms(),
                   reply.dataHash(),
-                  reply.clusterId())
+                  reply.clusterId(),
+                  reply.sickness())
               : new MemberHealth.WrongCluster(reply.clusterId());
     };
   }

@@ -113,6 +113,7 @@ public final class MembershipRules {
             Comparator.comparing(
                     (ListedMember listed) -> !(isLeaving(s, listed) && s.mayLose(listed)))
                 .thenComparing(ListedMember::healthy)
+                .thenComparing(listed -> !listed.sick())
                 .thenComparing(listed -> !s.isCrashLooping(Objects.requireNonNull(listed.member())))
                 .thenComparing(
                     listed -> Objects.requireNonNull(listed.member()), s.spread().fullestFirst())

@@ -131,7 +131,8 @@ public final class RecordRules {
           StoreMemberRecord.Outage.extend(before, s.observed().now(), false),
           s.diagnose(listed).why());
     }
-    if (listed.healthy() || s.hibernates() || (before == null && !isDown(member))) {
+    boolean isWell = !member.isSick() && (listed.healthy() || (before == null && !isDown(member)));
+    if (isWell || s.hibernates()) {
       return whenHealthy;
     }
     MemberDiagnosis diagnosis = s.diagnose(listed);
@@ -141,7 +142,7 @@ public final class RecordRules {
                 && diagnosis.remedy() != MemberDiagnosis.Remedy.NONE
                 && diagnosis.remedy() != MemberDiagnosis.Remedy.OWNER);
     return new StoreMemberRecord(
-        MemberPhase.UNREACHABLE,
+        listed.healthy() ? MemberPhase.VOTER : MemberPhase.UNREACHABLE,
         whenHealthy.peerUrl(),
         whenHealthy.memberId(),
         whenHealthy.volumeUid(),

@@ -4,6 +4,7 @@ import io.kvorum.crds.ChangeType;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MaintenanceWindow;
+import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
@@ -116,13 +117,15 @@ public final class RolloutRules {
         && s.desired().peerScheme() == Scheme.HTTPS;
   }
 
-  /// A restart in progress is completed first, and the leader is restarted last.
+  /// A restart in progress is completed first, and the leader is restarted last. Only a sick voter
+  /// comes after it, because it could not show that the new settings work.
   private static ListedMember chosen(Situation s, List<ListedMember> behind) {
     return behind.stream()
         .min(
             Comparator.comparing(ListedMember::healthy)
-                .thenComparing(ListedMember::ready)
+                .thenComparing(listed -> canServe(s, listed))
                 .thenComparing(listed -> !s.operationIs(ChangeType.UPDATE_MEMBER, listed.name()))
+                .thenComparing(ListedMember::sick)
                 .thenComparing(s::leads)
                 .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
         .orElseThrow();
@@ -136,14 +139,22 @@ public final class RolloutRules {
           "restarting " + listed.name() + " would leave too few healthy voters for a quorum");
     }
     Optional<ListedMember> unready =
-        s.ownVoters().stream().filter(other -> !other.ready()).findFirst();
-    if (listed.ready() && unready.isPresent()) {
+        s.ownVoters().stream().filter(other -> !canServe(s, other)).findFirst();
+    if (canServe(s, listed) && unready.isPresent()) {
       return new Step.Wait("the Pod of " + unready.get().name() + " is not ready");
     }
     boolean canHandOver = s.leads(listed) && s.voters().size() > 1;
     Step step =
         canHandOver ? MembershipRules.moveLeader(s, listed, reason) : change(s, listed, reason);
     return s.within(ChangeType.UPDATE_MEMBER, listed.name(), reason, step);
+  }
+
+  /// A sick member that still votes turns ready as soon as the quorum needs it.
+  private static boolean canServe(Situation s, ListedMember listed) {
+    ObservedMember member = listed.member();
+    return member != null && member.isSick()
+        ? listed.healthy() && !s.mayBeSickFromEdit(member)
+        : listed.ready();
   }
 
   private static boolean canRestart(Situation s, ListedMember listed) {

@@ -4,6 +4,8 @@ import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.MemberDiagnosis.Remedy;
 import io.kvorum.operator.model.PodState.NodeState;
 import io.kvorum.operator.model.PodState.Trouble;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -16,8 +18,14 @@ public final class FailureDetector {
   /// The exit code of a member that has already joined and finds its data directory empty.
   public static final int EXIT_IDENTITY_LOST = 64;
 
+  /// Comes before the evidence in every message and recorded reason about a sick member.
+  public static final String SICK = "it is sick: ";
+
   /// A member that has exited this often with the same known cause will do so again.
   private static final int REPEATED = 2;
+
+  /// A successor that falls sick within this time shows that replacing does not help.
+  private static final Duration RELAPSE = Duration.ofDays(1);
 
   private static final String REVERT =
       "no healthy member uses its settings, so it is not replaced; revert the last spec change";
@@ -66,6 +74,9 @@ public final class FailureDetector {
           "another member responds at its address",
           "it returns when its Pod has its own address");
     }
+    if (member.isSick()) {
+      return ofSickness(SICK + up.sickness());
+    }
     if (up.leaderId().isEmpty()) {
       String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
       return member.has(Trouble.UNREADY) && s.hasQuorum()
@@ -78,6 +89,33 @@ public final class FailureDetector {
             Reason.STARTING,
             "it has not applied its promotion to voter yet",
             "it catches up by itself");
+  }
+
+  private MemberDiagnosis ofSickness(String why) {
+    String advice = "check its node, its volume and its network";
+    if (hasRelapsed()) {
+      return needsOwner(
+          Reason.SICK,
+          why,
+          "its predecessor was sick too, so it is not replaced; "
+              + advice
+              + ", or run "
+              + kubectl("kvorum replace"));
+    }
+    return s.mayBeSickFromEdit(member)
+        ? needsOwner(Reason.SICK, why, REVERT + "; " + advice)
+        : new MemberDiagnosis(Reason.SICK, why, Remedy.REPLACE_LATER, advice);
+  }
+
+  private boolean hasRelapsed() {
+    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    StoreMemberRecord.Outage outage = member.record().outage();
+    Instant since = outage == null ? s.observed().now() : outage.since();
+    return latest != null
+        && latest.reason().contains(SICK)
+        && !s.wasReplaced(member.name())
+        && s.spread().voters().stream().allMatch(voter -> voter.serial() <= member.serial())
+        && since.isBefore(latest.at().plus(RELAPSE));
   }
 
   private MemberDiagnosis ofSilence() {

@@ -35,4 +35,8 @@ public record ListedMember(MemberListEntry entry, @Nullable ObservedMember membe
         && !up.leaderId().isEmpty()
         && up.learner() == entry.learner();
   }
+
+  public boolean sick() {
+    return member != null && member.isSick();
+  }
 }

@@ -7,7 +7,8 @@ import java.util.List;
 public sealed interface MemberHealth {
 
   /// The member responds. `leaderId` is empty if it has no leader. `dataHash` is empty unless the
-  /// alarm CORRUPT is raised; it can be compared with those of the same observation.
+  /// alarm CORRUPT is raised; it can be compared with those of the same observation. `sickness` is
+  /// the member's evidence that it serves much worse than its peers, or empty.
   record Up(
       String memberId,
       String leaderId,
@@ -15,11 +16,12 @@ public sealed interface MemberHealth {
       SpaceUsage space,
       List<StoreAlarm> alarms,
       String dataHash,
-      String clusterId)
+      String clusterId,
+      String sickness)
       implements MemberHealth {
     /// A member that reports no figures and no alarm.
     public Up(String memberId, String leaderId, boolean learner) {
-      this(memberId, leaderId, learner, SpaceUsage.UNKNOWN, List.of(), "", "");
+      this(memberId, leaderId, learner, SpaceUsage.UNKNOWN, List.of(), "", "", "");
     }
   }
 

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The replacement of a healthy voter that would be better off elsewhere. Its successor joins
 /// before it leaves.
@@ -31,7 +32,7 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
     return ofVolume(s, own)
         .or(() ->
             s.desired().failurePolicy().replaceAutomatically() && nextAttempt(s).isEmpty()
-                ? ofUnready(s, own).or(() -> ofCrowded(s, own))
+                ? ofSick(s, own).or(() -> ofUnready(s, own)).or(() -> ofCrowded(s, own))
                 : Optional.empty());
   }
 
@@ -61,9 +62,34 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
                 listed, "its volume does not match spec.storage", Spread.Avoided.NOTHING, false));
   }
 
-  /// It has a leader but serves no client, for example because its disk is too slow. If several are
-  /// unready, the cause is not their own. Its successor does not count: it is not ready yet when it
-  /// is promoted.
+  /// A move that has begun goes on. Sickness is relative, so it seems to end when the successor
+  /// loads the others, or is as slow.
+  private static Optional<Move> ofSick(Situation s, List<ListedMember> own) {
+    return Stream.concat(
+            own.stream().flatMap(listed -> begunForSickness(s, listed).stream()),
+            own.stream()
+                .filter(listed -> listed.sick() && s.outlook(member(listed)).isDue())
+                .map(listed -> offItsNode(s, listed, s.diagnose(listed).why())))
+        .findFirst();
+  }
+
+  private static Optional<Move> begunForSickness(Situation s, ListedMember listed) {
+    return s.operation()
+        .map(ClusterRecord.Operation::reason)
+        .filter(reason ->
+            reason.contains(FailureDetector.SICK)
+                && (reason.startsWith("replaces " + listed.name() + " ")
+                    || s.operationIs(ChangeType.REMOVE_MEMBER, listed.name())))
+        .map(reason -> reason.substring(reason.indexOf(FailureDetector.SICK)))
+        .map(why -> offItsNode(s, listed, why));
+  }
+
+  private static Move offItsNode(Situation s, ListedMember listed, String why) {
+    return new Move(listed, why, s.spread().freeNodeFor(member(listed)), true);
+  }
+
+  /// It has a leader but serves no client, and does not say why. If several are unready, the cause
+  /// is not their own. Its successor does not count: it is not ready yet when it is promoted.
   private static Optional<Move> ofUnready(Situation s, List<ListedMember> own) {
     List<ListedMember> unready =
         own.stream()
@@ -73,7 +99,10 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
     return unready.stream()
         .findFirst()
         .filter(listed ->
-            unready.size() == 1 && own.size() > 1 && member(listed).has(PodState.Trouble.UNREADY))
+            unready.size() == 1
+                && own.size() > 1
+                && !listed.sick()
+                && member(listed).has(PodState.Trouble.UNREADY))
         .map(listed -> new Move(listed, "it does not become ready", Spread.Avoided.NOTHING, true));
   }
 

@@ -69,4 +69,9 @@ public record ObservedMember(
   public SpaceUsage space() {
     return health instanceof MemberHealth.Up up ? up.space() : SpaceUsage.UNKNOWN;
   }
+
+  /// Whether it has turned unready because it serves much worse than its peers. It may still vote.
+  public boolean isSick() {
+    return health instanceof MemberHealth.Up up && !up.sickness().isEmpty();
+  }
 }

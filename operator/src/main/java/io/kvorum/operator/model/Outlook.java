@@ -37,11 +37,16 @@ public record Outlook(Situation s, ObservedMember member, MemberDiagnosis diagno
                     : diagnosis.remedy() == Remedy.REPLACE_DAMAGED
                         ? Duration.ZERO
                         : policy.replaceAfter());
+    // A member that still votes is replaced by a move, which is never urgent.
+    boolean moves = member.isSick() && member.seesLeader();
+    if (moves) {
+      due = Collections.max(List.of(due, Move.nextAttempt(s).orElse(due)));
+    }
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
     return Optional.of(
         latest == null
                 || latest.member().equals(member.name())
-                || outage.since().isBefore(latest.at())
+                || (!moves && outage.since().isBefore(latest.at()))
             ? due
             : Collections.max(List.of(due, latest.at().plus(policy.minTimeBetweenReplacements()))));
   }

@@ -290,7 +290,7 @@ public final class Situation {
   /// The target of a leadership transfer: the newest healthy follower.
   public Optional<ListedMember> successorOf(ListedMember leader) {
     return voters().stream()
-        .filter(listed -> listed.healthy() && !listed.equals(leader))
+        .filter(listed -> listed.healthy() && !listed.equals(leader) && !listed.sick())
         .max(
             Comparator.comparingInt(Situation::serial)
                 .thenComparing(listed -> listed.entry().id()));
@@ -320,6 +320,13 @@ public final class Situation {
                     && !isCrashLooping(other)
                     && other.pod() instanceof PodState.Present pod
                     && pod.template().equals(own.template()));
+  }
+
+  /// Whether a sick member is the only one with the current Pod template.
+  public boolean mayBeSickFromEdit(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod
+        && !isOutdated(member, pod)
+        && !hasProvenSettings(member);
   }
 
   /// Whether a voter's node is cordoned and no longer runs its Pod. If that node is unknown, the

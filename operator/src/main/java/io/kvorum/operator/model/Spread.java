@@ -57,6 +57,13 @@ public record Spread(List<ObservedMember> voters, Map<String, NodeView> nodes) {
                 : Optional.empty());
   }
 
+  /// Avoids the nodes of all voters, if another is open and makes the zones no less even.
+  Avoided freeNodeFor(ObservedMember leaving) {
+    int zone = inZone(leaving.zone());
+    return place(1, each -> each.equals(leaving.zone()) || inZone(each) < Math.max(1, zone))
+        .orElse(Avoided.NOTHING);
+  }
+
   /// Avoids all but the nodes with fewer than `limit` voters in a suitable zone, if one is open.
   private Optional<Avoided> place(int limit, Predicate<String> suits) {
     boolean exists =

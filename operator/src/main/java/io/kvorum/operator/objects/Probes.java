@@ -38,10 +38,16 @@ final class Probes {
         .build();
   }
 
+  /// A sick member fails at once, and must be out of the Service when it sends its clients away
+  /// four seconds later.
   Probe readiness() {
     ProbeBuilder probe =
         settings.runsEtcd() ? http("/health?exclude=NOSPACE") : probe("/readyz", Naming.PEER_PORT);
-    return probe.withPeriodSeconds(2).withTimeoutSeconds(5).withFailureThreshold(3).build();
+    return probe
+        .withPeriodSeconds(settings.runsEtcd() ? 2 : 1)
+        .withTimeoutSeconds(5)
+        .withFailureThreshold(3)
+        .build();
   }
 
   private ProbeBuilder probe(String path, int portOfUpstream) {

@@ -92,6 +92,8 @@ public final class AdminClient implements AutoCloseable {
 
   private static final Metadata.Key<String> FEATURE_LEVEL = key("kvorum-feature-level");
 
+  private static final Metadata.Key<String> SICKNESS = key("kvorum-sickness");
+  private static final Metadata.Key<String> WITNESS = key("kvorum-witness");
   private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
   private static final Metadata.Key<String> DISK_FREE_BYTES = key("kvorum-disk-free-bytes");
   private static final Metadata.Key<String> DISK_TOTAL_BYTES = key("kvorum-disk-total-bytes");
@@ -231,7 +233,8 @@ public final class AdminClient implements AutoCloseable {
             figure(trailers, DISK_TOTAL_BYTES, 0)),
         response.getErrorsList().stream().flatMap(error -> alarm(error).stream()).toList(),
         response.getHeader().getRevision(),
-        "");
+        "",
+        Objects.requireNonNullElse(trailers.get(SICKNESS), ""));
   }
 
   /// Status gives each alarm in protobuf's text format.
@@ -283,6 +286,18 @@ public final class AdminClient implements AutoCloseable {
                         .setKey(ByteString.copyFromUtf8("\0"))
                         .setCountOnly(true)
                         .build()));
+  }
+
+  /// Tells a member that its cluster has just served a linearizable read. Nothing waits for the
+  /// answer, because the next pass repeats the call.
+  public void witness(MemberEndpoint endpoint, String clusterId) {
+    var told = new Metadata();
+    told.put(WITNESS, clusterId);
+    var _ =
+        MaintenanceGrpc.newFutureStub(channel(endpoint))
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(told))
+            .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
+            .status(StatusRequest.getDefaultInstance());
   }
 
   private static MemberReply listed(Member member) {

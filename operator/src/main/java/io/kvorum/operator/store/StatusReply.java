@@ -5,7 +5,8 @@ import io.kvorum.operator.model.StoreAlarm;
 import java.util.List;
 
 /// A member's response to Status. IDs are hexadecimal. `leader` is empty if it has no leader, and
-/// `featureLevel` is 0 for upstream etcd.
+/// `featureLevel` is 0 for upstream etcd. `sickness` is empty unless the member has found itself
+/// sick.
 public record StatusReply(
     String clusterId,
     String memberId,
@@ -16,7 +17,8 @@ public record StatusReply(
     SpaceUsage space,
     List<StoreAlarm> alarms,
     long revision,
-    String dataHash) {
+    String dataHash,
+    String sickness) {
   public StatusReply with(SpaceUsage otherSpace, String otherHash) {
     return new StatusReply(
         clusterId,
@@ -28,6 +30,22 @@ public record StatusReply(
         otherSpace,
         alarms,
         revision,
-        otherHash);
+        otherHash,
+        sickness);
+  }
+
+  public StatusReply withoutLeader() {
+    return new StatusReply(
+        clusterId,
+        memberId,
+        "",
+        learner,
+        version,
+        featureLevel,
+        space,
+        alarms,
+        revision,
+        dataHash,
+        sickness);
   }
 }

@@ -555,7 +555,8 @@ final class BuggyPlanners {
                             up.space(),
                             up.alarms(),
                             hash,
-                            up.clusterId()))
+                            up.clusterId(),
+                            up.sickness()))
                     : m);
   }
 }

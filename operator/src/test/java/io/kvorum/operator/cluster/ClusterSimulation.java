@@ -101,6 +101,12 @@ public final class ClusterSimulation {
   /// Whether each template has Pod settings of its own. The golden files do without those steps.
   boolean namesPodSettings;
 
+  /// Whether a member that is cut off learns that the others serve.
+  boolean hasWitness;
+
+  /// It takes effect with the next `follow`.
+  boolean replacesAutomatically = true;
+
   /// The steps that an admission policy rejects.
   Predicate<Step> forbidden = _ -> false;
 
@@ -141,7 +147,7 @@ public final class ClusterSimulation {
         new DesiredState.Retention(false, false, true),
         StorageSpec.ExistingVolumes.WAIT,
         List.of(),
-        failurePolicy(Duration.ofMinutes(2)),
+        failurePolicy(true, Duration.ofMinutes(2)),
         null,
         false,
         "pod",
@@ -201,9 +207,10 @@ public final class ClusterSimulation {
         desired.dataLossAcknowledgedFor());
   }
 
-  private static DesiredState.FailurePolicy failurePolicy(Duration replaceAfter) {
+  private static DesiredState.FailurePolicy failurePolicy(
+      boolean automatic, Duration replaceAfter) {
     return new DesiredState.FailurePolicy(
-        true, replaceAfter, Duration.ofHours(2), true, 5, Duration.ofMinutes(10));
+        automatic, replaceAfter, Duration.ofHours(2), true, 5, Duration.ofMinutes(10));
   }
 
   void follow(boolean keepOnClusterDelete, List<MaintenanceWindow> windows) {
@@ -224,7 +231,7 @@ public final class ClusterSimulation {
             new DesiredState.Retention(keepsOnScaleDown, false, keepOnClusterDelete),
             desired.existingVolumes(),
             windows,
-            failurePolicy(replaceAfter),
+            failurePolicy(replacesAutomatically, replaceAfter),
             desired.restore(),
             desired.runsEtcd(),
             desired.podSettings(),
@@ -552,7 +559,20 @@ public final class ClusterSimulation {
   }
 
   private boolean isReady(String name, Pod pod) {
-    return pod.running && store.leader() != null && !isCutOff(name);
+    return pod.running && store.leader() != null && !isCutOff(name) && !isSick(name);
+  }
+
+  private boolean isSlow(String name) {
+    Volume volume = kubernetes.volumes.get(name);
+    return volume != null && volume.slow;
+  }
+
+  /// A member finds itself sick only beside a healthy majority.
+  private boolean isSick(String name) {
+    return (isSlow(name) || (hasWitness && isCutOff(name)))
+        && runsAsVoter(name, Duration.ZERO)
+        && runningVoters(Duration.ZERO).stream().filter(id -> !isSlow(nameOf(id))).count()
+            >= Situation.quorum(store.voters().size());
   }
 
   /// Whether the store would serve without the nodes that `lost` accepts.
@@ -900,7 +920,8 @@ public final class ClusterSimulation {
     if (volume.otherStore != null) {
       String recorded = kubernetes.clusterRecord.clusterId();
       return recorded == null || recorded.equals(volume.otherStore)
-          ? new MemberHealth.Up(id, id, false, SpaceUsage.UNKNOWN, List.of(), "", volume.otherStore)
+          ? new MemberHealth.Up(
+              id, id, false, SpaceUsage.UNKNOWN, List.of(), "", volume.otherStore, "")
           : new MemberHealth.WrongCluster(volume.otherStore);
     }
     boolean learner = store.byId(id).map(FakeStore.Entry::learner).orElse(false);
@@ -912,7 +933,8 @@ public final class ClusterSimulation {
         space.usage(id),
         List.copyOf(store.alarms),
         store.isCorrupt() ? "hash " + volume.wrongKeys : "",
-        clusterId());
+        clusterId(),
+        isSick(name) ? "evidence" : "");
   }
 
   // ---- what is done
@@ -1271,11 +1293,13 @@ public final class ClusterSimulation {
   boolean evict(String name) {
     Pod pod = Objects.requireNonNull(kubernetes.pods.get(name));
     long othersReady =
-        kubernetes.pods.values().stream()
+        kubernetes.pods.entrySet().stream()
+            .filter(named -> !isSick(named.getKey()))
+            .map(Map.Entry::getValue)
             .filter(
                 other -> !other.equals(pod) && other.role == PodState.Role.VOTER && other.running)
             .count();
-    if (pod.running && othersReady < kubernetes.budget.orElse(0)) {
+    if (pod.running && !isSick(name) && othersReady < kubernetes.budget.orElse(0)) {
       return false;
     }
     pod.terminating = true;

@@ -114,6 +114,9 @@ final class FakeKubernetes {
     /// A member that runs on it reaches no other.
     boolean cutOff;
 
+    /// A member that runs on it votes, but is slow.
+    boolean slow;
+
     /// Not 0 if its keys differ from those that were written.
     int wrongKeys;
 

@@ -334,7 +334,8 @@ final class PlanScript {
             .map(id -> new StoreAlarm(StoreAlarm.Type.NOSPACE, String.valueOf(id)))
             .toList(),
         "",
-        "c1");
+        "c1",
+        "");
   }
 
   private SpaceUsage space(Map<String, String> line) {

@@ -76,7 +76,9 @@ final class MemberProblems {
   /// Uses the observed state, because StoreMembers are not updated without a quorum or while the
   /// cluster is paused.
   private Optional<Finding> troubleOfVoter(ObservedMember member) {
-    if (isCutOff(member) || (member.seesLeader() && cluster.situation().isCrashLooping(member))) {
+    if (member.isSick()
+        || isCutOff(member)
+        || (member.seesLeader() && cluster.situation().isCrashLooping(member))) {
       return Optional.of(finding(member));
     }
     if (member.answers()) {

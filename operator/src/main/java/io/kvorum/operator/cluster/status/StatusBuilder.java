@@ -205,7 +205,10 @@ public final class StatusBuilder {
     Optional<Outlook> outlook =
         Optional.ofNullable(down)
             .map(_ -> cluster.situation().outlook(member))
-            .filter(_ -> !member.seesLeader() || cluster.situation().isCrashLooping(member));
+            .filter(_ ->
+                !member.seesLeader()
+                    || member.isSick()
+                    || cluster.situation().isCrashLooping(member));
     return new MemberStatus(
         member.name(),
         member.record().memberId(),

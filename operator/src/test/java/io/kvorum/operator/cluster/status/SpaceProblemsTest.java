@@ -108,6 +108,7 @@ final class SpaceProblemsTest {
             usage,
             alarm ? List.of(new StoreAlarm(StoreAlarm.Type.NOSPACE, "1")) : List.of(),
             "",
+            "",
             "");
     StoreCluster cluster = Demo.cluster("");
     cluster.setStatus(before);

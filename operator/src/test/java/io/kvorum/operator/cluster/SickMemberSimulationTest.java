@@ -1,0 +1,180 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.crds.ConditionType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.Reason;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.cluster.status.StatusBuilder;
+import io.kvorum.operator.model.DesiredState;
+import io.kvorum.testkit.Seeds;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/// What the operator does about a member that has found itself sick.
+final class SickMemberSimulationTest {
+  private final FaultScenario scenario = scenario(new SplittableRandom(1));
+  private final ClusterSimulation world = scenario.world;
+
+  private static FaultScenario scenario(RandomGenerator random) {
+    var scenario =
+        new FaultScenario(
+            random, (desired, seen) -> Planner.next(desired, seen).step(), seen -> seen);
+    scenario.world.hasWitness = true;
+    return scenario;
+  }
+
+  @BeforeEach
+  void form() {
+    scenario.discardsDamage = false;
+    world.kubernetes.nodes = 4;
+    world.scale(3);
+    scenario.calmDown();
+    scenario.idle = Duration.ofSeconds(5);
+  }
+
+  @Test
+  void slowVoter_isReported_andLeavesAfterItsSuccessorVotes() {
+    world.afterTick = () -> assertThat(world.copies()).isGreaterThanOrEqualTo(3);
+    StoreClusterStatus before = scenario.status.saved();
+    int node = world.nodeOf("demo-2");
+    volume("demo-2").slow = true;
+    runMinutes(1);
+    StoreClusterStatus status = Objects.requireNonNull(scenario.status.saved());
+    assertThat(StatusBuilder.news(before, status))
+        .map(Finding::message)
+        .singleElement()
+        .asString()
+        .contains("demo-2", "it is sick: evidence", "replaces it at");
+    assertThat(world.members()).hasSize(3);
+    runMinutes(3);
+    assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
+    assertThat(world.nodeOf("demo-4")).isNotEqualTo(node);
+    scenario.status.requireHealthy();
+  }
+
+  @Test
+  void cutOffVoter_isReplacedAfterTheSameTime() {
+    volume("demo-2").cutOff = true;
+    runMinutes(1);
+    scenario.status.requireReason(ConditionType.DEGRADED, Reason.SICK);
+    runMinutes(3);
+    assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
+  }
+
+  @Test
+  void shortSpells_doNotAddUp() {
+    for (int spell = 0; spell < 8; spell++) {
+      volume("demo-2").slow = spell % 2 == 0;
+      runMinutes(1);
+    }
+    assertThat(world.nextName()).isEqualTo("demo-4");
+  }
+
+  @Test
+  void secondReplacement_keepsItsDistance() {
+    volume("demo-2").slow = true;
+    runMinutes(4);
+    volume("demo-3").slow = true;
+    runMinutes(7);
+    assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
+    runMinutes(4);
+    assertThat(world.members()).containsExactly("demo-1", "demo-4", "demo-5");
+  }
+
+  @Test
+  void successorThatIsAsSick_isLeftToTheOwner() {
+    world.afterTick =
+        () ->
+            world.kubernetes.volumes.forEach(
+                (name, volume) -> volume.slow = !List.of("demo-1", "demo-3").contains(name));
+    runMinutes(5);
+    scenario.hurry();
+    runMinutes(26 * 60);
+    assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
+    assertThat(world.nextName()).isEqualTo("demo-5");
+    scenario.status.requireReason(ConditionType.STALLED, Reason.SICK);
+  }
+
+  @Test
+  void manualMode_replacesNobody_andStillRollsOut() {
+    world.replacesAutomatically = false;
+    world.follow(true, List.of());
+    volume("demo-3").slow = true;
+    runMinutes(12);
+    assertThat(scenario.status.callsFor("demo-3")).isTrue();
+    edit();
+    runMinutes(5);
+    assertThat(world.nextName()).isEqualTo("demo-4");
+    assertThat(world.kubernetes.pods.values()).allMatch(pod -> pod.template.equals("new"));
+  }
+
+  @Test
+  void editThatMakesAMemberSick_goesNoFurther() {
+    world.afterTick =
+        () ->
+            world.kubernetes.pods.forEach(
+                (name, pod) -> volume(name).slow = pod.template.equals("new"));
+    edit();
+    runMinutes(15);
+    assertThat(world.kubernetes.pods.values())
+        .filteredOn(pod -> pod.template.equals("new"))
+        .hasSize(1);
+    assertThat(scenario.status.callsFor("demo-3")).isTrue();
+  }
+
+  @Test
+  void drainOfASoundVoter_waitsOnlyForTheReplacement() {
+    volume("demo-2").slow = true;
+    world.kubernetes.cordoned.add(world.nodeOf("demo-3"));
+    assertThat(world.evict("demo-3")).isFalse();
+    runMinutes(4);
+    assertThat(world.evict("demo-3")).isTrue();
+  }
+
+  @Test
+  void scalingDown_removesTheSickVoter() {
+    volume("demo-2").slow = true;
+    world.scale(2);
+    runMinutes(1);
+    assertThat(world.members()).containsExactly("demo-1", "demo-3");
+  }
+
+  @Test
+  @Tag("slow")
+  void sicknessAmongOtherFaults_costsNeitherQuorumNorData() {
+    Seeds.forEach(
+        30,
+        random -> {
+          FaultScenario faults = scenario(random);
+          var volumes = faults.world.kubernetes.volumes.values();
+          faults.world.scale(3);
+          faults.calmDown();
+          faults.beTurbulent(
+              () -> volumes.forEach(volume -> volume.slow ^= random.nextInt(120) == 0));
+          faults.undoEdits();
+          faults.runFor(Duration.ofMinutes(5));
+          volumes.forEach(volume -> volume.slow = false);
+          faults.calmDown();
+        });
+  }
+
+  private void edit() {
+    world.use(world.desired.peerScheme(), new DesiredState.Templates("new", "new with TLS"));
+  }
+
+  private void runMinutes(int minutes) {
+    scenario.runFor(Duration.ofMinutes(minutes));
+  }
+
+  private FakeKubernetes.Volume volume(String member) {
+    return Objects.requireNonNull(world.kubernetes.volumes.get(member));
+  }
+}
