@@ -165,6 +165,18 @@ groups:
           description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has no leader, but other members have one.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembercutoff
 
+      # By default the operator has replaced the member long before.
+      - alert: KvorumMemberSick
+        expr: |
+          max by (namespace, name, pod) (kvorum_sick{name!=""}) == 1
+          unless on (namespace, name, pod) etcd_server_has_leader == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A member is much slower than its peers.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} is sick, and has not been replaced.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembersick
+
       # Changes move the leader on purpose. One that starts and ends between two scrapes shows only in the counter.
       - alert: KvorumFrequentLeaderChanges
         expr: |

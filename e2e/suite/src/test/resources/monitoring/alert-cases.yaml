@@ -253,6 +253,17 @@ tests:
           - {labels: '{alertname="KvorumNoLeader", severity="critical", name="leaderless"}', value: 1}
           - {labels: '{alertname="KvorumMemberCutOff", severity="warning", name="split"}', value: 1}
 
+  - name: sick members
+    interval: 1m
+    input_series:
+      - {series: 'kvorum_sick{namespace="a", name="kept", pod="k-1", symptom="slow_disk"}', values: '1x30'}
+      - {series: 'kvorum_sick{namespace="a", name="cured", pod="c-1", symptom="slow_disk"}', values: '1x3 0x26'}
+    promql_expr_test:
+      - eval_time: 11m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="KvorumMemberSick", severity="warning", name="kept"}', value: 1}
+
   - name: leader changes
     interval: 1m
     input_series:
