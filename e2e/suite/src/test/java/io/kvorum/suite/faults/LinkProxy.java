@@ -7,6 +7,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /// A proxy, on its own address, for the connections from one member to another.
 final class LinkProxy implements AutoCloseable {
@@ -15,7 +16,7 @@ final class LinkProxy implements AutoCloseable {
   private static final int CONNECT_MILLIS = 2_000;
 
   private final ServerSocket listener = new ServerSocket();
-  private final InetSocketAddress target;
+  private final Supplier<InetSocketAddress> target;
   private final LinkCondition there;
   private final LinkCondition back;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
@@ -23,7 +24,10 @@ final class LinkProxy implements AutoCloseable {
   private volatile boolean swallowing;
 
   LinkProxy(
-      InetSocketAddress address, InetSocketAddress target, LinkCondition there, LinkCondition back)
+      InetSocketAddress address,
+      Supplier<InetSocketAddress> target,
+      LinkCondition there,
+      LinkCondition back)
       throws IOException {
     this.target = target;
     this.there = there;
@@ -77,7 +81,7 @@ final class LinkProxy implements AutoCloseable {
     var far = new Socket();
     try (near;
         far) {
-      far.connect(target, CONNECT_MILLIS);
+      far.connect(target.get(), CONNECT_MILLIS);
       near.setTcpNoDelay(true);
       far.setTcpNoDelay(true);
       open.add(near);

@@ -13,16 +13,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /// The network between members, with a TCP proxy on each link. It needs no privileges and works on
 /// any machine. Each member has its own hosts file, which resolves the other members' names to its
 /// proxies.
-final class ProxiedNetwork implements AutoCloseable {
+public final class ProxiedNetwork implements AutoCloseable {
 
   /// From one member to another.
   private record Pair(String from, String to) {}
 
   private final Path folder;
+  private final UnaryOperator<String> hostNames;
   private final Map<String, String> addresses = new TreeMap<>();
   private final Map<String, List<String>> hosts = new TreeMap<>();
   private final Map<Pair, LinkCondition> ways = new HashMap<>();
@@ -31,6 +33,11 @@ final class ProxiedNetwork implements AutoCloseable {
 
   /// @param folder where hosts files may be
   ProxiedNetwork(Path folder) {
+    this(folder, ProxiedNetwork::host);
+  }
+
+  public ProxiedNetwork(Path folder, UnaryOperator<String> hostNames) {
+    this.hostNames = hostNames;
     this.folder = folder;
   }
 
@@ -44,9 +51,9 @@ final class ProxiedNetwork implements AutoCloseable {
   }
 
   /// Connects one more member, at the address where it listens, with all others.
-  void join(String member, String address) throws IOException {
+  public void join(String member, String address) throws IOException {
     name(member, "127.0.0.1", "localhost");
-    name(member, address, host(member));
+    name(member, address, hostNames.apply(member));
     for (Map.Entry<String, String> other : addresses.entrySet()) {
       connect(member, other.getKey(), other.getValue());
       connect(other.getKey(), member, address);
@@ -63,7 +70,8 @@ final class ProxiedNetwork implements AutoCloseable {
       LinkProxy former = Objects.requireNonNull(wires.get(new Pair(other, name)));
       former.swallow();
       deadEnds.add(former);
-      Objects.requireNonNull(hosts.get(other)).removeIf(line -> line.endsWith(" " + host(name)));
+      Objects.requireNonNull(hosts.get(other))
+          .removeIf(line -> line.endsWith(" " + hostNames.apply(name)));
       connect(other, name, member.address());
     }
     writeHosts();
@@ -77,12 +85,12 @@ final class ProxiedNetwork implements AutoCloseable {
 
   private void connect(String from, String to, String target) throws IOException {
     String address = Loopback.next(MemberProcess.PEER_PORT);
-    name(from, address, host(to));
+    name(from, address, hostNames.apply(to));
     wires.put(
         new Pair(from, to),
         new LinkProxy(
             new InetSocketAddress(address, MemberProcess.PEER_PORT),
-            new InetSocketAddress(target, MemberProcess.PEER_PORT),
+            () -> new InetSocketAddress(target, MemberProcess.PEER_PORT),
             way(from, to),
             way(to, from)));
   }
@@ -119,8 +127,14 @@ final class ProxiedNetwork implements AutoCloseable {
     return addresses.keySet().stream().filter(other -> !other.equals(member)).toList();
   }
 
+  /// Nothing passes between the member and the others, and no connection breaks.
+  public void isolate(String member) {
+    inbound(member, LinkCondition::hold);
+    outbound(member, LinkCondition::hold);
+  }
+
   /// Everything passes again.
-  void heal() {
+  public void heal() {
     ways.values().forEach(LinkCondition::open);
     wires.values().forEach(LinkProxy::admit);
   }

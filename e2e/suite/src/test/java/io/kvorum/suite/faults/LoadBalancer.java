@@ -1,0 +1,71 @@
+package io.kvorum.suite.faults;
+
+import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.testkit.Http;
+import io.kvorum.testkit.Loopback;
+import io.kvorum.testkit.Pacing;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Passes each new connection to the first ready member. It probes as the operator's Pods are
+/// probed, and leaves open connections alone.
+final class LoadBalancer implements AutoCloseable {
+  private static final int FAILURE_THRESHOLD = 3;
+
+  private final String address = Loopback.next(MemberProcess.CLIENT_PORT);
+  private final Set<MemberProcess> unready = ConcurrentHashMap.newKeySet();
+  private final LinkProxy proxy;
+  private volatile boolean closed;
+
+  LoadBalancer(List<MemberProcess> members) throws IOException {
+    proxy =
+        new LinkProxy(
+            new InetSocketAddress(address, MemberProcess.CLIENT_PORT),
+            () -> choose(members),
+            new LinkCondition(),
+            new LinkCondition());
+    members.forEach(member -> Thread.ofVirtual().start(() -> probe(member)));
+  }
+
+  String endpoint() {
+    return address + ":" + MemberProcess.CLIENT_PORT;
+  }
+
+  private InetSocketAddress choose(List<MemberProcess> members) {
+    MemberProcess chosen =
+        members.stream()
+            .filter(each -> !unready.contains(each))
+            .findFirst()
+            .orElse(members.getFirst());
+    return new InetSocketAddress(chosen.address(), MemberProcess.CLIENT_PORT);
+  }
+
+  private void probe(MemberProcess member) {
+    for (int failures = 0; !closed; Pacing.pause(Duration.ofSeconds(1))) {
+      if (isReady(member)) {
+        failures = 0;
+        unready.remove(member);
+      } else if (++failures == FAILURE_THRESHOLD) {
+        unready.add(member);
+      }
+    }
+  }
+
+  private static boolean isReady(MemberProcess member) {
+    try {
+      return Http.get("http://" + member.endpoint() + "/readyz").status() == 200;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    proxy.close();
+  }
+}

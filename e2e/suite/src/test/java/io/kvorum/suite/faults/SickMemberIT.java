@@ -1,0 +1,177 @@
+package io.kvorum.suite.faults;
+
+import static io.kvorum.suite.faults.FaultyCluster.BOUND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.suite.history.SteadyGoClient;
+import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Http;
+import io.kvorum.testkit.Pacing;
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Clients behind a load balancer leave a member that is half alive, and nobody else is worse off.
+/// Only the nightly tests judge how long that takes.
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("store")
+final class SickMemberIT {
+  private static final String SENDS_AWAY = "sends its clients away";
+
+  @Test
+  void clientOfACutOffFollower_goesOnElsewhere(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      var _ = cutOff(cluster, cluster.start().follower(), 60);
+    }
+  }
+
+  @Tag("nightly")
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void partition_costsLessThanTenSeconds(boolean ofLeader, @TempDir Path folder)
+      throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      cluster.start();
+      MemberProcess sick = ofLeader ? cluster.leader() : cluster.follower();
+      assertThat(cutOff(cluster, sick, 15)).isLessThan(Duration.ofSeconds(10));
+      cluster.heal();
+    }
+  }
+
+  private static Duration cutOff(FaultyCluster cluster, MemberProcess sick, int ttlSeconds)
+      throws IOException {
+    try (LoadBalancer balancer = preferring(cluster, sick);
+        var client = new SteadyGoClient(balancer.endpoint(), "--ttl=" + ttlSeconds)) {
+      cluster.network().isolate(sick.name());
+      awaitWrites(cluster, cluster.member(cluster.indexOf(sick) + 1));
+      client.finish();
+      assertThat(page(sick, "/readyz")).contains("this member is sick: it has been cut off");
+      assertThat(page(sick, "/metrics")).contains("kvorum_sick{symptom=\"partitioned\"} 1");
+      return client.timeWithoutWrites();
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void waitingWrite_isRepeatedElsewhereBeforeItsTimeout(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        LoadBalancer balancer = preferring(cluster, cluster.start().follower())) {
+      MemberProcess sick = cluster.follower();
+      cluster.network().isolate(sick.name());
+      Await.until("it has no leader", BOUND, () -> cluster.status(sick).getLeader() == 0);
+      Program.Result put =
+          Program.command(
+                  "etcdctl",
+                  "--endpoints=" + balancer.endpoint(),
+                  "--command-timeout=7s",
+                  "put",
+                  "k",
+                  "v")
+              .run(BOUND);
+      assertThat(put.exitCode()).as(put.errors()).isZero();
+      assertThat(revision(cluster, cluster.leader())).isEqualTo(2);
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void leaderWithSlowSyncs_losesLeadershipAndClients(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().leader();
+      MemberProcess sound = cluster.follower();
+      try (LoadBalancer balancer = preferring(cluster, sick);
+          var client = new SteadyGoClient(balancer.endpoint(), "--ttl=10");
+          Program _ = delaySyncs(sick)) {
+        Await.until(
+            "the client writes faster than that disk could",
+            Duration.ofSeconds(30),
+            () -> {
+              boolean sentAway = sick.program().errors().contains(SENDS_AWAY);
+              long before = revision(cluster, sound);
+              Pacing.pause(Duration.ofSeconds(1));
+              return sentAway && revision(cluster, sound) > before + 10;
+            });
+        assertThat(client.finish()).contains("failed calls: 0 ");
+        assertThat(cluster.leader()).isNotSameAs(sick);
+        assertThat(page(sick, "/readyz")).contains("a sync of its log takes");
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void clientsOfOnlyTheSlowMember_loseNothing(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      try (var client = new SteadyGoClient(sick.endpoint(), "--ttl=5");
+          Program _ = delaySyncs(sick)) {
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        // The fault outlasts four rounds of sending away.
+        Pacing.pause(Duration.ofSeconds(16));
+        assertThat(client.finish()).contains("failed calls: 0 ");
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void lostQuorum_sendsNobodyAway(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var client = new SteadyGoClient(cluster.start().member(0).endpoint())) {
+      cluster.network().isolate(cluster.member(0).name());
+      cluster.network().isolate(cluster.member(1).name());
+      Pacing.pause(Duration.ofSeconds(15));
+      assertThat(cluster.lastWords()).doesNotContain("is sick");
+      cluster.heal();
+      awaitWrites(cluster, cluster.member(0));
+      client.finish();
+      assertThat(cluster.lastWords()).doesNotContain(SENDS_AWAY);
+    }
+  }
+
+  private static LoadBalancer preferring(FaultyCluster cluster, MemberProcess first)
+      throws IOException {
+    return new LoadBalancer(
+        IntStream.range(0, cluster.size())
+            .mapToObj(i -> cluster.member(cluster.indexOf(first) + i))
+            .toList());
+  }
+
+  private static Program delaySyncs(MemberProcess member) {
+    return Program.command(
+            "strace",
+            "-fqq",
+            "-o/dev/null",
+            "--trace=fdatasync",
+            "--inject=fdatasync:delay_enter=300ms",
+            "-p" + member.program().pid())
+        .start();
+  }
+
+  private static void awaitWrites(FaultyCluster cluster, MemberProcess member) {
+    long before = revision(cluster, member);
+    Await.until(
+        "the client writes again",
+        Duration.ofMinutes(1),
+        Duration.ofMillis(250),
+        () -> revision(cluster, member) > before + 25);
+  }
+
+  private static long revision(FaultyCluster cluster, MemberProcess member) {
+    return cluster.status(member).getHeader().getRevision();
+  }
+
+  private static String page(MemberProcess member, String path) throws IOException {
+    return Http.get("http://" + member.endpoint() + path).body();
+  }
+}
