@@ -21,7 +21,7 @@ public final class SteadyGoClient implements AutoCloseable {
 
   /// Returns its report. It must have lost no write, event or lock.
   public String finish() {
-    program.terminate();
+    program.signal("TERM");
     assertThat(program.awaitExit(BOUND)).as(program.output() + program.errors()).isZero();
     System.out.print(program.output());
     return program.output();

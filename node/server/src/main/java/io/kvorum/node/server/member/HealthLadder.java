@@ -26,6 +26,9 @@ final class HealthLadder {
   /// A client must have read the GOAWAY before its call ends, or it repeats the call here.
   private static final long GOAWAY_MILLIS = 200;
 
+  /// The verdict outlasts a partition. A read that succeeds in this time shows that it is over.
+  private static final long RECONNECTED_READ_MILLIS = 500;
+
   private final MemberParts parts;
   private final ClientFront front;
   private final long requestTimeoutMillis;
@@ -71,16 +74,13 @@ final class HealthLadder {
     }
   }
 
-  /// A member that is only slow finishes the calls that a client would not resume.
+  /// A member that still serves finishes the calls that a client would not resume.
   private void endCalls() {
     parts.streams.endResumable();
-    if (parts.backend.verdict().evidence().orElseThrow().symptom() == Symptom.PARTITIONED) {
-      giveUpCalls();
-      return;
-    }
+    Symptom symptom = parts.backend.verdict().evidence().orElseThrow().symptom();
     var read = parts.backend.readThroughQuorum();
     after(
-        requestTimeoutMillis,
+        symptom == Symptom.PARTITIONED ? RECONNECTED_READ_MILLIS : requestTimeoutMillis,
         () -> {
           if (!read.isDone() || read.join() instanceof Probe.Unhealthy) {
             giveUpCalls();
