@@ -92,18 +92,20 @@ final class SickMemberIT {
       try (LoadBalancer balancer = preferring(cluster, sick);
           var client = new SteadyGoClient(balancer.endpoint(), "--ttl=10");
           Program _ = delaySyncs(sick)) {
+        long began = System.nanoTime();
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
         Await.until(
-            "the client writes faster than that disk could",
-            Duration.ofSeconds(30),
-            () -> {
-              boolean sentAway = sick.program().errors().contains(SENDS_AWAY);
-              long before = revision(cluster, sound);
-              Pacing.pause(Duration.ofSeconds(1));
-              return sentAway && revision(cluster, sound) > before + 10;
-            });
+            "the client has left",
+            BOUND,
+            Duration.ofMillis(500),
+            () -> page(sick, "/metrics").contains("mvcc_watcher_total 0"));
+        Duration took = Duration.ofNanos(System.nanoTime() - began);
+        awaitWrites(cluster, sound);
+        assertThat(page(sick, "/metrics")).contains("mvcc_watcher_total 0");
         assertThat(client.finish()).contains("failed calls: 0 ");
         assertThat(cluster.leader()).isNotSameAs(sick);
         assertThat(page(sick, "/readyz")).contains("a sync of its log takes");
+        assertThat(took).isLessThan(Duration.ofSeconds(30));
       }
     }
   }

@@ -2,7 +2,6 @@ package io.kvorum.suite.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.testkit.Program;
 import java.time.Duration;
 import java.util.regex.Pattern;
@@ -39,7 +38,7 @@ public final class SteadyGoClient implements AutoCloseable {
     return Pattern.compile("[0-9][0-9.ms]+")
         .matcher(line)
         .results()
-        .map(pause -> GoDuration.parse(pause.group()))
+        .map(pause -> Duration.parse("PT" + pause.group().replaceAll("(\\d{3})ms", "0.$1s")))
         .reduce(Duration.ZERO, Duration::plus);
   }
 

@@ -34,7 +34,7 @@ final class PartitionIT {
         tls: {client: {source: Operator, clientAuth: None}},
         podTemplate: {spec: {containers: [{name: store, env: [
           {name: MEMBER, valueFrom: {fieldRef: {fieldPath: metadata.name}}},
-          {name: _JAVA_OPTIONS, value: "-Djdk.net.hosts.file=%s/$(MEMBER).hosts"}]}]}}\
+          {name: _JAVA_OPTIONS, value: "-Djdk.net.hosts.file=FOLDER/$(MEMBER).hosts"}]}]}}\
       """;
 
   @Test
@@ -42,7 +42,7 @@ final class PartitionIT {
       throws IOException {
     String domain = ".demo-peer.%s.svc".formatted(kubernetes.namespace());
     try (var network = new ProxiedNetwork(folder, member -> member + domain)) {
-      kubernetes.applyCluster("demo", SPEC.formatted(folder));
+      kubernetes.applyCluster("demo", SPEC.replace("FOLDER", folder.toString()));
       for (String member : MEMBERS) {
         Kubernetes.await(
             member + " has an address",
