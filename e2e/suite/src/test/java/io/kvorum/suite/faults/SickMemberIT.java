@@ -68,7 +68,8 @@ final class SickMemberIT {
         LoadBalancer balancer = preferring(cluster, cluster.start().follower())) {
       MemberProcess sick = cluster.follower();
       cluster.network().isolate(sick.name());
-      Await.until("it has no leader", BOUND, () -> cluster.status(sick).getLeader() == 0);
+      // The load balancer needs two more seconds to notice.
+      Await.until("it is unready", BOUND, () -> page(sick, "/readyz").contains("[-]"));
       Program.Result put =
           Program.command(
                   "etcdctl",

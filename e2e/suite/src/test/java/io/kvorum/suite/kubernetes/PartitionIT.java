@@ -42,7 +42,8 @@ final class PartitionIT {
       throws IOException {
     String domain = ".demo-peer.%s.svc".formatted(kubernetes.namespace());
     try (var network = new ProxiedNetwork(folder, member -> member + domain)) {
-      kubernetes.applyCluster("demo", SPEC.replace("FOLDER", folder.toString()));
+      // The local kubelet would move a path below /tmp into the Pod's own volume.
+      kubernetes.applyCluster("demo", SPEC.replace("FOLDER", "/proc/self/root" + folder));
       for (String member : MEMBERS) {
         Kubernetes.await(
             member + " has an address",
