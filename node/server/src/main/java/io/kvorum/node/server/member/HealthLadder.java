@@ -29,12 +29,18 @@ final class HealthLadder {
   /// The verdict outlasts a partition. A read that succeeds in this time shows that it is over.
   private static final long RECONNECTED_READ_MILLIS = 500;
 
+  /// After a lost quorum, the others need one probe to be back in the Service.
+  private static final long PROBE_MILLIS = 1_000;
+
   private final MemberParts parts;
   private final ClientFront front;
   private final long requestTimeoutMillis;
 
   /// Counts the changes of the step. Each cancels what was planned before it.
   private long changes;
+
+  /// Since when the member has wanted a witness, if it does.
+  private long cutOffNanos;
 
   HealthLadder(MemberParts parts, ClientFront front, long requestTimeoutMillis) {
     this.parts = parts;
@@ -44,6 +50,9 @@ final class HealthLadder {
 
   void follow(Verdict verdict) {
     Verdict.Step before = parts.backend.verdict().step();
+    if (!parts.backend.verdict().wantsWitness()) {
+      cutOffNanos = System.nanoTime();
+    }
     parts.backend.publish(verdict);
     parts.network.seekWitnesses(verdict.wantsWitness());
     if (verdict.step() == before) {
@@ -58,12 +67,29 @@ final class HealthLadder {
       case HEALTHY -> LOG.info("this member no longer counts as sick");
       case HAND_OVER ->
           LOG.warn("this member is sick, and leaves the leadership to others: {}", why);
-      case UNREADY -> LOG.warn("this member is sick, and is not ready: {}", why);
+      case UNREADY -> {
+        LOG.warn("this member is sick, and is not ready: {}", why);
+        if (verdict.wantsWitness()) {
+          sendAwayEarly();
+        }
+      }
       case SEND_AWAY -> {
         LOG.warn("this member is sick, and sends its clients away: {}", why);
         sendAway(0);
       }
     }
+  }
+
+  /// The member was already unready while it waited for a witness, so that time counts.
+  private void sendAwayEarly() {
+    long unreadyMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutOffNanos);
+    after(
+        Math.max(PROBE_MILLIS, Verdict.UNREADY_MILLIS - unreadyMillis),
+        () -> {
+          if (parts.backend.verdict().wantsWitness()) {
+            sendAway(0);
+          }
+        });
   }
 
   private void sendAway(int round) {
