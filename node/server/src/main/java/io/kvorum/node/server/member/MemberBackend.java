@@ -317,6 +317,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
         && accounts().enabled();
   }
 
+  @SuppressWarnings("CollectionUndefinedEquality") // Identity is meant.
   @Override
   public CompletableFuture<Probe> probe(boolean linearizable) {
     if (!linearizable || readsAlone) {
