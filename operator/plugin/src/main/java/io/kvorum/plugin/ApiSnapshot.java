@@ -183,7 +183,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     SpaceUsage.UNKNOWN,
                     List.of(),
                     0,
-                    "")));
+                    "",
+                    StatusView.sickness(member))));
       }
     }
     List<MemberListEntry> list =

@@ -6,7 +6,7 @@ import java.util.List;
 
 /// A member's response to Status. IDs are hexadecimal. `leader` is empty if it has no leader, and
 /// `featureLevel` is 0 for upstream etcd. `throttlingMillicores` is its CPU limit while that slows
-/// it down, and otherwise 0.
+/// it down, and otherwise 0. `sickness` is empty unless the member has found itself sick.
 public record StatusReply(
     String clusterId,
     String memberId,
@@ -18,7 +18,8 @@ public record StatusReply(
     SpaceUsage space,
     List<StoreAlarm> alarms,
     long revision,
-    String dataHash) {
+    String dataHash,
+    String sickness) {
   public StatusReply with(SpaceUsage otherSpace, String otherHash) {
     return new StatusReply(
         clusterId,
@@ -31,6 +32,23 @@ public record StatusReply(
         otherSpace,
         alarms,
         revision,
-        otherHash);
+        otherHash,
+        sickness);
+  }
+
+  public StatusReply withoutLeader() {
+    return new StatusReply(
+        clusterId,
+        memberId,
+        "",
+        learner,
+        version,
+        featureLevel,
+        throttlingMillicores,
+        space,
+        alarms,
+        revision,
+        dataHash,
+        sickness);
   }
 }
