@@ -1,6 +1,8 @@
 package io.kvorum.bench;
 
 import io.kvorum.bench.cli.CompareCommand;
+import io.kvorum.bench.cli.FaultsCommand;
+import io.kvorum.bench.cli.HealthyCommand;
 import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
 import io.kvorum.bench.cli.WorkloadsCommand;
@@ -28,6 +30,8 @@ import picocli.CommandLine.ParameterException;
       LoadCommands.KeepAlive.class,
       CompareCommand.class,
       WorkloadsCommand.class,
+      FaultsCommand.class,
+      HealthyCommand.class,
       KubernetesCommand.class
     })
 public final class Main {

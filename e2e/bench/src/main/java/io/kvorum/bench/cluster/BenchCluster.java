@@ -19,14 +19,11 @@ import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -73,6 +71,7 @@ public final class BenchCluster implements AutoCloseable {
       new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS));
 
   private final SystemUnderTest system;
+  private final IntFunction<List<String>> commandPrefix;
   private final Path folder;
   private final Optional<BenchCertificates> certificates;
   private final SecurityOptions security;
@@ -86,6 +85,13 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Starts the members and waits until each of them accepts writes.
   public BenchCluster(SystemUnderTest system, int size, Path base) {
+    this(system, size, base, _ -> List.of());
+  }
+
+  /// The same, with words before the command of each member.
+  public BenchCluster(
+      SystemUnderTest system, int size, Path base, IntFunction<List<String>> commandPrefix) {
+    this.commandPrefix = commandPrefix;
     this.system = system;
     try {
       folder = Files.createTempDirectory(Files.createDirectories(base), system.name() + "-");
@@ -128,7 +134,8 @@ public final class BenchCluster implements AutoCloseable {
             .mapToObj(i -> "m" + i + "=" + peers.get(i))
             .collect(Collectors.joining(","));
     metricsUrls.add("http://127.0.0.1:" + freePort());
-    var command = new ArrayList<>(system.command());
+    var command = new ArrayList<>(commandPrefix.apply(number));
+    command.addAll(system.command());
     command.addAll(
         List.of(
             "--name=m" + number,
@@ -179,13 +186,7 @@ public final class BenchCluster implements AutoCloseable {
     // etcd ignores this variable.
     members.get(number).setVariable("ETCD_WARM_UP", "30s");
     double _ = restart(number);
-    var probe = HttpRequest.newBuilder(URI.create(metricsUrls.get(number) + "/readyz")).build();
-    try (var http = HttpClient.newHttpClient()) {
-      while (http.sendAsync(probe, BodyHandlers.discarding()).join().statusCode()
-          == HttpURLConnection.HTTP_UNAVAILABLE) {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(250));
-      }
-    }
+    awaitReady();
   }
 
   /// Saves a snapshot of the first member with `etcdctl`. Returns the seconds that it took.
@@ -344,6 +345,57 @@ public final class BenchCluster implements AutoCloseable {
 
   public List<ClientEndpoint> endpoints() {
     return List.copyOf(endpoints);
+  }
+
+  public int peerPort(int number) {
+    return URI.create(peers.get(number)).getPort();
+  }
+
+  /// A page of the member's metrics port, if it comes in time and with status 200.
+  public Optional<String> page(int number, String path, Duration timeout) {
+    try {
+      var connection = URI.create(metricsUrls.get(number) + path).toURL().openConnection();
+      connection.setConnectTimeout((int) timeout.toMillis());
+      connection.setReadTimeout((int) timeout.toMillis());
+      try (var body = connection.getInputStream()) {
+        return Optional.of(new String(body.readAllBytes(), StandardCharsets.UTF_8));
+      }
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
+
+  /// The sum of a member's series of that name. Fails if it has none.
+  public long metric(int number, String name) {
+    return page(number, "/metrics", LONG_CALL)
+        .orElseThrow(() -> members.get(number).failure("a member serves no metrics"))
+        .lines()
+        .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
+        .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' '))))
+        .reduce(Double::sum)
+        .orElseThrow(() -> new IllegalStateException("a member lacks the metric " + name))
+        .longValue();
+  }
+
+  /// Waits until the readiness probe of each member passes.
+  public void awaitReady() {
+    long deadline = System.nanoTime() + POLL_TIMEOUT.toNanos();
+    for (int number = 0; number < members.size(); number++) {
+      while (page(number, "/readyz", LONG_CALL).isEmpty()) {
+        members.get(number).checkAlive();
+        if (System.nanoTime() > deadline) {
+          throw members.get(number).failure("a member stays unready");
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(250));
+      }
+    }
+  }
+
+  /// Writes each member's log to `PREFIX-mN.log`, where it outlives the cluster.
+  public void saveLogs(Path prefix) throws IOException {
+    for (int number = 0; number < members.size(); number++) {
+      Files.write(Path.of(prefix + "-m" + number + ".log"), members.get(number).output());
+    }
   }
 
   public double cpuSeconds() {

@@ -92,6 +92,10 @@ public final class ServerProcess {
     return new IllegalStateException(what + "; its log ends with:\n" + String.join("\n", tail));
   }
 
+  public long pid() {
+    return process.pid();
+  }
+
   List<String> output() {
     return read(log);
   }

@@ -1,0 +1,23 @@
+package io.kvorum.bench.faults;
+
+import java.util.Locale;
+
+/// The rows of the table. `docs/develop/faults.md` describes each.
+public enum Fault {
+  PARTITION,
+  FULL_PARTITION,
+  ONE_WAY_LINK,
+  BLOCKED_PEER_PORT,
+  LOSSY_LINK,
+  SLOW_SYNCS,
+  STALLED_DISK,
+  STARVED_CPU,
+  ALL_SLOW,
+  QUORUM_LOST,
+  NONE;
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

@@ -1,0 +1,100 @@
+package io.kvorum.bench.faults;
+
+import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.bench.cluster.SystemUnderTest;
+import io.kvorum.bench.faults.FaultTable.Result;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.stream.Gatherers;
+
+/// Gives each fault a new cluster of each system. It hits a follower, and then the leader.
+///
+/// @param seconds how long each fault lasts
+/// @param folder gets the clusters' data, and keeps the logs
+public record FaultComparison(
+    List<SystemUnderTest> systems, Path goClient, int seconds, Path folder) {
+
+  /// The members get this time to see each other healthy.
+  private static final Duration QUIET = Duration.ofSeconds(10);
+
+  /// The last calls begin just before the end of the fault, and must have time to be slow.
+  private static final Duration OVERLAP = Duration.ofMillis(500);
+
+  /// Returns the tables.
+  public String run(List<Fault> faults, int sideBySide)
+      throws IOException, InterruptedException, ExecutionException {
+    Firewall.setUp();
+    var results = new ArrayList<Result>();
+    for (List<Fault> batch : faults.stream().gather(Gatherers.windowFixed(sideBySide)).toList()) {
+      // All clusters start first, because a start takes the CPU from those that are measured.
+      var trials = new ArrayList<Callable<List<Result>>>();
+      for (Fault fault : batch) {
+        for (SystemUnderTest system : systems) {
+          var cluster = new BenchCluster(system, 3, folder, Firewall::commandPrefix);
+          trials.add(() -> measureRoles(cluster, fault, system.name() + "-" + fault));
+        }
+      }
+      try (var threads = Executors.newCachedThreadPool()) {
+        for (var trial : threads.invokeAll(trials)) {
+          results.addAll(trial.get());
+        }
+      }
+    }
+    return FaultTable.text(
+        systems.stream().map(SystemUnderTest::version).toList(), seconds, results);
+  }
+
+  private List<Result> measureRoles(BenchCluster cluster, Fault fault, String name)
+      throws IOException, InterruptedException {
+    try {
+      return List.of(measure(cluster, fault, name, false), measure(cluster, fault, name, true));
+    } finally {
+      cluster.saveLogs(folder.resolve(name));
+      cluster.close();
+    }
+  }
+
+  private Result measure(BenchCluster cluster, Fault fault, String name, boolean onLeader)
+      throws IOException, InterruptedException {
+    cluster.awaitReady();
+    Thread.sleep(QUIET);
+    int victim = (cluster.indexOfLeader() + (onLeader ? 0 : 1)) % 3;
+    String role = onLeader ? "leader" : "follower";
+    String address = cluster.endpoints().get(victim).authority();
+    Path log = folder.resolve(name + "-" + role);
+    try (var service = new ClientService(cluster, victim);
+        var client = new GoClient(goClient, service.address(), Path.of(log + "-service.log"));
+        var direct = new GoClient(goClient, address, Path.of(log + "-direct.log"))) {
+      var ready = new TreeMap<Integer, List<Integer>>();
+      ready.put(0, service.followReadiness());
+      Instant begun = Instant.now();
+      try (var injection = new Injection(cluster)) {
+        injection.begin(fault, victim);
+        client.startCalls(seconds);
+        direct.startCalls(seconds);
+        long start = System.nanoTime();
+        // kube-proxy also updates its rules at most once a second.
+        for (int second = 1; second <= seconds; second++) {
+          Thread.sleep(Duration.ofSeconds(second).minusNanos(System.nanoTime() - start));
+          List<Integer> members = service.followReadiness();
+          if (!members.equals(ready.lastEntry().getValue())) {
+            ready.put(second, members);
+          }
+        }
+        Thread.sleep(OVERLAP);
+      }
+      var result = new Result(fault, role, client.experience(), direct.experience());
+      System.err.printf(
+          "%s on m%d at %s: ready by second %s, %s%n", name, victim, begun, ready, result);
+      return result;
+    }
+  }
+}

@@ -1,0 +1,74 @@
+package io.kvorum.bench.faults;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
+import io.kvorum.bench.faults.GoClient.Experience;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+
+/// The results as Markdown. Each cell has one figure for each system.
+final class FaultTable {
+
+  /// One fault on one member of one system.
+  record Result(Fault fault, String role, Experience behindService, Experience direct) {}
+
+  private static final String HEAD =
+      """
+      | fault | on | bad seconds | last bad second | failed calls | locks lost | applied twice |
+      |---|---|--:|--:|--:|--:|--:|
+      """;
+
+  private static final List<ToIntFunction<Experience>> COLUMNS =
+      List.of(
+          seen -> seen.badSeconds().size(),
+          seen -> seen.badSeconds().isEmpty() ? 0 : seen.badSeconds().lastKey() + 1,
+          seen -> seen.failures().values().stream().mapToInt(Integer::intValue).sum(),
+          seen -> seen.lostLock() ? 1 : 0,
+          Experience::appliedTwice);
+
+  private FaultTable() {}
+
+  /// The results of a row must be in the order of the systems.
+  static String text(List<String> systems, int seconds, List<Result> results) {
+    return """
+    Each fault lasts %d seconds. Each cell shows %s.
+
+    A client behind the Service:
+
+    %s
+    A client that knows only the victim:
+
+    %s\
+    """
+        .formatted(
+            seconds,
+            String.join(" / ", systems),
+            table(results, Result::behindService),
+            table(results, Result::direct));
+  }
+
+  private static String table(List<Result> results, Function<Result, Experience> client) {
+    Function<Result, String> label = each -> "| `%s` | %s |".formatted(each.fault(), each.role());
+    var text = new StringBuilder(HEAD);
+    results.stream()
+        .collect(groupingBy(label, LinkedHashMap::new, mapping(client, toList())))
+        .forEach((row, seen) -> {
+          text.append(row);
+          COLUMNS.forEach(column -> text.append(cell(seen, column)));
+          text.append('\n');
+        });
+    return text.toString();
+  }
+
+  private static String cell(List<Experience> seen, ToIntFunction<Experience> column) {
+    return seen.stream()
+        .mapToInt(column)
+        .mapToObj(Integer::toString)
+        .collect(joining(" / ", " ", " |"));
+  }
+}

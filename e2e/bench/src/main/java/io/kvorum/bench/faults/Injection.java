@@ -1,0 +1,104 @@
+package io.kvorum.bench.faults;
+
+import io.kvorum.bench.cluster.BenchCluster;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// A fault in a cluster of three, until it is closed. It uses only process IDs and ports, so it is
+/// the same for every store.
+final class Injection implements AutoCloseable {
+
+  private static final String SLOW_SYNC = "300ms";
+  private static final String LOSS = " numgen random mod 100 < 20";
+  private static final String STARVE =
+      "trap 'kill -CONT $0; exit' TERM;"
+          + " while kill -STOP $0; do sleep 0.45; kill -CONT $0; sleep 0.05; done";
+
+  private final BenchCluster cluster;
+
+  /// Each ends by itself when its member does.
+  private final List<Process> tools = new ArrayList<>();
+
+  Injection(BenchCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  void begin(Fault fault, int victim) throws IOException {
+    IntUnaryOperator peer = cluster::peerPort;
+    IntUnaryOperator client = member -> cluster.endpoints().get(member).port();
+    switch (fault) {
+      case PARTITION -> drop(links(victim, peer));
+      case FULL_PARTITION -> drop(Stream.concat(links(victim, peer), links(victim, client)));
+      case ONE_WAY_LINK -> drop(others(victim).flatMap(other -> packets(other, victim, peer)));
+      case BLOCKED_PEER_PORT -> drop(Stream.of("tcp dport " + cluster.peerPort(victim)));
+      case LOSSY_LINK -> drop(links(victim, peer).map(match -> match + LOSS));
+      case SLOW_SYNCS -> delaySyncs(SLOW_SYNC, victim);
+      case STALLED_DISK -> delaySyncs("3600s", victim);
+      case STARVED_CPU -> start("sh", "-c", STARVE, pid(victim));
+      case ALL_SLOW -> delaySyncs(SLOW_SYNC, 0, 1, 2);
+      case QUORUM_LOST -> drop(others(victim).flatMap(other -> links(other, peer)));
+      case NONE -> {}
+    }
+  }
+
+  private static Stream<Integer> others(int member) {
+    return IntStream.range(0, 3).filter(other -> other != member).boxed();
+  }
+
+  private static Stream<String> links(int member, IntUnaryOperator port) {
+    return others(member)
+        .flatMap(
+            other -> Stream.concat(packets(member, other, port), packets(other, member, port)));
+  }
+
+  /// Matches what one member sends to another, whichever has opened the connection.
+  private static Stream<String> packets(int from, int to, IntUnaryOperator port) {
+    return Stream.of(
+        Firewall.openedBy(from) + " tcp dport " + port.applyAsInt(to),
+        Firewall.openedBy(to) + " tcp sport " + port.applyAsInt(from));
+  }
+
+  /// Drops on arrival. The sender's TCP would learn of a drop on the way out.
+  private void drop(Stream<String> matches) throws IOException {
+    Firewall.replace(
+        "fault" + cluster.peerPort(0),
+        "filter hook input",
+        matches.map(match -> match + " drop").toList());
+  }
+
+  private void delaySyncs(String delay, int... members) throws IOException {
+    for (int member : members) {
+      String inject = "--inject=fsync,fdatasync:delay_enter=" + delay;
+      start("strace", "-fqq", "-o/dev/null", "--trace=fsync,fdatasync", inject, "-p" + pid(member));
+    }
+  }
+
+  private String pid(int member) {
+    return Long.toString(cluster.member(member).pid());
+  }
+
+  private void start(String... command) throws IOException {
+    tools.add(new ProcessBuilder(command).redirectError(Redirect.INHERIT).start());
+  }
+
+  @Override
+  public void close() throws IOException {
+    boolean lasted = tools.stream().allMatch(Process::isAlive);
+    // SIGTERM would make strace wait for a delayed sync. The shell needs it, to resume its member.
+    for (Process tool : tools) {
+      tool.destroy();
+      tool.onExit().completeOnTimeout(tool, 1, TimeUnit.SECONDS).join();
+      tool.destroyForcibly();
+    }
+    drop(Stream.empty());
+    if (!lasted) {
+      throw new IllegalStateException("the fault or its member has ended too early");
+    }
+  }
+}

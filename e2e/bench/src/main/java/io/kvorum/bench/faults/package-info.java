@@ -1,0 +1,5 @@
+/// Makes members half alive, and measures what a stock client behind a Service gets.
+@NullMarked
+package io.kvorum.bench.faults;
+
+import org.jspecify.annotations.NullMarked;
