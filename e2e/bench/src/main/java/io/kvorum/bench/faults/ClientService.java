@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 final class ClientService implements AutoCloseable {
 
   // The readiness probe that the operator gives a member.
-  private static final Duration PROBE_PERIOD = Duration.ofSeconds(2);
+  private static final Duration PROBE_PERIOD = Duration.ofSeconds(1);
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
   private static final int FAILURE_THRESHOLD = 3;
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /// The nftables rules of this program's own network namespace. All members share one address, so
 /// each runs with a group ID of its own, which marks the connections that it opens.
@@ -19,7 +20,12 @@ final class Firewall {
     }
     run("ip", "link", "set", "lo", "up");
     run("nft", "add table ip bench");
-    replace("marks", "filter hook output", List.of("ct state new ct mark set meta skgid"));
+    replace(
+        "marks",
+        "filter hook output",
+        IntStream.range(FIRST_GROUP, FIRST_GROUP + 3)
+            .mapToObj(group -> "ct state new meta skgid %d ct mark set %d".formatted(group, group))
+            .toList());
   }
 
   /// The words before a member's command.

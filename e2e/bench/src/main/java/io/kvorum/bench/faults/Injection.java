@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -90,12 +89,7 @@ final class Injection implements AutoCloseable {
   @Override
   public void close() throws IOException {
     boolean lasted = tools.stream().allMatch(Process::isAlive);
-    // SIGTERM would make strace wait for a delayed sync. The shell needs it, to resume its member.
-    for (Process tool : tools) {
-      tool.destroy();
-      tool.onExit().completeOnTimeout(tool, 1, TimeUnit.SECONDS).join();
-      tool.destroyForcibly();
-    }
+    tools.forEach(Process::destroy);
     drop(Stream.empty());
     if (!lasted) {
       throw new IllegalStateException("the fault or its member has ended too early");
