@@ -28,9 +28,10 @@ final class Firewall {
             .toList());
   }
 
-  /// The words before a member's command.
+  /// The words before a member's command. Linux may share the CPU out by session, so each member
+  /// has its own, as a Pod has its cgroup.
   static List<String> commandPrefix(int member) {
-    return List.of("setpriv", "--keep-groups", "--regid=" + (FIRST_GROUP + member));
+    return List.of("setsid", "setpriv", "--keep-groups", "--regid=" + (FIRST_GROUP + member));
   }
 
   /// Matches both directions of the connections that a member has opened.

@@ -31,7 +31,7 @@ final class GoClient implements AutoCloseable {
   GoClient(Path program, String endpoint, Path log) throws IOException {
     this.log = log;
     process =
-        new ProcessBuilder(program.toString(), "faults", endpoint)
+        new ProcessBuilder("setsid", program.toString(), "faults", endpoint)
             .redirectError(Redirect.to(log.toFile()))
             .start();
     String _ = readLine();
