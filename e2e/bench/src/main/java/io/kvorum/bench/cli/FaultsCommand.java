@@ -30,10 +30,10 @@ public final class FaultsCommand implements Callable<Integer> {
   List<Fault> faults = List.of(Fault.values());
 
   @Option(names = "--seconds", description = "Length of each fault.")
-  int seconds = 45;
+  int seconds = 40;
 
   @Option(names = "--side-by-side", paramLabel = "N", description = "Faults that run at once.")
-  int sideBySide = 6;
+  int sideBySide = 4;
 
   @Option(names = "--go-client", description = "The client, from the project's root.")
   Path goClient = Path.of("target/tools/bin/goclient");

@@ -22,8 +22,8 @@ import java.util.stream.Gatherers;
 public record FaultComparison(
     List<SystemUnderTest> systems, Path goClient, int seconds, Path folder) {
 
-  /// The members get this time to see each other healthy.
-  private static final Duration QUIET = Duration.ofSeconds(10);
+  /// Before a fault each member serves a client this long, so that no first call is measured.
+  private static final int WARM_UP_SECONDS = 3;
 
   /// The last calls begin just before the end of the fault, and must have time to be slow.
   private static final Duration OVERLAP = Duration.ofMillis(500);
@@ -65,7 +65,7 @@ public record FaultComparison(
   private Result measure(BenchCluster cluster, Fault fault, String name, boolean onLeader)
       throws IOException, InterruptedException {
     cluster.awaitReady();
-    Thread.sleep(QUIET);
+    warmUp(cluster, folder.resolve(name + "-warm-up.log"));
     int victim = (cluster.indexOfLeader() + (onLeader ? 0 : 1)) % 3;
     String role = onLeader ? "leader" : "follower";
     String address = cluster.endpoints().get(victim).authority();
@@ -95,6 +95,15 @@ public record FaultComparison(
       System.err.printf(
           "%s on m%d at %s: ready by second %s, %s%n", name, victim, begun, ready, result);
       return result;
+    }
+  }
+
+  private void warmUp(BenchCluster cluster, Path log) throws IOException {
+    for (var endpoint : cluster.endpoints()) {
+      try (var client = new GoClient(goClient, endpoint.authority(), log)) {
+        client.startCalls(WARM_UP_SECONDS);
+        var _ = client.experience();
+      }
     }
   }
 }

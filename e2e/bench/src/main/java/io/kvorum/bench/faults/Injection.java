@@ -83,7 +83,8 @@ final class Injection implements AutoCloseable {
   }
 
   private void start(String... command) throws IOException {
-    tools.add(new ProcessBuilder(command).redirectError(Redirect.INHERIT).start());
+    var words = Stream.concat(Stream.of("setsid"), Stream.of(command)).toList();
+    tools.add(new ProcessBuilder(words).redirectError(Redirect.INHERIT).start());
   }
 
   @Override
