@@ -68,7 +68,8 @@ final class SickMemberIT {
         LoadBalancer balancer = preferring(cluster, cluster.start().follower())) {
       MemberProcess sick = cluster.follower();
       cluster.network().isolate(sick.name());
-      Await.until("it has no leader", BOUND, () -> cluster.status(sick).getLeader() == 0);
+      // The load balancer needs two more seconds to notice.
+      Await.until("it is unready", BOUND, () -> page(sick, "/readyz").contains("[-]"));
       Program.Result put =
           Program.command(
                   "etcdctl",
@@ -92,18 +93,20 @@ final class SickMemberIT {
       try (LoadBalancer balancer = preferring(cluster, sick);
           var client = new SteadyGoClient(balancer.endpoint(), "--ttl=10");
           Program _ = delaySyncs(sick)) {
+        long began = System.nanoTime();
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
         Await.until(
-            "the client writes faster than that disk could",
-            Duration.ofSeconds(30),
-            () -> {
-              boolean sentAway = sick.program().errors().contains(SENDS_AWAY);
-              long before = revision(cluster, sound);
-              Pacing.pause(Duration.ofSeconds(1));
-              return sentAway && revision(cluster, sound) > before + 10;
-            });
+            "the client has left",
+            BOUND,
+            Duration.ofMillis(500),
+            () -> page(sick, "/metrics").contains("mvcc_watcher_total 0"));
+        Duration took = Duration.ofNanos(System.nanoTime() - began);
+        awaitWrites(cluster, sound);
+        assertThat(page(sick, "/metrics")).contains("mvcc_watcher_total 0");
         assertThat(client.finish()).contains("failed calls: 0 ");
         assertThat(cluster.leader()).isNotSameAs(sick);
         assertThat(page(sick, "/readyz")).contains("a sync of its log takes");
+        assertThat(took).isLessThan(Duration.ofSeconds(30));
       }
     }
   }
