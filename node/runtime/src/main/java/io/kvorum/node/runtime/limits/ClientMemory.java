@@ -137,6 +137,12 @@ public final class ClientMemory {
     return connection == null ? own : connection;
   }
 
+  /// The share of the current gRPC call.
+  public Share currentShare() {
+    Share share = Share.OF_CALL.get();
+    return share == null ? current().share() : share;
+  }
+
   /// The account at one moment. The first three are in bytes.
   ///
   /// @param waiting how many reservations wait
@@ -228,7 +234,7 @@ public final class ClientMemory {
       if (mustStandAside(reservation)) {
         parked.add(reservation);
       } else {
-        line.add(reservation.connection, reservation);
+        line.add(reservation.share, reservation);
       }
     }
   }
@@ -241,13 +247,13 @@ public final class ClientMemory {
   private void maybeUnpark(Reservation reservation) {
     if (!mustStandAside(reservation)) {
       parked.remove(reservation);
-      line.add(reservation.connection, reservation);
+      line.add(reservation.share, reservation);
     }
   }
 
   void dequeue(Reservation reservation) {
     if (waiting.remove(reservation) && !parked.remove(reservation)) {
-      line.cancel(reservation.connection, reservation);
+      line.cancel(reservation.share, reservation);
     }
   }
 
@@ -259,7 +265,7 @@ public final class ClientMemory {
       change.run();
       for (Reservation next = line.peek(); next != null; next = line.peek()) {
         if (mustStandAside(next)) {
-          line.cancel(next.connection, next);
+          line.cancel(next.share, next);
           parked.add(next);
           continue;
         }

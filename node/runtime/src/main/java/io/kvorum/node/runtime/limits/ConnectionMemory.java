@@ -48,6 +48,14 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   final ClientMemory memory;
   private final @Nullable Channel channel;
 
+  private final Share alone = Share.of(this);
+  private final Share unproven;
+
+  /// The share of the last call with a proven user.
+  private volatile @Nullable Share proven;
+
+  private volatile Share share;
+
   private long kept;
   private long unsent;
 
@@ -87,6 +95,8 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   ConnectionMemory(ClientMemory memory, @Nullable Channel channel) {
     this.memory = memory;
     this.channel = channel;
+    unproven = Share.ofAddress(channel == null ? null : channel.remoteAddress(), this);
+    share = unproven;
   }
 
   /// Returns the memory of a connection that a [ConnectionLimit] has accepted.
@@ -94,9 +104,46 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return connection.attr(OF_CHANNEL).get();
   }
 
-  /// Returns an empty reservation. Thread-safe.
+  /// Whose turn it takes to read this connection: that of its calls' owner. It is its address's
+  /// until one is known, and if there are several, as behind a proxy. Thread-safe.
+  public Share share() {
+    return share;
+  }
+
+  /// Notes a call while auth is off.
+  public void calledWithoutAuth() {
+    share = alone;
+  }
+
+  /// Notes a call while auth is on, and returns its share.
+  ///
+  /// @param user empty unless it is proven
+  public Share calledBy(String user, String tenant) {
+    Share last = proven;
+    if (user.isEmpty()) {
+      share = last == null ? unproven : share;
+      return unproven;
+    }
+    Share next =
+        last != null && last.user().equals(user) && last.tenant().equals(tenant)
+            ? last
+            : Share.ofUser(user, tenant, this);
+    proven = next;
+    share =
+        last == null || share.user().equals(user) || share.owner().equals(next.owner())
+            ? next
+            : unproven;
+    return next;
+  }
+
+  /// Returns an empty reservation in the connection's share. Thread-safe.
   public Reservation reservation() {
-    return new Reservation(this);
+    return reservation(share);
+  }
+
+  /// Returns an empty reservation in a call's share. Thread-safe.
+  public Reservation reservation(Share ofCall) {
+    return new Reservation(this, ofCall);
   }
 
   /// Whether even small writes should wait: memory is short, and this connection has a backlog.

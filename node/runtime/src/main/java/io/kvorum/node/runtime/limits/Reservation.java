@@ -23,6 +23,7 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   private static final int GROWTH = 4;
 
   final ConnectionMemory connection;
+  final Share share;
   private final ClientMemory memory;
 
   /// The size of the work so far.
@@ -47,7 +48,8 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
   private record Wait(
       long leastBytes, long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {}
 
-  Reservation(ConnectionMemory connection) {
+  Reservation(ConnectionMemory connection, Share share) {
+    this.share = share;
     this.connection = connection;
     this.memory = connection.memory;
   }

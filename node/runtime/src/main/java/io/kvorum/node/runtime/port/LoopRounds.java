@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.port;
 
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.limits.FairQueue;
+import io.kvorum.node.runtime.limits.Share;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.util.concurrent.TimeUnit;
@@ -94,7 +95,7 @@ public final class LoopRounds {
 
   /// Queues a turn for a later round.
   void enqueue(Object owner, Runnable turn) {
-    queue.add(owner, new Turn(owner, turn));
+    queue.add(Share.of(owner), new Turn(owner, turn));
     scheduleRound();
   }
 
@@ -114,7 +115,7 @@ public final class LoopRounds {
         Turn turn = queue.remove();
         long before = spentNanos;
         turn.work.run();
-        queue.spent(turn.owner, spentNanos - before);
+        queue.spent(Share.of(turn.owner), spentNanos - before);
       }
     } finally {
       scheduleRound();

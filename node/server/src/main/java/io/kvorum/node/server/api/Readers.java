@@ -43,13 +43,13 @@ public final class Readers implements AutoCloseable {
   /// @return false if the queue is full and the client has more than its share of it
   public synchronized boolean offer(ConnectionMemory client, long requestBytes, Runnable read) {
     if (threads.isShutdown()
-        || (queue.size() >= maxWaiting && queue.size(client) >= MODEST_READS)
+        || (queue.size() >= maxWaiting && queue.size(client.share()) >= MODEST_READS)
         || !waiting.maybeAdd(requestBytes)) {
       return false;
     }
     Reservation request = client.reservation();
     request.add(requestBytes);
-    queue.add(client, new Read(client, request, read));
+    queue.add(client.share(), new Read(client, request, read));
     threads.execute(this::readNext);
     return true;
   }
@@ -65,7 +65,7 @@ public final class Readers implements AutoCloseable {
       read.work().run();
     } finally {
       synchronized (this) {
-        queue.spent(read.client(), System.nanoTime() - began);
+        queue.spent(read.client().share(), System.nanoTime() - began);
       }
     }
   }

@@ -9,6 +9,7 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.stage.PendingCall;
 import java.util.concurrent.atomic.LongAdder;
@@ -21,6 +22,8 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   /// The connection that the call came by.
   protected final ConnectionMemory connection;
+
+  private final Share share;
 
   /// The memory for the response. It is released when the call ends.
   protected final Reservation memory;
@@ -37,7 +40,13 @@ public abstract class UnaryCall<T> extends PendingCall {
     this.backend = backend;
     this.client = client;
     this.connection = backend.memory().current();
-    this.memory = connection.reservation();
+    this.share = backend.memory().currentShare();
+    this.memory = connection.reservation(share);
+  }
+
+  /// Whose turn the call takes.
+  public Share share() {
+    return share;
   }
 
   /// Handles a successful answer. It responds, or ends the call with [#fail].

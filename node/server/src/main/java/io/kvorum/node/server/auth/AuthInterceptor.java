@@ -11,10 +11,12 @@ import io.grpc.ServerInterceptor;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.http.HttpCall;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
 import io.kvorum.node.server.api.Backend;
@@ -61,6 +63,7 @@ final class AuthInterceptor implements ServerInterceptor {
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     if (AdminPort.ADMITTED.get()) {
+      backend.memory().current().calledWithoutAuth();
       return known(call, headers, next, () -> new ClientIdentity.Known(Identity.CLUSTER));
     }
     if (isClosed()) {
@@ -68,6 +71,9 @@ final class AuthInterceptor implements ServerInterceptor {
       return new ServerCall.Listener<>() {};
     }
     boolean enabled = backend.accounts().enabled();
+    if (!enabled) {
+      backend.memory().current().calledWithoutAuth();
+    }
     if (!enabled && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
       // Auth may be enabled before the call is served. A certificate then still names its user.
       return settings.certificateNames()
@@ -82,12 +88,12 @@ final class AuthInterceptor implements ServerInterceptor {
       return known(call, headers, next, credentials);
     }
     if (token.isEmpty()) {
-      return admitted(call, headers, next, credentials);
+      return admitted(call, headers, next, credentials, credentials.caller());
     }
-    return tokens.resolve(token, backend.accounts())
-            instanceof TokenProvider.Resolution.Later(long index)
+    TokenProvider.Resolution resolved = tokens.resolve(token, backend.accounts());
+    return resolved instanceof TokenProvider.Resolution.Later(long index)
         ? awaited(call, headers, next, credentials, index)
-        : admitted(call, headers, next, credentials);
+        : admitted(call, headers, next, credentials, caller(resolved));
   }
 
   boolean isClosed() {
@@ -137,7 +143,11 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   private ClientIdentity caller(String token) {
-    return switch (tokens.resolve(token, backend.accounts())) {
+    return caller(tokens.resolve(token, backend.accounts()));
+  }
+
+  private static ClientIdentity caller(TokenProvider.Resolution token) {
+    return switch (token) {
       case TokenProvider.Resolution.Valid(Identity identity) -> new ClientIdentity.Known(identity);
       case TokenProvider.Resolution.Bad _, TokenProvider.Resolution.Later _ ->
           new ClientIdentity.BadToken();
@@ -148,13 +158,28 @@ final class AuthInterceptor implements ServerInterceptor {
       ServerCall<Q, S> call,
       Metadata headers,
       ServerCallHandler<Q, S> next,
-      ClientIdentity.Credentials credentials) {
-    ApiError refusal = refusal(call.getMethodDescriptor().getFullMethodName(), credentials);
+      ClientIdentity.Credentials credentials,
+      ClientIdentity caller) {
+    Share share = shareOf(caller);
+    ApiError refusal = refusal(call.getMethodDescriptor().getFullMethodName(), caller);
     if (refusal != null) {
       call.close(refusal.status(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    return known(call, headers, next, credentials);
+    Context context =
+        Context.current()
+            .withValues(ClientIdentity.Credentials.KEY, credentials, Share.OF_CALL, share);
+    return Contexts.interceptCall(context, call, headers, next);
+  }
+
+  private Share shareOf(ClientIdentity caller) {
+    Identity identity =
+        caller instanceof ClientIdentity.Known known ? known.identity() : Identity.NOBODY;
+    Tenant tenant = Access.of(backend.accounts(), identity).tenant();
+    return backend
+        .memory()
+        .current()
+        .calledBy(identity.user(), tenant == null ? "" : tenant.prefix().toString());
   }
 
   private static <Q, S> ServerCall.Listener<Q> known(
@@ -166,11 +191,11 @@ final class AuthInterceptor implements ServerInterceptor {
     return Contexts.interceptCall(context, call, headers, next);
   }
 
-  private @Nullable ApiError refusal(String method, ClientIdentity.Credentials credentials) {
+  private @Nullable ApiError refusal(String method, ClientIdentity caller) {
     return switch (Methods.named(method).callers()) {
       case ANYONE, HANDLER -> null;
-      case USER -> credentials.caller().refusal(backend.accounts(), Access::anyUser);
-      case ROOT -> credentials.caller().refusal(backend.accounts(), Access::root);
+      case USER -> caller.refusal(backend.accounts(), Access::anyUser);
+      case ROOT -> caller.refusal(backend.accounts(), Access::root);
     };
   }
 
@@ -187,7 +212,7 @@ final class AuthInterceptor implements ServerInterceptor {
         Context.current()
             .wrap(() -> {
               if (!call.isCancelled()) {
-                listener.goOn(admitted(call, headers, next, credentials));
+                listener.goOn(admitted(call, headers, next, credentials, credentials.caller()));
               }
             });
     waits.until(index, () -> home.execute(goOn));
