@@ -3,6 +3,7 @@ package io.kvorum.bench;
 import io.kvorum.bench.cli.CompareCommand;
 import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
+import io.kvorum.bench.cli.NeighboursCommand;
 import io.kvorum.bench.cli.WorkloadsCommand;
 import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
@@ -26,6 +27,7 @@ import picocli.CommandLine.ParameterException;
       LoadCommands.Mixed.class,
       LoadCommands.Watch.class,
       LoadCommands.KeepAlive.class,
+      NeighboursCommand.class,
       CompareCommand.class,
       WorkloadsCommand.class,
       KubernetesCommand.class

@@ -141,6 +141,8 @@ public final class BenchCluster implements AutoCloseable {
             "--initial-cluster=" + cluster,
             "--initial-cluster-state=" + state,
             "--quota-backend-bytes=" + QUOTA_BYTES));
+    // Of two quotas, the last counts.
+    system.command().stream().filter(word -> word.startsWith("--quota")).forEach(command::add);
     certificates.ifPresent(files -> command.addAll(files.memberFlags()));
     members.add(new ServerProcess(command, folder.resolve("m" + number + ".out")));
     endpoints.add(endpoint);

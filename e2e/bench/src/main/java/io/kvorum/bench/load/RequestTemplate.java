@@ -44,6 +44,11 @@ public record RequestTemplate(
   /// In etcd's API a version is at least 0, and that of a key that does not exist is 0.
   private static final long LESS_THAN_ANY_VERSION = -1;
 
+  /// The same request each time.
+  public static RequestTemplate fixed(MethodDescriptor<?, ?> method, MessageLite request) {
+    return of(method.getFullMethodName(), method, new LoadKeys(1, 1, true), _ -> request);
+  }
+
   /// Puts of one random value.
   public static RequestTemplate put(LoadKeys keys, int valueBytes) {
     return of(
@@ -151,7 +156,8 @@ public record RequestTemplate(
         .build();
   }
 
-  private static ByteString value(int bytes) {
+  /// Random bytes, the same each time.
+  public static ByteString value(int bytes) {
     if (bytes < 0) {
       throw new IllegalArgumentException("--val-size must not be negative");
     }

@@ -1,0 +1,5 @@
+/// Measures what one tenant's floods cost another.
+@NullMarked
+package io.kvorum.bench.neighbours;
+
+import org.jspecify.annotations.NullMarked;
