@@ -11,6 +11,7 @@ import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.V2ProxyConfig;
 import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.logging.RateLimitedLog;
 import io.kvorum.node.runtime.port.EarlySockets;
 import io.kvorum.node.runtime.port.EventLoops;
@@ -366,9 +367,9 @@ final class Node {
     }
 
     @Override
-    public void readServed(long nanos, Supplier<String> request) {
+    public void readServed(long nanos, Share client, Supplier<String> request) {
       if (nanos > config.slowApply().toNanos()) {
-        tookTooLong(slowReads.atWarn(), nanos, config.slowApply())
+        tookTooLong(client.addTo(slowReads.atWarn()), nanos, config.slowApply())
             .addKeyValue("prefix", "read-only range ")
             .addKeyValue("request", request::get)
             .log("apply request took too long");

@@ -25,6 +25,7 @@ import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.config.MemberConfig;
@@ -464,7 +465,7 @@ public final class LocalCluster implements AutoCloseable {
     public void batchApplied(int entries, long nanos) {}
 
     @Override
-    public void readServed(long nanos, Supplier<String> request) {}
+    public void readServed(long nanos, Share client, Supplier<String> request) {}
 
     @Override
     public void stopping(StopReason reason) {

@@ -109,7 +109,8 @@ public final class GrpcProxy implements AutoCloseable {
         WatchGrpc.getWatchMethod().getFullMethodName(),
         new WatchCalls(new SharedWatches(dependencies), memory));
     own.put(
-        LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(), new KeepAliveProxy(dependencies));
+        LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(),
+        new KeepAliveProxy(dependencies, memory));
     if (!config.advertised().isEmpty()) {
       own.put(
           ClusterGrpc.getMemberListMethod().getFullMethodName(),

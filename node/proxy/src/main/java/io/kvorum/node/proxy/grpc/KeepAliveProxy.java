@@ -6,6 +6,9 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
+import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.runtime.limits.StreamShares;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +20,9 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
   /// The limit of pending renewals per client. Beyond it, the client's stream is not read.
   private static final int MAX_OPEN = 4_096;
 
+  /// What all clients share. It bounds how many renewals are ahead of a new one.
+  private static final int MAX_OPEN_OF_ALL = 2 * MAX_OPEN;
+
   /// A client with more pending renewals is busy; see [KeepAliveQueue].
   private static final int BUSY_ABOVE = 128;
 
@@ -26,7 +32,11 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
   private final MemberWatchStream.Dependencies dependencies;
   private final Map<CallerCredentials, KeepAliveQueue> lines = new HashMap<>();
 
-  KeepAliveProxy(MemberWatchStream.Dependencies dependencies) {
+  private final StreamShares shares = new StreamShares();
+  private final ClientMemory memory;
+
+  KeepAliveProxy(MemberWatchStream.Dependencies dependencies, ClientMemory memory) {
+    this.memory = memory;
     this.dependencies = dependencies;
   }
 
@@ -34,7 +44,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
   public ServerCall.Listener<RawMessage> startCall(
       ServerCall<RawMessage, RawMessage> call, Metadata headers) {
     var client = new Client(call, CallerCredentials.of(headers));
-    call.request(READ_AT_ONCE);
+    call.request(1);
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(RawMessage request) {
@@ -80,8 +90,9 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
   final class Client {
     private final ServerCall<RawMessage, RawMessage> call;
     private final CallerCredentials identity;
+    private final Share share = memory.currentShare();
     private int open;
-    private int requested = READ_AT_ONCE;
+    private int requested = 1;
     private boolean headersSent;
     private boolean finished;
     private boolean ended;
@@ -98,7 +109,9 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
       if (ended) {
         return;
       }
-      open++;
+      if (open++ == 0) {
+        shares.count(share, 1);
+      }
       dependencies.metrics().renewalsAsked.increment();
       line(identity).renew(lease, this);
       requested--;
@@ -110,9 +123,14 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
     }
 
     void maybeRead() {
-      if (requested == 0 && !ended && open < MAX_OPEN && call.isReady()) {
-        requested = READ_AT_ONCE;
-        call.request(READ_AT_ONCE);
+      if (requested > 0 || ended || !call.isReady()) {
+        return;
+      }
+      int limit = open == 0 ? 1 : Math.min(MAX_OPEN, shares.partOf(MAX_OPEN_OF_ALL, share));
+      if (open < limit) {
+        // It doubles, so that thousands of quiet streams cannot each send a batch at once.
+        requested = Math.clamp(Math.min(open, limit / 8), 1, READ_AT_ONCE);
+        call.request(requested);
       }
     }
 
@@ -120,7 +138,9 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
       if (ended) {
         return;
       }
-      open--;
+      if (--open == 0) {
+        shares.count(share, -1);
+      }
       if (!headersSent) {
         headersSent = true;
         call.sendHeaders(new Metadata());
@@ -143,6 +163,9 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
     }
 
     void left() {
+      if (!ended && open > 0) {
+        shares.count(share, -1);
+      }
       ended = true;
     }
 
@@ -153,7 +176,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
 
     void end(Status status, Metadata trailers) {
       if (!ended) {
-        ended = true;
+        left();
         call.close(status, trailers);
       }
     }

@@ -113,7 +113,7 @@ final class MonitoringFlags {
               LOGGING,
               duration(Duration.ZERO),
               "300ms",
-              "slow requests are not logged; use the latency histograms of --metrics=extensive"),
+              "writes are logged after a second, and reads after --warning-apply-duration"),
           noEffect("enable-distributed-tracing", TRACING, SWITCH, "false", NO_TRACING),
           noEffect("distributed-tracing-address", TRACING, TEXT, "localhost:4317", NO_TRACING),
           noEffect("distributed-tracing-service-name", TRACING, TEXT, "etcd", NO_TRACING),

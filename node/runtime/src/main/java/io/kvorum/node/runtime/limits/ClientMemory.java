@@ -17,6 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /// The one account of the memory that a process holds for its clients, whatever their protocol.
@@ -28,7 +29,8 @@ import org.slf4j.LoggerFactory;
 /// | kept | streams, small requests, watchers, leases | less is left for the other two |
 ///
 /// Small work needs no reservation, so it never waits. If there is so much of it that the account
-/// is overdrawn by a third, the connection that holds most is closed. All methods are thread-safe.
+/// is overdrawn by a third, the tenant that holds most loses a connection. All methods are
+/// thread-safe.
 public final class ClientMemory {
   /// A connection may always reserve this much in all, so a modest client waits for nobody.
   public static final long FREE_BYTES = 64 << 10;
@@ -68,6 +70,15 @@ public final class ClientMemory {
   /// Those of them that are too large just now, or whose connections have their share. They hold up
   /// nobody.
   private final LinkedHashSet<Reservation> parked = new LinkedHashSet<>();
+
+  /// What tells the work that has got memory in the current [#change].
+  private final List<Runnable> granted = new ArrayList<>();
+
+  /// The reserved and unsent bytes, by [Share#group].
+  private final Tally inTransit = new Tally();
+
+  /// The group that holds most of the room while another has waited long. It gets no more.
+  private @Nullable Object blocking;
 
   private long reserved;
   private long unsent;
@@ -191,7 +202,11 @@ public final class ClientMemory {
     boolean taken =
         !connection.isGone
             && (isFree(connection, bytes)
-                || ((hadTurn || line.size() == 0) && fits(bytes) && !hasItsShare(connection)));
+                || ((hadTurn || line.size() == 0)
+                    && fits(bytes)
+                    && !hasItsShare(connection)
+                    && !work.share.group().equals(blocking))
+                || fitsReserve(work.share, bytes));
     if (taken) {
       take(work, bytes);
     }
@@ -200,6 +215,17 @@ public final class ClientMemory {
 
   private static boolean isFree(ConnectionMemory connection, long bytes) {
     return connection.reserved + connection.reportedUnsent + bytes <= FREE_BYTES;
+  }
+
+  /// Whatever the heaviest group holds, the other users together may have an eighth of the room. So
+  /// they do not wait until its clients read.
+  private boolean fitsReserve(Share share, long bytes) {
+    if (!share.isProven()) {
+      return false;
+    }
+    Object heaviest = inTransit.largest();
+    return !heaviest.equals(share.group())
+        && inTransit.total() - inTransit.of(heaviest) + bytes <= room() / 8;
   }
 
   /// Once half of the room is used, a connection's backlog may grow only to a small part of what is
@@ -219,6 +245,7 @@ public final class ClientMemory {
     ConnectionMemory connection = work.connection;
     connection.reservedForPieces += work.isForPieces ? bytes : 0;
     connection.reserved += bytes;
+    inTransit.add(work.share.group(), bytes);
     reserved += bytes;
     Invariant.check(connection.reserved >= 0, "memory is given back once", bytes);
   }
@@ -229,7 +256,10 @@ public final class ClientMemory {
   }
 
   void enqueue(Reservation reservation) {
-    if (!reservation.connection.isGone) {
+    if (!reservation.connection.isGone && fitsReserve(reservation.share, reservation.wanted())) {
+      take(reservation, reservation.wanted());
+      granted.add(reservation.grant(reservation.wanted()));
+    } else if (!reservation.connection.isGone) {
       waiting.add(reservation);
       if (mustStandAside(reservation)) {
         parked.add(reservation);
@@ -241,6 +271,7 @@ public final class ClientMemory {
 
   private boolean mustStandAside(Reservation reservation) {
     return hasItsShare(reservation.connection)
+        || reservation.share.group().equals(blocking)
         || (reservation.leastBytes() > largest() && !reservation.waitedForRoom);
   }
 
@@ -259,10 +290,11 @@ public final class ClientMemory {
 
   /// Makes a change under the lock. Then grants what has come to fit, and tells those outside it.
   void change(Runnable change) {
-    var granted = new ArrayList<Runnable>();
+    List<Runnable> told;
     synchronized (this) {
       boolean wasEmpty = line.size() == 0;
       change.run();
+      int passed = granted.size();
       for (Reservation next = line.peek(); next != null; next = line.peek()) {
         if (mustStandAside(next)) {
           line.cancel(next.share, next);
@@ -278,18 +310,21 @@ public final class ClientMemory {
           granted.add(next.grant(bytes));
         }
       }
-      if (line.size() > 0 && (wasEmpty || !granted.isEmpty())) {
+      if (line.size() > 0 && (wasEmpty || granted.size() > passed)) {
         lineMovedNanos = now();
       }
       isStuck &= line.size() > 0;
       full = !fits(0);
       slow = waiting.isEmpty() ? 0 : slow;
+      blocking = waiting.isEmpty() ? null : blocking;
       if (!waiting.isEmpty() && !isCheckScheduled) {
         isCheckScheduled = true;
         later.execute(this::check);
       }
+      told = List.copyOf(granted);
+      granted.clear();
     }
-    granted.forEach(Runnable::run);
+    told.forEach(Runnable::run);
   }
 
   /// Refuses work that has waited too long, and makes room for the rest.
@@ -310,6 +345,7 @@ public final class ClientMemory {
               refused.add(refusal);
             });
       }
+      blocking = blockingGroup(now);
       for (Reservation large : List.copyOf(parked)) {
         large.waitedForRoom =
             large.leastBytes() > largest() && now - large.sinceNanos() >= MAX_WAIT.toNanos();
@@ -319,8 +355,26 @@ public final class ClientMemory {
         closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos());
       }
       slow = heldBySlowClients();
+      if (blocking != null) {
+        // The room that was just made must not go back to that group at the next check.
+        List.copyOf(parked).forEach(this::maybeUnpark);
+      }
     });
     refused.forEach(Runnable::run);
+  }
+
+  /// Work that waits for its own client, or has no proven user, is no reason to stop a group.
+  private @Nullable Object blockingGroup(long now) {
+    Object heaviest = inTransit.largest();
+    boolean blocks =
+        inTransit.of(heaviest) > room() / 2
+            && waiting.stream()
+                .takeWhile(each -> now - each.sinceNanos() >= URGENT_WAIT.toNanos())
+                .anyMatch(each ->
+                    each.share.isProven()
+                        && !each.share.group().equals(heaviest)
+                        && !hasItsShare(each.connection));
+    return blocks ? heaviest : null;
   }
 
   /// A connection with waiting pieces counts too, because it fills again what it frees.
@@ -339,7 +393,9 @@ public final class ClientMemory {
     List<ConnectionMemory> stalled =
         connections.stream()
             .filter(each ->
-                each.progress.isStalled(isUrgent) || (isStuck && each.progress.isCrawling()))
+                each.progress.isStalled(isUrgent)
+                    || (isStuck && each.progress.isCrawling())
+                    || (each.share().group().equals(blocking) && each.progress.isSlow()))
             .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
             .toList();
     long room = room();
@@ -376,14 +432,19 @@ public final class ClientMemory {
 
   /// If no connection holds much, there are too many. Those that were there first then stay.
   private void closeHeaviestOrNewest() {
+    var weights = new Tally();
+    connections.forEach(each -> weights.add(each.reportedGroup, Math.max(1, (long) each.weight())));
+    Object group = weights.largest();
+    List<ConnectionMemory> suspects =
+        connections.stream().filter(each -> each.reportedGroup.equals(group)).toList();
     ConnectionMemory heaviest =
-        Collections.max(connections, Comparator.comparingDouble(ConnectionMemory::weight));
+        Collections.max(suspects, Comparator.comparingDouble(ConnectionMemory::weight));
     if (heaviest.weight() > MODEST_BYTES) {
       close(heaviest, "no other holds as much");
     } else {
       double least = Math.min(heaviest.weight(), ConnectionMemory.STEP_BYTES);
       close(
-          connections.reversed().stream()
+          suspects.reversed().stream()
               .filter(each -> each.weight() >= least)
               .findFirst()
               .orElse(heaviest),
@@ -394,6 +455,9 @@ public final class ClientMemory {
   private void set(ConnectionMemory connection, long keptNow, long unsentNow) {
     kept += keptNow - connection.reportedKept;
     unsent += unsentNow - connection.reportedUnsent;
+    inTransit.add(connection.reportedGroup, -connection.reportedUnsent);
+    connection.reportedGroup = connection.share().group();
+    inTransit.add(connection.reportedGroup, unsentNow);
     connection.reportedKept = keptNow;
 
     connection.reportedUnsent = unsentNow;
@@ -410,7 +474,7 @@ public final class ClientMemory {
         ("closing the connection of %s: it holds %d KiB of the %d MiB that all clients share, and %s;"
                 + " fix that client or raise the memory limit")
             .formatted(
-                connection,
+                connection.share(),
                 (connection.reportedKept + connection.inTransit()) >> 10,
                 capacity >> 20,
                 why));

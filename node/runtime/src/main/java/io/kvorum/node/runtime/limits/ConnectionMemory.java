@@ -14,6 +14,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -88,6 +89,10 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   long reservedForPieces;
   long reportedKept;
+
+  /// The [Share#group] for which `reportedUnsent` counts.
+  Object reportedGroup = "";
+
   volatile long reportedUnsent;
   boolean isGone;
 
@@ -95,7 +100,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   ConnectionMemory(ClientMemory memory, @Nullable Channel channel) {
     this.memory = memory;
     this.channel = channel;
-    unproven = Share.ofAddress(channel == null ? null : channel.remoteAddress(), this);
+    unproven = Share.ofAddress(remote(), this);
     share = unproven;
   }
 
@@ -110,9 +115,10 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return share;
   }
 
-  /// Notes a call while auth is off.
-  public void calledWithoutAuth() {
+  /// Notes a call while auth is off, and returns its share.
+  public Share calledWithoutAuth() {
     share = alone;
+    return alone;
   }
 
   /// Notes a call while auth is on, and returns its share.
@@ -165,6 +171,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Whether the client has stopped, as judged when others cannot wait much longer. Thread-safe.
   public boolean isStalled() {
     return progress.isStalled(true);
+  }
+
+  /// Null for callers in this process.
+  public @Nullable SocketAddress remote() {
+    return channel == null ? null : channel.remoteAddress();
   }
 
   public ByteBufAllocator allocator() {
@@ -348,6 +359,6 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   @Override
   public String toString() {
-    return channel == null ? "this process" : String.valueOf(channel.remoteAddress());
+    return channel == null ? "this process" : String.valueOf(remote()).replaceFirst("^/", "");
   }
 }

@@ -61,13 +61,15 @@ public final class FairQueue<T> {
 
     void chargeFirst() {
       Lane<C> lane = order.first();
-      due += Math.ceilDiv(lane.finish - lane.start, order.size());
+      long part = Math.ceilDiv(lane.finish - lane.start, order.size());
+      due = Math.max(due, Math.min(due + part, lane.finish));
       lane.start = lane.finish;
     }
 
     void lineUp(Lane<C> lane, int added, long firstCost) {
       if (lane.size == 0) {
-        lane.start = Math.max(lane.start, due);
+        // Idle time pays for the last item, which may only have met a pause of the process.
+        lane.start = Math.max(lane.start, due - lane.lastSpent);
       } else {
         order.remove(lane);
       }

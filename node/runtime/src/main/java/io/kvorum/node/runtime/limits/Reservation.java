@@ -60,6 +60,10 @@ public final class Reservation implements ResponseBudget, AutoCloseable {
     return this;
   }
 
+  public Share share() {
+    return share;
+  }
+
   public long needed() {
     return needed;
   }

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /// Whose turn a piece of work takes. Owners get equal shares, and so do the connections of one
 /// owner. More connections therefore get a client nothing.
@@ -36,6 +37,21 @@ public record Share(Object owner, Object connection, String user, String tenant)
     return remote instanceof InetSocketAddress address
         ? new Share(address.getHostString().intern(), connection, "", "")
         : of(connection);
+  }
+
+  /// The owner, for work that is done for many connections at once. All callers without a proven
+  /// user are one group.
+  public Object group() {
+    return isProven() ? owner : "";
+  }
+
+  public boolean isProven() {
+    return !user.isEmpty();
+  }
+
+  /// Adds the client to a log line's fields.
+  public LoggingEventBuilder addTo(LoggingEventBuilder line) {
+    return line.addKeyValue("user", user).addKeyValue("remote", connection::toString);
   }
 
   /// Names the client for a log line.

@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.kvorum.node.runtime.limits.Share;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
@@ -47,9 +48,11 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   private final LongAdder bytesReceived = new LongAdder();
   private final LongAdder bytesSent = new LongAdder();
   private final @Nullable Histogram handling;
+  private final Callers callers;
 
   /// @param extensive whether the time of every call is measured
   public GrpcMetrics(PrometheusRegistry registry, boolean extensive) {
+    callers = new Callers(registry);
     handling =
         extensive
             ? Histogram.builder()
@@ -116,11 +119,19 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     return new Call(method);
   }
 
+  /// Notes whose the current call is.
+  public static void calledBy(Share client) {
+    Call call = CALL.get();
+    if (call != null && call.client == null) {
+      call.calledBy(client);
+    }
+  }
+
   /// Notes how the handler has ended the call that has this context.
   public static void answered(Context context, Status status) {
     Call call = CALL.get(context);
     if (call != null) {
-      call.answer = status.getCode();
+      call.answer = status;
     }
   }
 
@@ -255,13 +266,22 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
   private final class Call extends ServerStreamTracer {
     private final Method method;
     private final long startNanos;
-    private volatile Status.@Nullable Code answer;
+    private volatile @Nullable Status answer;
+    private volatile @Nullable Share client;
+    private volatile Callers.@Nullable Counts tenant;
     private volatile boolean requested;
 
     Call(Method method) {
       this.method = method;
-      this.startNanos = method.seconds == null ? 0 : System.nanoTime();
+      this.startNanos = System.nanoTime();
       method.started.increment();
+    }
+
+    void calledBy(Share caller) {
+      Callers.Counts counts = callers.countsOf(caller);
+      counts.calls().increment();
+      client = caller;
+      tenant = counts;
     }
 
     @Override
@@ -283,17 +303,29 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     @Override
     public void inboundWireSize(long bytes) {
       bytesReceived.add(bytes);
+      if (tenant != null) {
+        tenant.received().add(bytes);
+      }
     }
 
     @Override
     public void outboundWireSize(long bytes) {
       bytesSent.add(bytes);
+      if (tenant != null) {
+        tenant.sent().add(bytes);
+      }
     }
 
     @Override
     public void streamClosed(Status status) {
-      Status.Code answered = answer;
-      method.handled[(answered == null ? unanswered(status) : answered).value()].increment();
+      Status answered = answer;
+      if (client != null) {
+        String name = method.labels[2];
+        long millis = WRITES.contains(name) ? (System.nanoTime() - startNanos) / 1_000_000 : 0;
+        callers.ended(client, name, answered == null ? status : answered, millis);
+      }
+      method.handled[(answered == null ? unanswered(status) : answered.getCode()).value()]
+          .increment();
       if (method.seconds != null) {
         method.seconds.observe((System.nanoTime() - startNanos) / 1e9);
       }

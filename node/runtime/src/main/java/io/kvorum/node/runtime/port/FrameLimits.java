@@ -172,7 +172,12 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       begun = true;
       ctx.pipeline()
           .addBefore(
-              ctx.name(), null, new TimeSlices(System::nanoTime, rounds.apply(ctx.executor())));
+              ctx.name(),
+              null,
+              new TimeSlices(
+                  System::nanoTime,
+                  rounds.apply(ctx.executor()),
+                  ConnectionMemory.of(ctx.channel())::share));
       ctx.pipeline().addLast(ConnectionMemory.of(ctx.channel()));
       Http2LocalFlowController windows = connection.local().flowController();
       Http2Stream all = connection.connectionStream();

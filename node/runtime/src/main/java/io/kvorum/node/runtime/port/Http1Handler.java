@@ -4,6 +4,7 @@ import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -138,7 +139,8 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     awaiting = false;
     if (rounds.isRoundOver()) {
       queued = true;
-      rounds.enqueue(this, () -> takeQueuedTurn(ctx, message));
+      rounds.enqueue(
+          ConnectionMemory.of(ctx.channel()).share(), () -> takeQueuedTurn(ctx, message));
     } else {
       rounds.runCharged(() -> dispatch(ctx, message));
     }

@@ -115,7 +115,7 @@ final class Http2Exchange implements HttpReply {
     }
     Supplier<CompletableFuture<HttpAnswer>> source = page;
     if (source != null) {
-      LoopRounds.ofClients(loop()).take(memory(), () -> answerPage(source));
+      LoopRounds.ofClients(loop()).take(memory().share(), () -> answerPage(source));
     } else {
       handOnInTurn();
     }
@@ -131,7 +131,7 @@ final class Http2Exchange implements HttpReply {
   /// hundreds of costly requests.
   private void handOnInTurn() {
     if (wanted && (ended || !waiting.isEmpty())) {
-      LoopRounds.ofClients(loop()).take(memory(), this::handOn);
+      LoopRounds.ofClients(loop()).take(memory().share(), this::handOn);
     }
   }
 

@@ -12,14 +12,14 @@ import java.util.concurrent.TimeUnit;
 /// [TimeSlices] cannot cut a request in two, and parsing a large one takes a tenth of a second or
 /// more. A few of them in a row would delay Raft's heartbeats until another member is elected. So
 /// connections take their turns in rounds. When a round's time is used up, the others queue for the
-/// next one, and the loop does its other work in between. In that queue each connection gets an
-/// equal share of the time, so cheap turns overtake a flood of costly ones.
+/// next one, and the loop does its other work in between. That queue is a [FairQueue] of time, so
+/// cheap turns overtake a flood of costly ones.
 ///
 /// It belongs to its event loop.
 public final class LoopRounds {
 
-  /// Half of a heartbeat interval. A round ends with the turn that exceeds it.
-  public static final long ROUND_NANOS = 50_000_000;
+  /// A request waits for a round at each of its steps. A round ends with the turn that exceeds it.
+  public static final long ROUND_NANOS = 2_000_000;
 
   private static final FastThreadLocal<LoopRounds> OF_CLIENTS = new FastThreadLocal<>();
   private static final FastThreadLocal<LoopRounds> OF_RESPONSES = new FastThreadLocal<>();
@@ -31,10 +31,10 @@ public final class LoopRounds {
 
   /// A class, because two turns with the same work are not equal.
   private static final class Turn {
-    final Object owner;
+    final Share owner;
     final Runnable work;
 
-    Turn(Object owner, Runnable work) {
+    Turn(Share owner, Runnable work) {
       this.owner = owner;
       this.work = work;
     }
@@ -65,7 +65,7 @@ public final class LoopRounds {
   /// Runs a turn and counts its length: now, or in a later round if this one is over.
   ///
   /// @param owner whose share of the time it uses
-  public void take(Object owner, Runnable turn) {
+  public void take(Share owner, Runnable turn) {
     if (isRoundOver()) {
       enqueue(owner, () -> runCharged(turn));
     } else {
@@ -94,8 +94,8 @@ public final class LoopRounds {
   }
 
   /// Queues a turn for a later round.
-  void enqueue(Object owner, Runnable turn) {
-    queue.add(Share.of(owner), new Turn(owner, turn));
+  void enqueue(Share owner, Runnable turn) {
+    queue.add(owner, new Turn(owner, turn));
     scheduleRound();
   }
 
@@ -115,7 +115,7 @@ public final class LoopRounds {
         Turn turn = queue.remove();
         long before = spentNanos;
         turn.work.run();
-        queue.spent(Share.of(turn.owner), spentNanos - before);
+        queue.spent(turn.owner, spentNanos - before);
       }
     } finally {
       scheduleRound();

@@ -1,10 +1,12 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.runtime.limits.Share;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Gives a connection about a millisecond of its event loop at a time. Further input waits here,
 /// and reading pauses, until the other connections have had their turn.
@@ -21,13 +23,15 @@ final class TimeSlices extends ChannelDuplexHandler {
 
   private final LongSupplier nanos;
   private final LoopRounds rounds;
+  private final Supplier<Share> share;
   private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
   private int pieceBytes = 4 * 1024;
 
   /// Whether the next turn is scheduled.
   private boolean resting;
 
-  TimeSlices(LongSupplier nanos, LoopRounds rounds) {
+  TimeSlices(LongSupplier nanos, LoopRounds rounds, Supplier<Share> share) {
+    this.share = share;
     this.rounds = rounds;
     this.nanos = nanos;
   }
@@ -74,7 +78,7 @@ final class TimeSlices extends ChannelDuplexHandler {
   private void rest(ChannelHandlerContext ctx) {
     resting = true;
     ctx.channel().config().setAutoRead(false);
-    rounds.enqueue(this, () -> goOn(ctx));
+    rounds.enqueue(share.get(), () -> goOn(ctx));
   }
 
   private void goOn(ChannelHandlerContext ctx) {

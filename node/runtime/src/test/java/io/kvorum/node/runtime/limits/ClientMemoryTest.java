@@ -41,6 +41,11 @@ final class ClientMemoryTest {
       clients.add(this);
     }
 
+    Client of(String tenant) {
+      var _ = connection.calledBy(tenant, tenant);
+      return this;
+    }
+
     Reservation ask(String name, long bytes) {
       Reservation reservation = connection.reservation();
       if (reservation.maybeTake(bytes)) {
@@ -382,5 +387,65 @@ final class ClientMemoryTest {
           .close();
     }
     assertThat(memory.usage()).isEqualTo(new ClientMemory.Usage(0, 0, 0, 0, 0));
+  }
+
+  @Test
+  void connection_isItsUsers_unlessItServesSeveral() {
+    ConnectionMemory connection = new Client().of("a").connection;
+
+    assertThat(connection.calledBy("", "").isProven()).isFalse();
+    assertThat(connection.share().tenant()).isEqualTo("a");
+    for (String tenant : List.of("b", "b", "a")) {
+      assertThat(connection.calledBy(tenant, tenant).tenant()).isEqualTo(tenant);
+      assertThat(connection.share().isProven()).isFalse();
+    }
+  }
+
+  @Test
+  void tenantThatFillsTheAccount_leavesOthersAnEighth() {
+    for (int i = 0; i < 200; i++) {
+      new Client().of("loud").sendInTurn(MEBIBYTE);
+    }
+    pass(Duration.ZERO);
+
+    new Client().of("loud").ask("loud", MEBIBYTE);
+    new Client().of("quiet").ask("quiet", 2 * MEBIBYTE);
+    new Client().of("third").ask("third", MEBIBYTE);
+
+    assertThat(events).containsExactly("quiet");
+  }
+
+  @Test
+  void tenantWithManySlowConnections_doesNotUseUpAnothersWait() {
+    for (int i = 0; i < 200; i++) {
+      new Client().of("loud").sendInTurn(MEBIBYTE);
+    }
+    pass(Duration.ZERO);
+    Reservation large = new Client().of("quiet").connection.reservation();
+    assertThat(large.maybeTake(6 * MEBIBYTE)).isFalse();
+    large.awaitMore(() -> events.add("quiet"), null);
+
+    for (int second = 1; second < 20; second++) {
+      pass(Duration.ofSeconds(1));
+      int slices = second % 8 == 0 ? 1 : 0;
+      clients.forEach(client -> client.connection.moved(1));
+      clients.forEach(client -> client.read(slices));
+    }
+
+    assertThat(events).containsExactly("quiet");
+  }
+
+  @Test
+  void overdraft_closesConnectionsOfTheTenantThatHoldsMost() {
+    Client quiet = new Client().of("quiet");
+    quiet.connection.keep(MEBIBYTE);
+
+    for (int i = 0; i < 200; i++) {
+      new Client().of("loud").connection.keep(MEBIBYTE / 8);
+    }
+    pass(Duration.ZERO);
+
+    assertThat(clients.getLast().channel.isOpen()).isFalse();
+    assertThat(quiet.channel.isOpen()).isTrue();
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.port;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.runtime.limits.Share;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -24,7 +25,7 @@ final class TimeSlicesTest {
 
   private EmbeddedChannel connection(long nanosPerByte) {
     return new EmbeddedChannel(
-        new TimeSlices(clock::get, rounds),
+        new TimeSlices(clock::get, rounds, () -> Share.of(this)),
         new ChannelInboundHandlerAdapter() {
           @Override
           public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -73,7 +74,7 @@ final class TimeSlicesTest {
     rounds.charge(LoopRounds.ROUND_NANOS);
     for (int turn = 0; turn < 100; turn++) {
       rounds.enqueue(
-          turn % 10,
+          Share.of(turn % 10),
           () -> {
             rounds.charge(LoopRounds.ROUND_NANOS);
             served.add("costly");
@@ -83,7 +84,7 @@ final class TimeSlicesTest {
       loop.runScheduledPendingTasks();
     }
 
-    rounds.take("polite", () -> served.add("cheap"));
+    rounds.take(Share.of("polite"), () -> served.add("cheap"));
     loop.runScheduledPendingTasks();
 
     assertThat(served.indexOf("cheap")).isEqualTo(25);

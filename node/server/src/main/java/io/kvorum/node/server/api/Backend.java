@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
@@ -88,5 +89,5 @@ public interface Backend {
   MemberCounters counters();
 
   /// Reports how long a read of keys took, so that a slow one is logged.
-  void readServed(long nanos, Supplier<String> request);
+  void readServed(long nanos, Share client, Supplier<String> request);
 }

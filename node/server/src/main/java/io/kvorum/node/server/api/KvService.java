@@ -241,7 +241,8 @@ public final class KvService implements BindableService {
 
           @Override
           void served() {
-            backend.readServed(System.nanoTime() - beganNanos, () -> "read-only transaction");
+            backend.readServed(
+                System.nanoTime() - beganNanos, share(), () -> "read-only transaction");
           }
 
           @Override

@@ -1,77 +1,107 @@
 package io.kvorum.node.server.api;
 
 import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.FairQueue;
 import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.runtime.limits.Tally;
 import io.kvorum.node.server.stage.WaitingRequests;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Threads for reads that must not run on an event loop. Each connection gets an equal share of
-/// their time.
+/// Threads for reads that must not run on an event loop. A [FairQueue] shares out their time.
+///
+/// A read cannot be interrupted, and may take seconds. So a spare thread serves the tenants that
+/// find all others taken.
 public final class Readers implements AutoCloseable {
   /// A connection with fewer waiting reads is not refused for their number.
   private static final int MODEST_READS = 100;
 
-  private final ThreadPoolExecutor threads;
-  private final long maxWaiting;
-  private final WaitingRequests waiting;
-  private final FairQueue<Read> queue = new FairQueue<>(_ -> 1);
+  private final Pool usual;
+  private final Pool spare;
 
-  private record Read(ConnectionMemory client, Reservation request, Runnable work) {}
+  private record Read(Reservation request, Runnable work) {}
 
   public Readers(String name, int count, ClientMemory memory) {
-    maxWaiting = memory.capacity() / Reservation.SMALL_BYTES;
-    waiting = new WaitingRequests(memory.capacity());
-    threads =
-        new ThreadPoolExecutor(
-            count,
-            count,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().name(name, 0).daemon().factory(),
-            new ThreadPoolExecutor.DiscardPolicy());
-    threads.allowCoreThreadTimeOut(true);
+    usual = new Pool(name, count, memory.capacity());
+    spare = new Pool(name + "spare-", 1, memory.capacity() / 8);
   }
 
   /// Queues a read.
   ///
+  /// @param request an empty reservation of the client
   /// @param requestBytes the size of its request, which stays here even if the client leaves
   /// @return false if the queue is full and the client has more than its share of it
-  public synchronized boolean offer(ConnectionMemory client, long requestBytes, Runnable read) {
-    if (threads.isShutdown()
-        || (queue.size() >= maxWaiting && queue.size(client.share()) >= MODEST_READS)
-        || !waiting.maybeAdd(requestBytes)) {
-      return false;
-    }
-    Reservation request = client.reservation();
-    request.add(requestBytes);
-    queue.add(client.share(), new Read(client, request, read));
-    threads.execute(this::readNext);
-    return true;
-  }
-
-  private void readNext() {
-    Read read;
-    synchronized (this) {
-      read = queue.remove();
-    }
-    waiting.remove(read.request().needed());
-    long began = System.nanoTime();
-    try (var _ = read.request()) {
-      read.work().run();
-    } finally {
-      synchronized (this) {
-        queue.spent(read.client().share(), System.nanoTime() - began);
-      }
-    }
+  public boolean offer(Reservation request, long requestBytes, Runnable work) {
+    var read = new Read(request, work);
+    return (usual.isTakenByOthers(request.share()) && spare.offer(read, requestBytes))
+        || usual.offer(read, requestBytes);
   }
 
   @Override
   public void close() {
-    threads.shutdownNow();
+    usual.threads.shutdownNow();
+    spare.threads.shutdownNow();
+  }
+
+  private static final class Pool {
+    final ThreadPoolExecutor threads;
+    private final long maxWaiting;
+    private final WaitingRequests waiting;
+    private final FairQueue<Read> queue = new FairQueue<>(_ -> 1);
+
+    /// The waiting and running reads, by [Share#group].
+    private final Tally open = new Tally();
+
+    Pool(String name, int count, long maxBytes) {
+      maxWaiting = maxBytes / Reservation.SMALL_BYTES;
+      waiting = new WaitingRequests(maxBytes);
+      threads =
+          new ThreadPoolExecutor(
+              count,
+              count,
+              1,
+              TimeUnit.MINUTES,
+              new LinkedBlockingQueue<>(),
+              Thread.ofPlatform().name(name, 0).daemon().factory(),
+              new ThreadPoolExecutor.DiscardPolicy());
+      threads.allowCoreThreadTimeOut(true);
+    }
+
+    synchronized boolean isTakenByOthers(Share share) {
+      return open.total() >= threads.getCorePoolSize() && open.of(share.group()) == 0;
+    }
+
+    synchronized boolean offer(Read read, long requestBytes) {
+      Share share = read.request().share();
+      if (threads.isShutdown()
+          || (queue.size() >= maxWaiting && queue.size(share) >= MODEST_READS)
+          || !waiting.maybeAdd(requestBytes)) {
+        return false;
+      }
+      read.request().add(requestBytes);
+      open.add(share.group(), 1);
+      queue.add(share, read);
+      threads.execute(this::readNext);
+      return true;
+    }
+
+    private void readNext() {
+      Read read;
+      synchronized (this) {
+        read = queue.remove();
+      }
+      waiting.remove(read.request().needed());
+      long began = System.nanoTime();
+      try (var _ = read.request()) {
+        read.work().run();
+      } finally {
+        synchronized (this) {
+          open.add(read.request().share().group(), -1);
+          queue.spent(read.request().share(), System.nanoTime() - began);
+        }
+      }
+    }
   }
 }

@@ -49,6 +49,11 @@ public abstract class UnaryCall<T> extends PendingCall {
     return share;
   }
 
+  @Override
+  protected Object group() {
+    return share.group();
+  }
+
   /// Handles a successful answer. It responds, or ends the call with [#fail].
   protected abstract void succeeded(Answer answer);
 
@@ -133,7 +138,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   ///
   /// @param requestBytes the size of the request, if it can be large
   protected boolean maybeQueue(Readers readers, long requestBytes, Runnable read) {
-    boolean queued = readers.offer(connection, requestBytes, read);
+    boolean queued = readers.offer(connection.reservation(share), requestBytes, read);
     if (!queued) {
       fail(ApiError.TOO_MANY_REQUESTS);
     }

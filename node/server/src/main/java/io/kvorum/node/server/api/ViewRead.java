@@ -106,7 +106,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   /// One piece of a connection's input can hold a thousand requests for a large value.
   private void serveInTurn() {
     if (ThreadExecutorMap.currentExecutor() instanceof EventLoop loop) {
-      LoopRounds.ofClients(loop).take(connection, this::serve);
+      LoopRounds.ofClients(loop).take(share(), this::serve);
     } else {
       serve();
     }

@@ -14,6 +14,7 @@ import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.runtime.config.AuthSettings;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.logging.RefusalLog;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.tls.TlsReloader;
@@ -87,7 +88,9 @@ public final class AdminPort implements ServerInterceptor {
       client.onNext((S) AuthenticateResponse.newBuilder().setToken(given).build());
       client.onCompleted();
     } else {
-      RefusalLog.LOGINS.record(null, "invalid password of the admin port");
+      ConnectionMemory connection = ConnectionMemory.OF_CALL.get();
+      RefusalLog.LOGINS.record(
+          connection == null ? null : connection.remote(), "invalid password of the admin port");
       client.onError(ApiError.AUTH_FAILED.exception());
     }
   }

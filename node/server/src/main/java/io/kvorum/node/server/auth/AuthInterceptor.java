@@ -17,6 +17,7 @@ import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
 import io.kvorum.node.server.api.Backend;
@@ -63,7 +64,7 @@ final class AuthInterceptor implements ServerInterceptor {
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     if (AdminPort.ADMITTED.get()) {
-      backend.memory().current().calledWithoutAuth();
+      GrpcMetrics.calledBy(backend.memory().current().calledWithoutAuth());
       return known(call, headers, next, () -> new ClientIdentity.Known(Identity.CLUSTER));
     }
     if (isClosed()) {
@@ -72,7 +73,7 @@ final class AuthInterceptor implements ServerInterceptor {
     }
     boolean enabled = backend.accounts().enabled();
     if (!enabled) {
-      backend.memory().current().calledWithoutAuth();
+      GrpcMetrics.calledBy(backend.memory().current().calledWithoutAuth());
     }
     if (!enabled && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
       // Auth may be enabled before the call is served. A certificate then still names its user.
@@ -161,6 +162,7 @@ final class AuthInterceptor implements ServerInterceptor {
       ClientIdentity.Credentials credentials,
       ClientIdentity caller) {
     Share share = shareOf(caller);
+    GrpcMetrics.calledBy(share);
     ApiError refusal = refusal(call.getMethodDescriptor().getFullMethodName(), caller);
     if (refusal != null) {
       call.close(refusal.status(), new Metadata());

@@ -149,6 +149,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
     } else if (Passwords.isTooLong(password)) {
       call.fail(ApiError.PASSWORD_TOO_LONG);
     } else if (!passwords.offerHashing(
+        call.share(),
         call::isOpen,
         () ->
             admission.propose(

@@ -2,7 +2,6 @@ package io.kvorum.node.server.auth;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.TokenSpec;
@@ -58,8 +57,7 @@ public final class Authentication implements AutoCloseable {
   }
 
   public BindableService service(Admission admission) {
-    var service = new AuthService(backend, admission, passwords, tokens);
-    return () -> ServerInterceptors.intercept(service, new CallOrigin());
+    return new AuthService(backend, admission, passwords, tokens);
   }
 
   /// Drops expired tokens and times out waiting calls. Call it about once a second.

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.auth;
 
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
@@ -17,9 +18,7 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
-import java.net.SocketAddress;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// The `Authenticate` call: checks a password and issues a token.
 final class Logins {
@@ -44,7 +43,7 @@ final class Logins {
       // Other threads respond. Without a handler, a cancellation that they miss would throw there.
       call.setOnCancelHandler(() -> {});
     }
-    new Attempt(request, client, CallOrigin.current(), 1).start();
+    new Attempt(request, client, 1).start();
   }
 
   /// One attempt: read the accounts linearizably, check the password, and propose the token. The
@@ -52,19 +51,18 @@ final class Logins {
   private final class Attempt extends UnaryCall<AuthenticateResponse> {
     private final AuthenticateRequest request;
     private final StreamObserver<AuthenticateResponse> client;
-    private final @Nullable SocketAddress remote;
+
+    /// Keeps the connection and the share on other threads.
+    private final Context context = Context.current();
+
     private final int attempt;
 
-    /// @param remote the client's address
-    Attempt(
-        AuthenticateRequest request,
-        StreamObserver<AuthenticateResponse> client,
-        @Nullable SocketAddress remote,
-        int attempt) {
+    Attempt(AuthenticateRequest request, StreamObserver<AuthenticateResponse> client, int attempt) {
+
       super(Logins.this.backend, client);
       this.request = request;
       this.client = client;
-      this.remote = remote;
+
       this.attempt = attempt;
     }
 
@@ -90,7 +88,8 @@ final class Logins {
       Accounts accounts = backend.accounts();
       if (!accounts.enabled()) {
         fail(ApiError.AUTH_NOT_ENABLED);
-      } else if (!passwords.offerComparison(remote, this::isOpen, () -> compare(accounts))) {
+      } else if (!passwords.offerComparison(
+          share(), this::isOpen, context.wrap(() -> compare(accounts)))) {
         fail(ApiError.TOO_MANY_REQUESTS);
       }
     }
@@ -111,7 +110,7 @@ final class Logins {
 
     /// @param cause only for the log, so that clients cannot learn whether a user exists
     private void reject(ApiError error, String cause) {
-      RefusalLog.LOGINS.record(remote, cause + ", user " + request.getName());
+      RefusalLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
       fail(error);
     }
 
@@ -132,7 +131,7 @@ final class Logins {
                   answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
                       && reason == AuthRefusal.OLD_REVISION;
               if (stale && attempt < MAX_ATTEMPTS) {
-                new Attempt(request, client, remote, attempt + 1).start();
+                context.run(() -> new Attempt(request, client, attempt + 1).start());
               } else {
                 super.answered(answer);
               }
@@ -149,7 +148,7 @@ final class Logins {
                                 .setHeader(header(done.revision()))
                                 .setToken(draft.finish(done))
                                 .build());
-                if (!passwords.offerHashing(this::isOpen, sign)) {
+                if (!passwords.offerHashing(share(), this::isOpen, sign)) {
                   fail(ApiError.TOO_MANY_REQUESTS);
                 }
               } else {

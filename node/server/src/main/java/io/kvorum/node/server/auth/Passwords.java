@@ -2,21 +2,19 @@ package io.kvorum.node.server.auth;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
-import java.net.SocketAddress;
+import io.kvorum.node.runtime.limits.FairQueue;
+import io.kvorum.node.runtime.limits.Share;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
-import java.util.LongSummaryStatistics;
-import java.util.Objects;
-import java.util.Queue;
-import java.util.concurrent.PriorityBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// Hashes and verifies passwords. Both take a tenth of a second by design, so they run on their own
-/// threads behind a bounded queue. Authenticated callers do not wait behind logins, and connections
+/// threads behind a bounded queue. Authenticated callers do not wait behind logins, and addresses
 /// take turns.
 final class Passwords implements AutoCloseable {
   /// The maximum password length that bcrypt uses.
@@ -28,7 +26,7 @@ final class Passwords implements AutoCloseable {
   /// Password changes are rare, and a signature takes far less time than a comparison.
   private static final int HASHING = 1;
 
-  /// About a minute's work.
+  /// For one address: about a minute's work. All together may have twice as many.
   private static final int MAX_WAITING = 500;
 
   private final int cost;
@@ -39,13 +37,11 @@ final class Passwords implements AutoCloseable {
       BCrypt.verifyer(
           BCrypt.Version.VERSION_2A, LongPasswordStrategies.truncate(BCrypt.Version.VERSION_2A));
 
-  private final ThreadPoolExecutor comparing = threads("passwords-", COMPARING);
-  private final ThreadPoolExecutor hashing = threads("new-passwords-", HASHING);
+  private final Pool comparing = new Pool("passwords-", COMPARING);
+  private final Pool hashing = new Pool("new-passwords-", HASHING);
 
   /// A dummy hash for unknown users, so that the response time does not reveal which users exist.
   private final String dummyHash;
-
-  private long offered;
 
   Passwords(int cost) {
     this.cost = cost;
@@ -58,41 +54,60 @@ final class Passwords implements AutoCloseable {
         "$2a$%02d$".formatted(cost) + "N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
   }
 
-  private static ThreadPoolExecutor threads(String name, int count) {
-    var threads =
-        new ThreadPoolExecutor(
-            count,
-            count,
-            1,
-            TimeUnit.MINUTES,
-            new PriorityBlockingQueue<>(),
-            Thread.ofPlatform().name(name, 0).daemon().factory());
-    threads.allowCoreThreadTimeOut(true);
-    return threads;
-  }
-
   /// A queued task, whose caller may cancel before it runs.
-  ///
-  /// @param round each connection gets one turn per round
-  private record Work(
-      @Nullable SocketAddress origin,
-      long round,
-      long number,
-      BooleanSupplier wanted,
-      Runnable task)
-      implements Runnable, Comparable<Work> {
+  private record Work(long number, Share share, BooleanSupplier wanted, Runnable task) {}
 
-    @Override
-    public int compareTo(Work other) {
-      return round == other.round
-          ? Long.compare(number, other.number)
-          : Long.compare(round, other.round);
+  private static final class Pool {
+    final ThreadPoolExecutor threads;
+    private final FairQueue<Work> queue = new FairQueue<>(_ -> 1);
+    private final Set<Work> waiting = new HashSet<>();
+    private long offered;
+
+    Pool(String name, int count) {
+      // Cancelled work leaves its wake-up behind. Those that fit are enough for all that waits.
+      threads =
+          new ThreadPoolExecutor(
+              count,
+              count,
+              1,
+              TimeUnit.MINUTES,
+              new LinkedBlockingQueue<>(2 * MAX_WAITING),
+              Thread.ofPlatform().name(name, 0).daemon().factory(),
+              new ThreadPoolExecutor.DiscardPolicy());
+      threads.allowCoreThreadTimeOut(true);
     }
 
-    @Override
-    public void run() {
-      if (wanted.getAsBoolean()) {
-        task.run();
+    /// An address must leave as many places free as it takes, and so must a connection among those
+    /// of its address.
+    synchronized boolean offer(Share share, BooleanSupplier wanted, Runnable task) {
+      for (Work gone : waiting.stream().filter(each -> !each.wanted().getAsBoolean()).toList()) {
+        waiting.remove(gone);
+        queue.cancel(gone.share(), gone);
+      }
+      int ofOwner = queue.sizeOfOwner(share);
+      if (threads.isShutdown()
+          || ofOwner + queue.size(share) >= MAX_WAITING
+          || ofOwner + queue.size() >= 2 * MAX_WAITING) {
+        return false;
+      }
+      var work = new Work(offered++, share, wanted, task);
+      waiting.add(work);
+      queue.add(share, work);
+      threads.execute(this::runNext);
+      return true;
+    }
+
+    private void runNext() {
+      Work work;
+      synchronized (this) {
+        if (waiting.isEmpty()) {
+          return;
+        }
+        work = queue.remove();
+        waiting.remove(work);
+      }
+      if (work.wanted().getAsBoolean()) {
+        work.task().run();
       }
     }
   }
@@ -100,40 +115,13 @@ final class Passwords implements AutoCloseable {
   /// Queues a task that calls `matches`. It is skipped if it is no longer wanted.
   ///
   /// @return false if the queue is full
-  boolean offerComparison(@Nullable SocketAddress origin, BooleanSupplier wanted, Runnable task) {
-    return offer(comparing, origin, wanted, task);
+  boolean offerComparison(Share share, BooleanSupplier wanted, Runnable task) {
+    return comparing.offer(share, wanted, task);
   }
 
   /// Like `offerComparison`, for a task that calls `hash` or signs a token.
-  boolean offerHashing(BooleanSupplier wanted, Runnable task) {
-    return offer(hashing, null, wanted, task);
-  }
-
-  /// For fairness, a connection must leave as many queue slots free as it occupies.
-  private synchronized boolean offer(
-      ThreadPoolExecutor threads,
-      @Nullable SocketAddress origin,
-      BooleanSupplier wanted,
-      Runnable task) {
-    Queue<Runnable> waiting = threads.getQueue();
-    waiting.removeIf(other -> !((Work) other).wanted().getAsBoolean());
-    LongSummaryStatistics own =
-        waiting.stream()
-            .map(Work.class::cast)
-            .filter(other -> Objects.equals(other.origin(), origin))
-            .mapToLong(Work::round)
-            .summaryStatistics();
-    long current = waiting.peek() instanceof Work next ? next.round() : 0;
-    if (waiting.size() + own.getCount() >= MAX_WAITING) {
-      return false;
-    }
-    try {
-      threads.execute(
-          new Work(origin, Math.max(current, own.getMax()) + 1, offered++, wanted, task));
-      return true;
-    } catch (RejectedExecutionException closed) {
-      return false;
-    }
+  boolean offerHashing(Share share, BooleanSupplier wanted, Runnable task) {
+    return hashing.offer(share, wanted, task);
   }
 
   static boolean isTooLong(String password) {
@@ -168,7 +156,7 @@ final class Passwords implements AutoCloseable {
 
   @Override
   public void close() {
-    comparing.shutdownNow();
-    hashing.shutdownNow();
+    comparing.threads.shutdownNow();
+    hashing.threads.shutdownNow();
   }
 }

@@ -5,6 +5,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.runtime.limits.StreamShares;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.OpenStreams;
 import java.util.ArrayDeque;
@@ -34,6 +36,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
 
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
   private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
+  private final Share share;
   private final Executor home;
   private final Backlog backlog;
   private final LongSupplier nanoTime;
@@ -50,22 +53,30 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     final AtomicInteger renewals = new AtomicInteger();
     final AtomicInteger streams = new AtomicInteger();
 
-    /// Streams get equal shares. Otherwise the first few would keep all the room for themselves.
-    boolean hasRoomAfter(int pending) {
-      return pending < MAX_PENDING
-          && (pending + 1L) * streams.get() <= MAX_PENDING_OF_ALL
-          && renewals.get() < MAX_PENDING_OF_ALL;
+    private final StreamShares shares = new StreamShares();
+
+    void count(Share share, int busyStreams) {
+      streams.addAndGet(busyStreams);
+      shares.count(share, busyStreams);
+    }
+
+    /// Without shares, the first few streams would keep all the room for themselves.
+    boolean hasRoomAfter(Share share, int pending) {
+      return pending < Math.min(MAX_PENDING, shares.partOf(MAX_PENDING_OF_ALL, share))
+          && renewals.get() - streams.get() < MAX_PENDING_OF_ALL;
     }
   }
 
   KeepAlives(
       ServerCallStreamObserver<LeaseKeepAliveResponse> call,
       LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew,
+      Share share,
       Executor home,
       Backlog backlog,
       LongSupplier nanoTime) {
     this.call = call;
     this.renew = renew;
+    this.share = share;
     this.home = home;
     this.backlog = backlog;
     this.nanoTime = nanoTime;
@@ -87,7 +98,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     // A refusal ends the stream, so nothing behind it is renewed.
     requestHeldBack = !renewal.isCompletedExceptionally();
     if (pending.size() == 1) {
-      backlog.streams.incrementAndGet();
+      backlog.count(share, 1);
       answerFinished();
     } else {
       maybeRead();
@@ -126,7 +137,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
       backlog.renewals.decrementAndGet();
     }
     if (pending.isEmpty()) {
-      backlog.streams.decrementAndGet();
+      backlog.count(share, -1);
     } else {
       var _ = pending.element().whenComplete((_, _) -> home.execute(this::answerFinished));
     }
@@ -143,7 +154,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   }
 
   private void maybeRead() {
-    boolean hasRoom = pending.isEmpty() || backlog.hasRoomAfter(pending.size());
+    boolean hasRoom = pending.isEmpty() || backlog.hasRoomAfter(share, pending.size());
     if (requestHeldBack && hasRoom && !ended && call.isReady()) {
       requestHeldBack = false;
       call.request(1);

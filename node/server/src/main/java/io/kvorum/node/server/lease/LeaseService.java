@@ -25,6 +25,8 @@ import io.kvorum.node.proto.etcd.LeaseRevokeResponse;
 import io.kvorum.node.proto.etcd.LeaseStatus;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
@@ -36,6 +38,7 @@ import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.ViewRead;
 import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
+import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
@@ -280,11 +283,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> client) {
     ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
+    Share share = backend.memory().currentShare();
     var stream =
         new KeepAlives(
             (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
             id -> renew(id, credentials),
-            home(),
+            share,
+            home() instanceof EventLoop loop
+                ? turn -> loop.execute(() -> LoopRounds.ofResponses(loop).take(share, turn))
+                : home(),
             backlog,
             System::nanoTime);
     stream.start(streams);

@@ -17,6 +17,7 @@ import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
@@ -102,8 +103,8 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public void readServed(long nanos, Supplier<String> request) {
-    parts.events().readServed(nanos, request);
+  public void readServed(long nanos, Share client, Supplier<String> request) {
+    parts.events().readServed(nanos, client, request);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.stage;
 
+import io.kvorum.node.runtime.limits.Share;
 import java.util.function.Supplier;
 
 /// What a member reports to its process. The stages call it, so its methods must not block.
@@ -17,7 +18,7 @@ public interface MemberEvents {
   /// A read of keys was answered, this long after it arrived. Called from any thread.
   ///
   /// @param request describes the read for the log
-  void readServed(long nanos, Supplier<String> request);
+  void readServed(long nanos, Share client, Supplier<String> request);
 
   /// The member must stop. The process closes it and exits with the reason's code. Called once.
   void stopping(StopReason reason);

@@ -54,6 +54,11 @@ public abstract class PendingCall implements Caller {
     return true;
   }
 
+  /// The [io.kvorum.node.runtime.limits.Share#group] in whose turn it is answered.
+  protected Object group() {
+    return "";
+  }
+
   public EventExecutor home() {
     return home;
   }

@@ -5,79 +5,62 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Answers;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/// Collects the answers of one batch and delivers them with one task per event loop. Confined to
-/// one stage.
+/// Collects the answers of one batch and delivers them with one task per event loop and tenant.
+/// Confined to one stage.
 final class ResponseBatch implements Answers {
   /// A loop yields after this many answers, so that it writes them and detects slow clients.
   private static final int CALLS_PER_TURN = 128;
 
   /// It also yields after this long. Answering a read includes the reading, and Raft may be on the
   /// same loop. [LoopRounds] limits the turns of all batches together.
-  private static final long TURN_NANOS = 20_000_000;
+  private static final long TURN_NANOS = LoopRounds.ROUND_NANOS;
 
   private final BiConsumer<Replica.OwnRequest, Answer> ownAnswers;
-  private final List<Group> groups = new ArrayList<>();
+  private final LinkedHashMap<Group, List<PendingCall>> groups = new LinkedHashMap<>();
 
   /// @param ownAnswers receives the answers to the replica's own requests
   ResponseBatch(BiConsumer<Replica.OwnRequest, Answer> ownAnswers) {
     this.ownAnswers = ownAnswers;
   }
 
-  /// The calls of one event loop. There are few loops, so a linear search is enough.
-  private static final class Group {
-    final EventExecutor home;
-    List<PendingCall> calls = new ArrayList<>();
-
-    Group(EventExecutor home) {
-      this.home = home;
-    }
-  }
+  private record Group(EventExecutor home, Object owner) {}
 
   @Override
   public void answer(Caller caller, Answer answer) {
     switch (caller) {
       case PendingCall call -> {
         call.settle(answer);
-        group(call.home()).calls.add(call);
+        groups
+            .computeIfAbsent(new Group(call.home(), call.group()), _ -> new ArrayList<>())
+            .add(call);
       }
       case Replica.OwnRequest own -> ownAnswers.accept(own, answer);
       default -> throw Invariant.unreachable("a caller is a call or the replica: " + caller);
     }
   }
 
-  private Group group(EventExecutor home) {
-    for (Group group : groups) {
-      if (group.home.equals(home)) {
-        return group;
-      }
-    }
-    var group = new Group(home);
-    groups.add(group);
-    return group;
-  }
-
   /// Delivers the collected answers.
   void flush() {
-    for (Group group : groups) {
-      if (!group.calls.isEmpty()) {
-        List<PendingCall> calls = group.calls;
-        group.calls = new ArrayList<>();
-        completeInTurns(group.home, calls);
-      }
+    while (!groups.isEmpty()) {
+      var next = groups.pollFirstEntry();
+      completeInTurns(next.getKey().home(), next.getValue());
     }
   }
 
   private static void completeInTurns(EventExecutor home, List<PendingCall> calls) {
     if (home instanceof EventLoop) {
       home.execute(() ->
-          LoopRounds.ofResponses(home).take(ResponseBatch.class, () -> takeTurn(home, calls)));
+          LoopRounds.ofResponses(home)
+              .take(Share.of(calls.getFirst().group()), () -> takeTurn(home, calls)));
     } else {
       home.execute(() -> takeTurn(home, calls));
     }

@@ -209,7 +209,7 @@ final class V2KeysHandler extends BufferedBody {
             .backend()
             .slowReaders()
             .offer(
-                reply.memory(),
+                reply.memory().reservation(),
                 0,
                 () -> {
                   Outcome outcome = found(get);
@@ -373,7 +373,9 @@ final class V2KeysHandler extends BufferedBody {
   /// Runs on the event loop, in its rounds of responses. One large value may go to thousands of
   /// clients, and Raft may share that loop.
   private void inTurn(Runnable response) {
-    reply.loop().execute(() -> LoopRounds.ofResponses(reply.loop()).take(reply.memory(), response));
+    reply
+        .loop()
+        .execute(() -> LoopRounds.ofResponses(reply.loop()).take(reply.memory().share(), response));
   }
 
   private void internal(ApiError error) {

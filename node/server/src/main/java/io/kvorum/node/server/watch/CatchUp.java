@@ -14,10 +14,11 @@ import java.util.function.Consumer;
 
 /// Brings watchers that are behind up to date, by reading history from the store.
 ///
-/// One read runs at a time, off the hub's thread, and fetches one page for many watchers. Reads
-/// alternate between the oldest and the newest position, so a short catch-up does not wait for the
-/// end of a long one. Batches that are applied during a read are kept for [Rejoin]. A revision that
-/// is too wide for a page is read in parts and goes through [WideDelivery].
+/// One read runs at a time, off the hub's thread, and fetches one page for many watchers. Groups
+/// take turns. A group's reads alternate between the oldest and the newest position, so a short
+/// catch-up does not wait for the end of a long one. Batches that are applied during a read are
+/// kept for [Rejoin]. A revision that is too wide for a page is read in parts and goes through
+/// [WideDelivery].
 final class CatchUp {
 
   /// The least behind are looked for among this many watchers that were queued last.
@@ -33,9 +34,6 @@ final class CatchUp {
 
   /// The hub's revision when the last read began.
   private long beganAt;
-
-  /// Whether the next read of whole revisions is for the watchers that are least behind.
-  private boolean newestNext;
 
   /// Whether the last read was for a wide revision. The two kinds of read take turns.
   private boolean wasWide;
@@ -85,30 +83,32 @@ final class CatchUp {
       return;
     }
     boolean wideFirst = !wasWide || watchers.behind.isEmpty();
-    if (!(wideFirst && maybeReadWide()) && !maybeReadBehind() && !wideFirst) {
-      maybeReadWide();
+    if (!(wideFirst && watchers.wide.offerTurn(this::maybeReadWide))
+        && !watchers.behind.offerTurn(this::maybeReadBehind)
+        && !wideFirst) {
+      watchers.wide.offerTurn(this::maybeReadWide);
     }
   }
 
-  private boolean maybeReadBehind() {
-    boolean newest = newestNext;
-    newestNext = !newest;
-    return (newest && maybeReadBehind(leastBehind())) || maybeReadBehind(watchers.behind);
+  private boolean maybeReadBehind(WatchGroup group, WatcherList behind) {
+    boolean newest = group.newestNext;
+    group.newestNext = !newest;
+    return (newest && maybeReadFor(group, leastBehind(behind))) || maybeReadFor(group, behind);
   }
 
-  private List<Watcher> leastBehind() {
-    List<Watcher> latest = watchers.behind.lastToFirst().limit(MAX_COMPARED).toList();
+  private static List<Watcher> leastBehind(WatcherList behind) {
+    List<Watcher> latest = behind.lastToFirst().limit(MAX_COMPARED).toList();
     long newest = latest.stream().mapToLong(Watcher::next).max().orElse(0);
     return latest.reversed().stream().filter(watcher -> watcher.next() == newest).toList();
   }
 
   /// Starts a read for the first of these watchers that have room.
-  private boolean maybeReadBehind(Iterable<Watcher> candidates) {
+  private boolean maybeReadFor(WatchGroup group, Iterable<Watcher> candidates) {
     var chosen = new ArrayList<Watcher>();
     long from = Long.MAX_VALUE;
     boolean previousWanted = false;
     for (Watcher watcher : candidates) {
-      if (chosen.size() == Watchers.MAX_PER_PAGE) {
+      if (chosen.size() == group.watchersPerPage()) {
         break;
       }
       if (!watcher.hasRoom()) {
@@ -128,18 +128,18 @@ final class CatchUp {
   }
 
   /// Reads the next part of a wide revision, for watchers at the same position in it.
-  private boolean maybeReadWide() {
+  private boolean maybeReadWide(WatchGroup group, WatcherList wide) {
     var chosen = new ArrayList<Watcher>();
     WideRevision place = null;
     boolean previousWanted = false;
-    for (Watcher watcher : watchers.wide) {
+    for (Watcher watcher : wide) {
       WideRevision at = watcher.wide();
       if (at == null) {
         throw Invariant.unreachable("a wide watcher is at a wide revision");
       }
       boolean together =
           place == null || (at.revision() == place.revision() && at.nextSub() == place.nextSub());
-      if (chosen.size() == Watchers.MAX_PER_PAGE) {
+      if (chosen.size() == group.watchersPerPage()) {
         break;
       }
       if (!together || at.memory.isWaiting()) {
@@ -194,7 +194,7 @@ final class CatchUp {
         for (Watcher watcher : page.watchers()) {
           if (watcher.place() == Place.READING) {
             if (watcher.next() <= tooWide) {
-              watcher.setWide(new WideRevision(tooWide, watcher.stream().connection));
+              watcher.setWide(new WideRevision(tooWide, watcher.stream().reservation()));
             }
             watchers.queueRead(watcher);
           }

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.watch;
 
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.server.watch.WatchStream.Parcel;
 import io.netty.channel.EventLoop;
@@ -12,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Writes the responses for the streams of one event loop, a megabyte at a time. An event is shared
+/// Writes the responses for one [WatchGroup] on one event loop, in short turns. An event is shared
 /// until it is written, and then copied for each stream. Writing everything at once could exhaust
 /// the memory with one large value for many watchers.
 ///
@@ -20,7 +21,7 @@ import java.util.function.Consumer;
 /// events, so these do not wait until other streams have got their history.
 final class Delivery {
 
-  private static final long TURN_BYTES = 1 << 20;
+  private static final long TURN_BYTES = 128 << 10;
 
   private final EventExecutor home;
 
@@ -68,7 +69,7 @@ final class Delivery {
   /// one by one get a turn each.
   private void askForTurn() {
     if (home instanceof EventLoop) {
-      LoopRounds.ofResponses(home).take(this, this::takeTurn);
+      LoopRounds.ofResponses(home).take(Share.of(this), this::takeTurn);
     } else {
       takeTurn();
     }

@@ -12,11 +12,17 @@ final class LiveEvents {
   private final Watchers watchers;
   private final WatchResponses responses;
   private final ProgressNotifier progress;
+  private long run;
 
   LiveEvents(Watchers watchers, WatchResponses responses, ProgressNotifier progress) {
     this.watchers = watchers;
     this.responses = responses;
     this.progress = progress;
+  }
+
+  /// Renews what each [WatchGroup] may be sent.
+  void endRun() {
+    run++;
   }
 
   /// Sends the events of a batch that ends at a revision. Returns whether a watcher has stalled.
@@ -38,7 +44,8 @@ final class LiveEvents {
     watchers.synced.forEachShare(
         shared,
         (watcher, share) -> {
-          if (isIncomplete && watcher.wantsPrevious()) {
+          if ((isIncomplete && watcher.wantsPrevious())
+              || !watcher.stream().group.maybeSendLive(run, share.size())) {
             watcher.advanceTo(share.getFirst().event().revision());
             full.add(watcher);
           } else if (!responses.maybeSend(watcher, share, revision)) {

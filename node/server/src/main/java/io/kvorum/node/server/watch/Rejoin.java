@@ -18,12 +18,13 @@ final class Rejoin {
 
   /// Sends one page to the watchers that are near. Returns false if there are none.
   boolean maybeSendPage() {
-    if (watchers.near.isEmpty()) {
-      return false;
-    }
+    return watchers.near.offerTurn(this::sendPage);
+  }
+
+  private boolean sendPage(WatchGroup group, WatcherList near) {
     var chosen = new ArrayList<Watcher>();
     long from = Long.MAX_VALUE;
-    for (Watcher watcher : watchers.near.stream().limit(Watchers.MAX_PER_PAGE).toList()) {
+    for (Watcher watcher : near.stream().limit(group.watchersPerPage()).toList()) {
       if (watchers.recent.reachesBackTo(watcher.next()) && watcher.hasRoom()) {
         watchers.move(watcher, Watcher.Place.READING);
         chosen.add(watcher);

@@ -6,13 +6,17 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.stage.Mailbox;
 import io.kvorum.node.server.stage.StageThread;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
 import io.netty.util.concurrent.EventExecutor;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
@@ -56,6 +60,9 @@ public final class WatchHub implements StateObserver {
   private final ProgressNotifier progress;
   private final Mailbox<Runnable> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final AtomicLong queuedBytes = new AtomicLong();
+
+  /// By [Share#group], which each stream keeps.
+  private final Map<Object, WatchGroup> groups = Collections.synchronizedMap(new WeakHashMap<>());
 
   /// The memory of create requests in the mailbox.
   private final AtomicLong queuedCreateBytes = new AtomicLong();
@@ -138,6 +145,7 @@ public final class WatchHub implements StateObserver {
   }
 
   private void finishWork() {
+    live.endRun();
     watchers.trimRecent(catchUp.missesFrom());
     responses.flush();
   }
@@ -236,7 +244,9 @@ public final class WatchHub implements StateObserver {
 
   /// Opens a stream on the connection of the current call.
   WatchStream open(EventExecutor home, WatchStream.Client client) {
-    var stream = new WatchStream(home, client, settings.memory().current());
+    Share share = settings.memory().currentShare();
+    WatchGroup group = groups.computeIfAbsent(share.group(), _ -> new WatchGroup(share.isProven()));
+    var stream = new WatchStream(home, client, settings.memory().current(), share, group);
     counters.watchStreams.increment();
     post(() -> watchers.streams.add(stream));
     return stream;

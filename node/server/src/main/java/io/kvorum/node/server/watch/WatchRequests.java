@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class WatchRequests {
 
   /// A stream leaves some memory free in proportion to its own, so that it cannot starve the
-  /// others.
+  /// others. So does a tenant.
   private static final int USED_PER_FREE_BYTE = 15;
 
   /// A lost permission may return for this many sweeps, which are a second apart. Tools change a
@@ -67,7 +67,8 @@ final class WatchRequests {
       return;
     }
     if (watchers.bytes() + create.options().bytes()
-        > memoryBytes - stream.watcherBytes() / USED_PER_FREE_BYTE) {
+        > memoryBytes
+            - (stream.watcherBytes() + stream.group.contestedBytes()) / USED_PER_FREE_BYTE) {
       refuse(stream, CancelReason.NO_MEMORY.text());
       return;
     }

@@ -3,7 +3,6 @@ package io.kvorum.node.server.watch;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.status.MemberCounters;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -15,9 +14,9 @@ import java.util.function.Consumer;
 
 /// Builds responses and hands them to the streams' event loops.
 ///
-/// All responses of a stream take the same path, in order: one task for each event loop and run of
-/// the hub. So an event never overtakes its `created` response, and a progress notification never
-/// overtakes an event.
+/// All responses of a stream take the same path, in order: one task for each group, event loop and
+/// run of the hub. So an event never overtakes its `created` response, and a progress notification
+/// never overtakes an event.
 final class WatchResponses {
 
   /// The watch id of responses that concern no watcher, or all watchers of a stream.
@@ -38,8 +37,6 @@ final class WatchResponses {
 
   /// The streams that have waited for memory, and may not have used it.
   private final Set<WatchStream> waited = new HashSet<>();
-
-  private final Map<EventExecutor, Delivery> deliveries = new LinkedHashMap<>();
 
   WatchResponses(
       WatchSource source,
@@ -186,15 +183,16 @@ final class WatchResponses {
     if (streamsToFlush.isEmpty()) {
       return;
     }
-    Map<EventExecutor, List<WatchStream.Parcel>> byHome = new LinkedHashMap<>();
+    Map<Delivery, List<WatchStream.Parcel>> parcels = new LinkedHashMap<>();
     for (WatchStream stream : streamsToFlush) {
-      byHome.computeIfAbsent(stream.home(), _ -> new ArrayList<>()).add(stream.takeOutgoing());
+      Delivery delivery =
+          stream.group.deliveries.computeIfAbsent(stream.home(), home -> new Delivery(home, ready));
+      parcels.computeIfAbsent(delivery, _ -> new ArrayList<>()).add(stream.takeOutgoing());
       if (stream.maybeAwaitMemory(() -> wake(stream))) {
         waited.add(stream);
       }
     }
     streamsToFlush.clear();
-    byHome.forEach((home, parcels) ->
-        deliveries.computeIfAbsent(home, _ -> new Delivery(home, ready)).send(parcels));
+    parcels.forEach(Delivery::send);
   }
 }

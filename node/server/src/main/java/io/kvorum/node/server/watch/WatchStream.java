@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.server.api.Login;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
@@ -27,7 +28,9 @@ final class WatchStream {
 
   private final EventExecutor home;
   private final Client client;
-  final ConnectionMemory connection;
+  private final ConnectionMemory connection;
+  private final Share share;
+  final WatchGroup group;
   private final AtomicLong pendingBytes = new AtomicLong();
 
   /// Guarded by the hub's lock.
@@ -91,11 +94,22 @@ final class WatchStream {
     boolean isReady();
   }
 
-  WatchStream(EventExecutor home, Client client, ConnectionMemory connection) {
+  WatchStream(
+      EventExecutor home,
+      Client client,
+      ConnectionMemory connection,
+      Share share,
+      WatchGroup group) {
+    this.share = share;
+    this.group = group;
     this.connection = connection;
-    this.memory = connection.reservation();
+    this.memory = reservation();
     this.home = home;
     this.client = client;
+  }
+
+  Reservation reservation() {
+    return connection.reservation(share);
   }
 
   EventExecutor home() {
@@ -287,7 +301,7 @@ final class WatchStream {
   Parcel takeOutgoing() {
     if (memory.needed() > 0) {
       hold(memory);
-      memory = connection.reservation();
+      memory = reservation();
     }
     // Holding back the receipt stops the requests, and so bounds the deferred answers.
     boolean answered = deferred.isEmpty();

@@ -25,9 +25,9 @@ final class Watchers {
 
   final Set<WatchStream> streams = new LinkedHashSet<>();
   final WatcherIndex synced = new WatcherIndex(WatcherList::new);
-  final WatcherList near = new WatcherList();
-  final WatcherList behind = new WatcherList();
-  final WatcherList wide = new WatcherList();
+  final WatcherQueue near = new WatcherQueue();
+  final WatcherQueue behind = new WatcherQueue();
+  final WatcherQueue wide = new WatcherQueue();
 
   /// The streams on which a watcher has asked for periodic progress notifications.
   final Set<WatchStream> notified = new LinkedHashSet<>();
@@ -120,6 +120,7 @@ final class Watchers {
   /// Registers a new watcher. The caller moves it to its first place.
   void add(Watcher watcher) {
     bytes.addAndGet(watcher.bytes());
+    watcher.stream().group.countWatcherBytes(watcher.bytes());
     watcher.stream().add(watcher);
     count++;
     if (watcher.wantsPrevious()) {
@@ -279,6 +280,7 @@ final class Watchers {
     move(watcher, Place.ENDED);
     counters.watchers.decrement();
     bytes.addAndGet(-watcher.bytes());
+    watcher.stream().group.countWatcherBytes(-watcher.bytes());
     count--;
     if (watcher.wantsPrevious()) {
       previousWanted.remove(watcher);

@@ -83,7 +83,7 @@ final class WideDelivery {
       responses.sendWhole(
           watcher, events, at.memory.needed(), Math.max(watchers.revision(), at.revision()));
       watcher.stream().hold(at.memory);
-      at.memory = watcher.stream().connection.reservation();
+      at.memory = watcher.stream().reservation();
     }
   }
 }

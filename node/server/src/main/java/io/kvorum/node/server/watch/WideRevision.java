@@ -1,6 +1,5 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.Reservation;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,9 +20,9 @@ final class WideRevision {
   /// The client has some fragments and waits for the last.
   private boolean sentFragments;
 
-  WideRevision(long revision, ConnectionMemory connection) {
+  WideRevision(long revision, Reservation memory) {
     this.revision = revision;
-    this.memory = connection.reservation();
+    this.memory = memory;
   }
 
   long revision() {

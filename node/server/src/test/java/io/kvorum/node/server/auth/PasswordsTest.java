@@ -2,7 +2,7 @@ package io.kvorum.node.server.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.InetSocketAddress;
+import io.kvorum.node.runtime.limits.Share;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -22,7 +22,7 @@ final class PasswordsTest {
 
   /// Strangers, until no more of them may wait.
   private void crowd(Passwords passwords, AtomicBoolean there) {
-    while (passwords.offerComparison(new InetSocketAddress(1), there::get, this::compare)) {}
+    while (passwords.offerComparison(new Share("address", 1, "", ""), there::get, this::compare)) {}
   }
 
   private void compare() {
@@ -46,7 +46,7 @@ final class PasswordsTest {
       crowd(passwords, there);
       there.set(stay);
 
-      var origin = new InetSocketAddress(stay ? 2 : 1);
+      var origin = new Share("address", stay ? 2 : 1, "", "");
       assertThat(passwords.offerComparison(origin, () -> true, () -> done.add("root"))).isTrue();
       // Those whose turn it was are served to the end, and so are the first two in line.
       turns.release(Runtime.getRuntime().availableProcessors() + 2);
@@ -59,8 +59,22 @@ final class PasswordsTest {
   void whoIsKnown_doesNotWaitBehindStrangers() throws Exception {
     try (var passwords = new Passwords(4)) {
       crowd(passwords, new AtomicBoolean(true));
-      assertThat(passwords.offerHashing(() -> true, () -> done.add("root"))).isTrue();
+      assertThat(passwords.offerHashing(Share.of("root"), () -> true, () -> done.add("root")))
+          .isTrue();
       assertThat(next()).isEqualTo("root");
+    }
+  }
+
+  @Test
+  void addressWithManyConnections_keepsNoOtherWaiting() throws Exception {
+    try (var passwords = new Passwords(4)) {
+      while (passwords.offerComparison(
+          new Share("loud", new Object(), "", ""), () -> true, this::compare)) {}
+
+      assertThat(passwords.offerComparison(Share.of("quiet"), () -> true, () -> done.add("quiet")))
+          .isTrue();
+      turns.release(Runtime.getRuntime().availableProcessors() + 2);
+      assertThat(next()).isEqualTo("quiet");
     }
   }
 }

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.OpenStreams;
@@ -123,6 +124,21 @@ final class KeepAlivesTest {
     assertThat(late.answered.size()).isEqualTo(1_000);
   }
 
+  @Test
+  void tenantWithThousandsOfStreams_leavesAnotherItsShare() {
+    for (int i = 0; i < 3_000; i++) {
+      var _ = new Client(Share.ofUser("loud", "", i % 100), new long[30]);
+    }
+    roundTrip();
+    var quiet = new Client(Share.ofUser("quiet", "", 0), new long[1_000]);
+
+    for (int i = 0; i < 8; i++) {
+      roundTrip();
+    }
+
+    assertThat(quiet.answered.size()).isEqualTo(1_000);
+  }
+
   private void roundTrip() {
     runLoop();
     loop.addAll(leader.replies);
@@ -170,13 +186,18 @@ final class KeepAlivesTest {
   private final class Client extends ServerCallStreamObserver<LeaseKeepAliveResponse> {
     final ArrayDeque<Long> unread = new ArrayDeque<>();
     final List<Long> answered = new ArrayList<>();
-    final KeepAlives stream =
-        new KeepAlives(this, KeepAlivesTest.this::renew, loop::add, backlog, () -> nanos);
+    final KeepAlives stream;
     Status.@Nullable Code end;
     Runnable onReady = () -> {};
     boolean ready = true;
 
     Client(long... ids) {
+      this(Share.of("connection"), ids);
+    }
+
+    Client(Share share, long... ids) {
+      stream =
+          new KeepAlives(this, KeepAlivesTest.this::renew, share, loop::add, backlog, () -> nanos);
       LongStream.of(ids).forEach(unread::add);
       stream.start(new OpenStreams());
     }

@@ -15,6 +15,7 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.runtime.limits.Share;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.local.LocalIoHandler;
@@ -131,7 +132,7 @@ final class ApplyStageTest implements StateObserver, MemberEvents {
   public void batchApplied(int entries, long nanos) {}
 
   @Override
-  public void readServed(long nanos, Supplier<String> request) {}
+  public void readServed(long nanos, Share client, Supplier<String> request) {}
 
   @Override
   public void stopping(StopReason reason) {}

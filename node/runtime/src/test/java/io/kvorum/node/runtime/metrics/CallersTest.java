@@ -1,0 +1,76 @@
+package io.kvorum.node.runtime.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.runtime.limits.Share;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
+import java.util.HashMap;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
+
+final class CallersTest {
+  private final PrometheusRegistry registry = new PrometheusRegistry();
+  private final GrpcMetrics metrics = new GrpcMetrics(registry, false);
+
+  private void put(String tenant, Status status) {
+    metrics.register(List.of(new KVGrpc.KVImplBase() {}.bindService()));
+    var call = metrics.newServerStreamTracer("etcdserverpb.KV/Put", new Metadata());
+    call.filterContext(Context.ROOT)
+        .run(() -> GrpcMetrics.calledBy(Share.ofUser("ann", tenant, "10.0.0.1:5")));
+    call.inboundWireSize(30);
+    call.outboundWireSize(4);
+    call.streamClosed(status);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"calls, 1", "received_bytes, 30", "sent_bytes, 4"})
+  void tenants_areCounted_upToALimit(String name, double each) {
+    for (int i = 0; i < Callers.MAX_TENANTS + 2; i++) {
+      put(i + "/", Status.OK);
+    }
+
+    var counter =
+        (CounterSnapshot)
+            registry.scrape(metric -> metric.startsWith("kvorum_tenant_" + name)).get(0);
+    var counts = new HashMap<String, Double>();
+    counter
+        .getDataPoints()
+        .forEach(point -> counts.put(point.getLabels().getValue(0), point.getValue()));
+    assertThat(counts)
+        .hasSize(Callers.MAX_TENANTS + 1)
+        .containsEntry("0/", each)
+        .containsEntry("other", 2 * each);
+  }
+
+  @Test
+  void rejectedCall_isLoggedWithUserAndAddress() {
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.start();
+    var log = (Logger) LoggerFactory.getLogger("front");
+    log.setLevel(Level.WARN);
+    log.addAppender(lines);
+    try {
+      put("a/", Status.RESOURCE_EXHAUSTED);
+    } finally {
+      log.detachAppender(lines);
+      log.setLevel(null);
+    }
+
+    assertThat(lines.list)
+        .anySatisfy(line ->
+            assertThat(String.valueOf(line.getKeyValuePairs()))
+                .contains("ann", "10.0.0.1:5", "Put"));
+  }
+}
