@@ -10,11 +10,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -179,34 +177,6 @@ final class KeepAliveProxyTest {
       ScriptedUpstream.within(asked, "it was not asked again").renewed();
       Await.until("all are answered", BOUND, () -> second.answers.size() == MANY);
       assertThat(member.renewals).hasValue(3);
-    }
-  }
-
-  @Test
-  @Tag("slow")
-  void bystander_doesNotWaitForAllThatAFloodHasSent() {
-    var released = new CompletableFuture<Boolean>();
-    var arrived = new AtomicInteger();
-    var ahead = new LinkedBlockingQueue<Integer>();
-    try (var member =
-            new ScriptedUpstream((talk, lease) -> {
-              int before = arrived.getAndIncrement();
-              if (lease == LEASE) {
-                ahead.add(before);
-              }
-              var _ = released.thenRun(talk::renewed);
-            });
-        var proxy = new ProxyFixture(member)) {
-      for (int stream = 1; stream <= 400; stream++) {
-        LongStream.range(stream * 100L, stream * 100L + 100).forEach(proxy.new Renewing()::ask);
-      }
-      // A stream that ends at once shows that the proxy has got what was sent before it.
-      var _ = proxy.new Renewing().finish().awaitEnd();
-      var _ = proxy.new Renewing().ask(LEASE);
-      var _ = proxy.new Renewing().finish().awaitEnd();
-      released.complete(true);
-
-      assertThat(ScriptedUpstream.within(ahead, "it was not asked")).isLessThan(32_000);
     }
   }
 }

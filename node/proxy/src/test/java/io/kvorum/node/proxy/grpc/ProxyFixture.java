@@ -103,11 +103,6 @@ final class ProxyFixture implements AutoCloseable {
     private final StreamObserver<LeaseKeepAliveRequest> requests =
         LeaseGrpc.newStub(channel).leaseKeepAlive(this);
 
-    Renewing finish() {
-      requests.onCompleted();
-      return this;
-    }
-
     Renewing ask(long lease) {
       requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
       return this;

@@ -75,7 +75,7 @@ public final class ClientMemory {
   private final List<Runnable> granted = new ArrayList<>();
 
   /// The reserved and unsent bytes, by [Share#group].
-  private final Tally inTransit = new Tally();
+  private final Amounts inTransit = new Amounts();
 
   /// The group that holds most of the room while another has waited long. It gets no more.
   private @Nullable Object blocking;
@@ -432,7 +432,7 @@ public final class ClientMemory {
 
   /// If no connection holds much, there are too many. Those that were there first then stay.
   private void closeHeaviestOrNewest() {
-    var weights = new Tally();
+    var weights = new Amounts();
     connections.forEach(each -> weights.add(each.reportedGroup, Math.max(1, (long) each.weight())));
     Object group = weights.largest();
     List<ConnectionMemory> suspects =

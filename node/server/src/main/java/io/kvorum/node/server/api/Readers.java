@@ -1,10 +1,10 @@
 package io.kvorum.node.server.api;
 
+import io.kvorum.node.runtime.limits.Amounts;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.FairQueue;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.limits.Share;
-import io.kvorum.node.runtime.limits.Tally;
 import io.kvorum.node.server.stage.WaitingRequests;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -52,7 +52,7 @@ public final class Readers implements AutoCloseable {
     private final FairQueue<Read> queue = new FairQueue<>(_ -> 1);
 
     /// The waiting and running reads, by [Share#group].
-    private final Tally open = new Tally();
+    private final Amounts open = new Amounts();
 
     Pool(String name, int count, long maxBytes) {
       maxWaiting = maxBytes / Reservation.SMALL_BYTES;

@@ -5,9 +5,11 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.runtime.limits.Amounts;
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.OpenStreams;
-import java.util.concurrent.Semaphore;
+import java.util.Objects;
 
 /// Runs long-blocking calls, each on its own virtual thread. The thread is interrupted when the
 /// client cancels.
@@ -15,7 +17,10 @@ final class WaitingCalls {
   /// A call that waits holds a stack, a watch and its request: a few kilobytes.
   private static final int MAX_CALLS = 10_000;
 
-  private final Semaphore room = new Semaphore(MAX_CALLS);
+  /// A tenant leaves a place to the others for this many that it takes.
+  private static final int USED_PER_FREE = 15;
+
+  private final Amounts open = new Amounts();
   private final OpenStreams streams;
 
   WaitingCalls(OpenStreams streams) {
@@ -50,11 +55,23 @@ final class WaitingCalls {
     new Running(client, work).start();
   }
 
+  private synchronized boolean maybeEnter(Share share) {
+    long left = share.isProven() ? open.of(share.group()) / USED_PER_FREE : 0;
+    boolean hasRoom = open.total() + left < MAX_CALLS;
+    open.add(share.group(), hasRoom ? 1 : 0);
+    return hasRoom;
+  }
+
+  private synchronized void leave(Share share) {
+    open.add(share.group(), -1);
+  }
+
   /// One call, which can be ended from outside.
   private final class Running {
     private final StreamObserver<?> client;
     private final Work work;
     private final Thread thread;
+    private final Share share = Objects.requireNonNullElse(Share.OF_CALL.get(), Share.of(""));
     private Runnable unregister = () -> {};
 
     /// The status that the client gets if the call is ended from outside.
@@ -68,7 +85,7 @@ final class WaitingCalls {
     }
 
     void start() {
-      if (room.tryAcquire()) {
+      if (maybeEnter(share)) {
         unregister = streams.register(this::end);
         thread.start();
         Context.current().addListener(_ -> thread.interrupt(), Runnable::run);
@@ -91,7 +108,7 @@ final class WaitingCalls {
         fail(client, end.asRuntimeException());
       } finally {
         unregister.run();
-        room.release();
+        leave(share);
       }
     }
   }

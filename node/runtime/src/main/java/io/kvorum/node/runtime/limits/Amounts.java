@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /// An amount for each key. A key whose amount is 0 is forgotten. It is not thread-safe.
-public final class Tally {
+public final class Amounts {
   private final Map<Object, Long> amounts = new HashMap<>();
   private long total;
 
