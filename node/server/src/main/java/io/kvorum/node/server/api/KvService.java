@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /// Handlers run on the event loop. They validate the request, submit it and return.
 public final class KvService implements BindableService {
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
   private final Listings listings;
   private final int maxTxnOperations;
   private final Removals removals;
@@ -55,7 +55,7 @@ public final class KvService implements BindableService {
 
   public KvService(
       Backend backend,
-      Admission admission,
+      WriteAdmission admission,
       Listings listings,
       int maxTxnOperations,
       Removals removals) {

@@ -49,7 +49,7 @@ import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.ResponseWriter;
@@ -64,11 +64,11 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       new Permission(Permission.Type.READ_WRITE, Bytes.EMPTY, Bytes.wrap(new byte[1]));
 
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
   private final Passwords passwords;
   private final Logins logins;
 
-  AuthService(Backend backend, Admission admission, Passwords passwords, TokenProvider tokens) {
+  AuthService(Backend backend, WriteAdmission admission, Passwords passwords, TokenProvider tokens) {
     this.backend = backend;
     this.admission = admission;
     this.passwords = passwords;

@@ -7,7 +7,7 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.runtime.http.HttpCall;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.stage.StateWaiters;
@@ -57,7 +57,7 @@ public final class Authentication implements AutoCloseable {
     return List.of(simple, entries);
   }
 
-  public BindableService service(Admission admission) {
+  public BindableService service(WriteAdmission admission) {
     var service = new AuthService(backend, admission, passwords, tokens);
     return () -> ServerInterceptors.intercept(service, new CallOrigin());
   }

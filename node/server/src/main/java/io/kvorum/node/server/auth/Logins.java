@@ -14,7 +14,7 @@ import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.runtime.logging.RefusalLog;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import java.net.SocketAddress;
@@ -28,11 +28,11 @@ final class Logins {
   private static final int MAX_ATTEMPTS = 10;
 
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
   private final Passwords passwords;
   private final TokenProvider tokens;
 
-  Logins(Backend backend, Admission admission, Passwords passwords, TokenProvider tokens) {
+  Logins(Backend backend, WriteAdmission admission, Passwords passwords, TokenProvider tokens) {
     this.backend = backend;
     this.admission = admission;
     this.passwords = passwords;

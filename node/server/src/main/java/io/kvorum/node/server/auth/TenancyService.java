@@ -20,7 +20,7 @@ import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.node.proto.tenancy.SetTenantResponse;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// The Tenancy service: what a program needs to manage many accounts.
 public final class TenancyService extends TenancyGrpc.TenancyImplBase {
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
 
-  public TenancyService(Backend backend, Admission admission) {
+  public TenancyService(Backend backend, WriteAdmission admission) {
     this.backend = backend;
     this.admission = admission;
   }

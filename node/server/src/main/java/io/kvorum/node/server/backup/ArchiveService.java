@@ -19,7 +19,7 @@ import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
 import io.kvorum.node.proto.archive.HoldsResponse;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ResponseHeaders;
@@ -36,10 +36,10 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
   private static final int MAX_CLOCK_REVISIONS = 256;
 
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
   private final Semaphore free = new Semaphore(BackupCall.MAX_STREAMS, true);
 
-  public ArchiveService(Backend backend, Admission admission) {
+  public ArchiveService(Backend backend, WriteAdmission admission) {
     this.backend = backend;
     this.admission = admission;
   }

@@ -26,7 +26,7 @@ import io.kvorum.node.proto.etcd.LeaseStatus;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.ClientIdentity;
@@ -52,7 +52,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public static final long LEASE_BYTES = 160;
 
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
   private final Lessor lessor;
   private final LeaseRequests leaseRequests;
   private final OpenStreams streams;
@@ -60,7 +60,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   public LeaseService(
       Backend backend,
-      Admission admission,
+      WriteAdmission admission,
       Lessor lessor,
       LeaseRequests leaseRequests,
       OpenStreams streams) {

@@ -33,7 +33,7 @@ import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.DowngradeJob;
@@ -49,13 +49,13 @@ import java.util.function.BiFunction;
 /// The Maintenance service: administration of a single member.
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
   private final String apiVersion;
   private final Backups backups;
   private final Defragmentation defragmentation;
 
   public MaintenanceService(
-      Backend backend, Admission admission, String apiVersion, Defragmentation defragmentation) {
+      Backend backend, WriteAdmission admission, String apiVersion, Defragmentation defragmentation) {
     this.backend = backend;
     this.admission = admission;
     this.apiVersion = apiVersion;

@@ -27,7 +27,7 @@ import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.HeapGrowth;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.api.KvService;
 import io.kvorum.node.server.api.Listings;
@@ -146,7 +146,7 @@ final class MemberParts {
   final CompactionStage compaction;
   final LogTrimmer logTrimmer;
   final SpaceGuard space;
-  private final Admission admission;
+  private final WriteAdmission admission;
   final Authentication authentication;
   private final ClusterService clusterService;
   final V2Api v2;
@@ -300,7 +300,7 @@ final class MemberParts {
             config.limits().retention(),
             new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
     admission =
-        new Admission(
+        new WriteAdmission(
             backend, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
   }
 

@@ -9,7 +9,7 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.stage.LatestView;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /// Measures the store and its disk on a thread of its own, and does what [HistoryPressure],
 /// [SpaceAlarm] and [WriteGate] decide. Every member does so, because their disks may differ.
-public final class SpaceGuard implements Admission.Space {
+public final class SpaceGuard implements WriteAdmission.Space {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceGuard.class);
   private static final long INTERVAL_MILLIS = 100;
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;

@@ -14,7 +14,7 @@ import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import io.kvorum.node.proto.standby.UpdateStandbyResponse;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.standby.Phases;
@@ -23,9 +23,9 @@ import java.util.Optional;
 /// The Standby service. Its callers have the role root, or have come through the admin port.
 public final class StandbyService extends StandbyGrpc.StandbyImplBase {
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
 
-  public StandbyService(Backend backend, Admission admission) {
+  public StandbyService(Backend backend, WriteAdmission admission) {
     this.backend = backend;
     this.admission = admission;
   }

@@ -11,7 +11,7 @@ import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import java.lang.reflect.Proxy;
@@ -64,7 +64,7 @@ final class AccountAdditionsTest {
   @Test
   void ninthAddition_waitsForAnAnswer_andADeletionDoesNot() {
     var admission =
-        new Admission(member, new RequestIds(1), 1 << 20, (_, _, go) -> go.run(), () -> false);
+        new WriteAdmission(member, new RequestIds(1), 1 << 20, (_, _, go) -> go.run(), () -> false);
     for (int i = 0; i < 9; i++) {
       admission.admit(new AuthCommand.RoleAdd("r" + i), call());
     }

@@ -18,7 +18,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 
 /// Checks a command against the limits on sizes and the free space, then proposes it.
-public final class Admission {
+public final class WriteAdmission {
   /// Users and roles are always in memory, and a change copies their maps.
   private static final long MAX_ACCOUNTS_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
@@ -44,7 +44,7 @@ public final class Admission {
     void whenRoomFor(Command command, UnaryCall<?> call, Runnable proceed);
   }
 
-  public Admission(
+  public WriteAdmission(
       Backend backend, RequestIds ids, int maxRequestBytes, Space space, BooleanSupplier standby) {
     this.standby = standby;
     this.space = space;
