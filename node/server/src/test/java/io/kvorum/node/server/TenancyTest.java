@@ -44,11 +44,15 @@ import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.node.proto.tenancy.TenantLimits;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Seeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -120,6 +124,39 @@ final class TenancyTest {
     return LeaseGrpc.newBlockingStub(user)
         .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(1_000).build())
         .getID();
+  }
+
+  /// The retention is so long that the first write beyond the burst is not paid off in this test.
+  @Test
+  void rewrites_arePacedByWhatTheyStore_andTheNeighbourDoesNotWait() {
+    var retention = new Retention.Pressure(Duration.ofMinutes(10));
+    var limits = new NodeConfig.Limits(8 << 20, 1_572_864, 128, 1, true, 5_000, retention, 0);
+    try (var cluster = LocalCluster.of(folder, 1).withLimits(limits)) {
+      LocalCluster.Node node = cluster.node(1);
+      node.found();
+      node.awaitOpen();
+      setUp(node);
+      Channel noisy = as(node, "root");
+      Channel neighbour = as(node, "b");
+      assertThat(put(noisy, "large", 1_000_000, 0)).isEqualTo("OK");
+
+      var rewrite = putRequest("large", "").toBuilder().setIgnoreValue(true).build();
+      for (int i = 0; i < 20; i++) {
+        var _ = KVGrpc.newFutureStub(noisy).put(rewrite);
+      }
+      Await.until(
+          "a rewrite is applied",
+          LocalCluster.BOUND,
+          () -> node.status().currentStatus().revision() >= 3);
+      for (int i = 0; i < 10; i++) {
+        var _ =
+            KVGrpc.newBlockingStub(neighbour)
+                .withDeadlineAfter(LocalCluster.BOUND)
+                .put(putRequest("b/1", "v"));
+      }
+
+      assertThat(node.status().currentStatus().revision()).isLessThan(2 + 10 + 6);
+    }
   }
 
   /// Each request names the neighbour's key, lease, user or role wherever it has a field for one.

@@ -10,10 +10,8 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.model.AuthRefusal;
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
-import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
@@ -31,10 +29,8 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
-import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The KV service: range, put, delete, transactions and compaction.
@@ -187,11 +183,6 @@ public final class KvService implements BindableService {
           command,
           new Writing<>(backend, client) {
             @Override
-            protected int requestBytes() {
-              return TxnWork.of(command).bytes();
-            }
-
-            @Override
             TxnResponse response(Outcome.Success success) {
               return txnResponse(this, success);
             }
@@ -308,94 +299,8 @@ public final class KvService implements BindableService {
     Optional<Outcome.Failure> refusal = CommandCheck.refusal(command, maxTxnOperations);
     if (refusal.isPresent()) {
       call.fail(ApiErrors.of(refusal.get()));
-      return;
-    }
-    TxnWork work = command instanceof Command.Txn txn ? TxnWork.of(txn) : null;
-    if ((work == null || work.isLightweight())
-        && !(command instanceof Operation operation
-            && returnedRanges(operation).findAny().isPresent())) {
+    } else {
       admission.propose(command, call);
-    } else {
-      ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
-      call.maybeQueue(
-          backend.slowReaders(),
-          work == null ? 0 : work.bytes(),
-          () -> proposeAfterDryRun(command, credentials, call));
-    }
-  }
-
-  /// The ranges of any size whose key-values a write may return.
-  private static Stream<RangeQuery> returnedRanges(Operation operation) {
-    return switch (operation) {
-      case RangeQuery read
-          when !read.rangeEnd().isEmpty() && read.limit() != 1 && !read.countOnly() ->
-          Stream.of(read);
-      case Command.DeleteRange(Bytes key, Bytes end, boolean previous)
-          when previous && !end.isEmpty() ->
-          Stream.of(RangeQuery.of(key, end));
-      case Command.Txn txn ->
-          Stream.concat(txn.success().stream(), txn.failure().stream())
-              .flatMap(KvService::returnedRanges);
-      case Operation _ -> Stream.empty();
-    };
-  }
-
-  /// Runs on a slow reader. Permissions are checked when the command is applied. The check here
-  /// only keeps unauthenticated callers from causing work.
-  private void proposeAfterDryRun(
-      Command command, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
-    if (!call.isOpen()) {
-      return;
-    }
-    try (ReadView view = backend.retainView()) {
-      ApiError refusal = credentials.caller().refusal(view.accounts(), Access::anyUser);
-      if (refusal != null) {
-        call.fail(refusal);
-      } else if (command instanceof Command.Txn txn
-          && !TxnWork.of(txn).isLightweight()
-          && !view.isWithinReadLimit(txn)) {
-        call.fail(ApiError.TOO_MUCH_WORK);
-      } else {
-        proposeWithMemory(command, responseBytes(view, (Operation) command), credentials, call);
-      }
-    }
-  }
-
-  /// The size that the response would have now, up to what a batch of writes may return in all.
-  private long responseBytes(ReadView view, Operation operation) {
-    long most = backend.memory().capacity() / Upload.COPIES;
-    long[] bytes = {0};
-    returnedRanges(operation)
-        .forEach(range ->
-            view.range(
-                range
-                    .withSort(RangeQuery.SortOrder.NONE, RangeQuery.SortTarget.KEY)
-                    .withFilter(RangeQuery.RevisionFilter.NONE),
-                backend.pageCounts(),
-                more -> (bytes[0] += more) <= most,
-                _ -> {}));
-    return Math.min(most, bytes[0]);
-  }
-
-  /// A write cannot wait once it is proposed, so it first waits for the memory of its response.
-  private void proposeWithMemory(
-      Command command,
-      long responseBytes,
-      ClientIdentity.Credentials credentials,
-      UnaryCall<?> call) {
-    Runnable propose =
-        () -> {
-          if (call.isOpen()) {
-            admission.propose(command, credentials, call);
-          } else {
-            call.memory.close();
-          }
-        };
-    if (call.memory.maybeTake(Upload.COPIES * responseBytes)) {
-      propose.run();
-    } else {
-      call.memory.await(
-          Upload.COPIES * responseBytes, propose, () -> call.fail(ApiError.TOO_MANY_REQUESTS));
     }
   }
 }

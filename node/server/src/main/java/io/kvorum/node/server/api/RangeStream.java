@@ -7,7 +7,6 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RangeStreamResponse;
@@ -79,7 +78,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     if (serializable || backend.readsAlone()) {
       stream.takeTurn();
     } else {
-      stream.submit(() -> backend.submit(new Request.Read(stream)));
+      stream.awaitFreshState();
     }
   }
 

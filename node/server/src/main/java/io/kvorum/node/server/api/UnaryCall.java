@@ -2,9 +2,9 @@ package io.kvorum.node.server.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// A pending unary call. It turns failures into errors; subclasses build the response.
 public abstract class UnaryCall<T> extends PendingCall {
   protected final Backend backend;
-  private final StreamObserver<T> client;
+  private final @Nullable StreamObserver<T> client;
 
   /// The connection that the call came by.
   protected final ConnectionMemory connection;
@@ -28,19 +28,27 @@ public abstract class UnaryCall<T> extends PendingCall {
   /// The memory for the response. It is released when the call ends.
   protected final Reservation memory;
 
-  /// Submits the request, until that is answered.
-  private @Nullable Runnable attempt;
-
-  private long deadlineNanos;
-
-  /// Proposes the request again with its user, if auth is enabled while it is under way without.
-  @Nullable Runnable ifAuthBegins;
+  /// Until when [#awaitFreshState] may find Raft full; 0 if it was not called.
+  private long readDeadlineNanos;
 
   protected UnaryCall(Backend backend, StreamObserver<T> client) {
+    this(backend, client, backend.memory().current(), backend.memory().currentShare());
+  }
+
+  /// A call that has not come by gRPC. The subclass sends its response and its errors.
+  protected UnaryCall(Backend backend, ConnectionMemory connection) {
+    this(backend, null, connection, connection.share());
+  }
+
+  private UnaryCall(
+      Backend backend,
+      @Nullable StreamObserver<T> client,
+      ConnectionMemory connection,
+      Share share) {
     this.backend = backend;
     this.client = client;
-    this.connection = backend.memory().current();
-    this.share = backend.memory().currentShare();
+    this.connection = connection;
+    this.share = share;
     this.memory = connection.reservation(share);
   }
 
@@ -54,17 +62,8 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   @Override
   protected void answered(Answer answer) {
-    Runnable again = ifAuthBegins;
-    if (again != null
-        && answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
-        && reason == AuthRefusal.USER_EMPTY
-        && backend.accounts().enabled()) {
-      ifAuthBegins = null;
-      again.run();
-      return;
-    }
     switch (answer) {
-      case Answer.TooManyRequests _ -> retry();
+      case Answer.TooManyRequests _ when mayReadAgain() -> connection.retry(this::submitRead);
       case Answer.Refused refused -> {
         refusals().increment();
         fail(ApiErrors.of(refused));
@@ -79,22 +78,18 @@ public abstract class UnaryCall<T> extends PendingCall {
     }
   }
 
-  /// Submits the request, and again for as long as it meets a full queue.
-  public void submit(Runnable submission) {
-    attempt = submission;
-    submission.run();
+  /// Asks for [Answer.ReadReady]. A full queue rejects it only after [ClientMemory#MAX_WAIT].
+  void awaitFreshState() {
+    readDeadlineNanos = System.nanoTime() + ClientMemory.MAX_WAIT.toNanos();
+    submitRead();
   }
 
-  /// The request has met a full queue. It is refused only after [ClientMemory#MAX_WAIT].
-  public void retry() {
-    long now = System.nanoTime();
-    deadlineNanos = deadlineNanos == 0 ? now + ClientMemory.MAX_WAIT.toNanos() : deadlineNanos;
-    if (attempt != null && isOpen() && now - deadlineNanos < 0) {
-      connection.retry(attempt);
-    } else {
-      refusals().increment();
-      fail(ApiError.TOO_MANY_REQUESTS);
-    }
+  private void submitRead() {
+    backend.submit(new Request.Read(this));
+  }
+
+  private boolean mayReadAgain() {
+    return readDeadlineNanos != 0 && isOpen() && System.nanoTime() - readDeadlineNanos < 0;
   }
 
   /// Answers the call from outside the stages, on the current thread.
@@ -108,7 +103,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   }
 
   protected void respond(T response) {
-    if (isOpen()) {
+    if (client != null && isOpen()) {
       client.onNext(response);
       client.onCompleted();
     }
@@ -117,14 +112,14 @@ public abstract class UnaryCall<T> extends PendingCall {
 
   /// Ends a call whose response was sent in pieces.
   void complete() {
-    if (isOpen()) {
+    if (client != null && isOpen()) {
       client.onCompleted();
     }
   }
 
   public void fail(ApiError error) {
     memory.close();
-    if (isOpen()) {
+    if (client != null && isOpen()) {
       client.onError(error.exception());
     }
   }

@@ -10,7 +10,6 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -99,7 +98,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     if (serializable || backend.readsAlone()) {
       serveInTurn();
     } else {
-      submit(() -> backend.submit(new Request.Read(this)));
+      awaitFreshState();
     }
   }
 

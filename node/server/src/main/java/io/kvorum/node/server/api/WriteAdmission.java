@@ -1,56 +1,107 @@
 package io.kvorum.node.server.api;
 
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
+import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.TxnWork;
+import io.kvorum.node.core.kv.model.V2Command;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.scheduling.Allowance;
+import io.kvorum.node.server.scheduling.WriteCost;
+import io.kvorum.node.server.scheduling.WriteScheduler;
 import io.kvorum.node.server.stage.PendingCall;
-import java.util.concurrent.Semaphore;
+import io.kvorum.node.server.stage.StateObserver;
+import java.util.ArrayList;
+import java.util.List;
+/// Takes every client's write from its service to Raft, through the states of [State].
+///
+/// A write takes effect at most once. It is proposed again only after two answers, and both prove
+/// that it has had no effect: Raft had no room for it, or auth was enabled while it was on its way
+/// without a user.
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
-/// Checks a command against the limits on sizes and the free space, then proposes it.
-public final class WriteAdmission {
+public final class WriteAdmission implements StateObserver {
+  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
   /// Users and roles are always in memory, and a change copies their maps.
-  private static final long MAX_ACCOUNTS_BYTES = Runtime.getRuntime().maxMemory() / 8;
+  private static final long MAX_ACCOUNTS_BYTES = HEAP_BYTES / 8;
 
   /// New users and roles end here. A rotation or a narrower prefix adds before it deletes, and gets
   /// the rest.
-  private static final long MAX_NEW_ACCOUNTS_BYTES = Runtime.getRuntime().maxMemory() / 10;
-
-  /// Additions that are under way do not count as accounts yet, so they are few and small.
-  private static final int MAX_ADDITIONS = 8;
+  private static final long MAX_NEW_ACCOUNTS_BYTES = HEAP_BYTES / 10;
 
   private static final int MAX_ADDITION_BYTES = 64 << 10;
 
-  private final Semaphore additions = new Semaphore(MAX_ADDITIONS);
+  /// Enough for the largest batches, and half of what Raft takes.
+  private static final long LONE_WINDOW_BYTES = Math.min(16 << 20, HEAP_BYTES / 16);
+
   private final Backend backend;
   private final RequestIds ids;
   private final int maxRequestBytes;
   private final Space space;
   private final BooleanSupplier standby;
+  private final WriteScheduler<Write> scheduler;
+  private volatile boolean isDraining;
 
-  /// Decides whether and when the store has room for a command.
+  /// Decides whether the store has room for a command.
   public interface Space {
-    /// Runs `proceed`, now or later on another thread, or else fails the call.
-    void whenRoomFor(Command command, UnaryCall<?> call, Runnable proceed);
+    @Nullable ApiError refusal(Command command);
+  }
+
+  /// Where a write is. One thread at a time moves it on.
+  private enum State {
+    /// Its caller, its size and the free space are checked.
+    CHECKING,
+    /// It waits for a reader thread, for a [DryRun] or because its cost needs the disk.
+    MEASURING,
+    /// It waits for the memory of its response.
+    RESERVING,
+    /// It waits for its turn in the [WriteScheduler].
+    QUEUED,
+    /// Raft has it, and will answer once.
+    PROPOSED,
+    ANSWERED;
+
+    boolean mayFollow(State before) {
+      return switch (this) {
+        case CHECKING -> before == PROPOSED;
+        case MEASURING -> before == CHECKING;
+        case RESERVING -> before == MEASURING;
+        case QUEUED -> before == CHECKING || before == RESERVING || before == PROPOSED;
+        case PROPOSED -> before == QUEUED;
+        case ANSWERED -> before != ANSWERED;
+      };
+    }
   }
 
   public WriteAdmission(
       Backend backend, RequestIds ids, int maxRequestBytes, Space space, BooleanSupplier standby) {
-    this.standby = standby;
-    this.space = space;
     this.backend = backend;
     this.ids = ids;
     this.maxRequestBytes = maxRequestBytes;
+    this.space = space;
+    this.standby = standby;
+    scheduler = new WriteScheduler<>(LONE_WINDOW_BYTES, backend.memory().capacity());
   }
 
   /// Proposes the command for the current call, or rejects it.
@@ -61,89 +112,302 @@ public final class WriteAdmission {
   /// Proposes the command on behalf of a caller, or rejects it. Permissions are checked when the
   /// command is applied.
   public void propose(Command command, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
-    // A store never becomes a standby, so one that is open here is open when this is applied.
-    if (standby.getAsBoolean() && !leavesCopyAlone(command, credentials)) {
-      call.fail(ApiError.STANDBY);
-      return;
-    }
-    if (!backend.accounts().enabled()) {
-      call.ifAuthBegins = () -> propose(command, credentials, call);
-      admit(command, call);
-      return;
-    }
-    switch (credentials.caller()) {
-      case ClientIdentity.BadToken _ -> call.fail(ApiError.INVALID_AUTH_TOKEN);
-      case ClientIdentity.Known(Identity identity, _) -> {
-        if (identity.equals(Identity.NOBODY)) {
-          call.fail(ApiError.USER_EMPTY);
-        } else {
-          admit(new Command.OnBehalf(identity, command), call);
-        }
-      }
-    }
+    new Write(call).identify(command, credentials);
   }
 
   /// Proposes a command that needs no identity.
   public void admit(Command command, UnaryCall<?> call) {
-    call.submit(() -> space.whenRoomFor(command, call, () -> submit(command, call)));
+    new Write(call).check(command);
   }
 
-  private void submit(Command command, UnaryCall<?> call) {
-    Command inner = command instanceof Command.OnBehalf(_, Command asked) ? asked : command;
-    long fitting = RequestLimit.OF_PROCESS.bytesAmong(backend.cluster().members().size());
-    // Encoding makes two more copies. Small operations take far more memory than their encoding.
-    if ((inner instanceof Command.Txn txn && TxnWork.of(txn).bytes() > fitting)
-        || (inner instanceof Command.Put put && put.value().length() > fitting)) {
-      call.fail(ApiError.REQUEST_TOO_LARGE);
-      return;
-    }
-    long id = ids.next();
-    byte[] encoded = CommandCodec.encode(id, command);
-    if (requestBytes(command, encoded) > Math.min(maxRequestBytes, fitting)) {
-      call.fail(ApiError.REQUEST_TOO_LARGE);
-    } else if (CommandCheck.storesLongKey(inner)) {
-      call.fail(ApiError.KEY_TOO_LONG);
-    } else if (backend.accounts().wouldGrow(inner)) {
-      submitAddition(
-          id,
-          encoded,
-          Accounts.addsAccount(inner) ? MAX_NEW_ACCOUNTS_BYTES : MAX_ACCOUNTS_BYTES,
-          call);
-    } else {
-      backend.submit(Request.Proposal.of(id, encoded, call));
+  /// Called every [WriteScheduler#TICK_MILLIS].
+  ///
+  /// @param writtenBytes what all members have stored since the last tick
+  /// @param isFull whether the writes that wait for space will get none
+  public void tick(Allowance allowance, long writtenBytes, boolean isFull) {
+    scheduler
+        .removeIf(
+            ticket -> !ticket.write.call.isOpen() || (isFull && ticket.cost.storedBytes() > 0))
+        .forEach(write -> write.fail(ApiError.NO_SPACE));
+    boolean isServing = backend.leader().memberId() != 0 && !isDraining;
+    proposeAll(scheduler.tick(allowance, writtenBytes, isServing));
+  }
+
+  /// Lets the waiting writes pass after the last tick, so that they get an answer.
+  public void drain() {
+    isDraining = true;
+    tick(Allowance.UNLIMITED, 0, false);
+  }
+
+  @Override
+  public void applied(Applied applied) {
+    applied.writes().writers().forEach(scheduler::sawWriter);
+  }
+
+  @Override
+  public void restored(ReadView view) {}
+
+  private void proposeAll(List<Write> started) {
+    List<Write> next = started;
+    while (!next.isEmpty()) {
+      var successors = new ArrayList<Write>();
+      for (Write write : next) {
+        if (write.exceedsAccounts()) {
+          successors.addAll(scheduler.finish(write.ticket(), 0, 0));
+          write.fail(ApiError.TOO_MANY_ACCOUNTS);
+        } else {
+          write.propose();
+        }
+      }
+      next = successors;
     }
   }
 
-  private void submitAddition(long id, byte[] encoded, long maxBytes, UnaryCall<?> call) {
-    if (encoded.length > MAX_ADDITION_BYTES) {
-      call.fail(ApiError.REQUEST_TOO_LARGE);
-    } else if (!additions.tryAcquire()) {
-      call.retry();
-    } else if (backend.accounts().bytes() > maxBytes) {
-      additions.release();
-      call.fail(ApiError.TOO_MANY_ACCOUNTS);
-    } else {
-      var proposer =
-          new PendingCall() {
-            @Override
-            protected void answered(Answer answer) {
-              additions.release();
-              call.home().execute(() -> call.completeWith(answer));
-            }
+  private final class Write extends PendingCall {
+    private final UnaryCall<?> call;
+    private State state = State.CHECKING;
+
+    /// Only the encoding is kept. Small operations take far more memory when they are parsed.
+    private byte[] entry = {};
+
+    private WriteScheduler.@Nullable Ticket<Write> ticket;
+
+    /// The caller, if the entry names none because auth was disabled.
+    private ClientIdentity.@Nullable Credentials unnamed;
+
+    private long storedBytes;
+
+    /// Until when it may find Raft full; 0 before the first time.
+    private long deadlineNanos;
+
+    Write(UnaryCall<?> call) {
+      super(call.home());
+      this.call = call;
+    }
+
+    void identify(Command command, ClientIdentity.Credentials credentials) {
+      unnamed = null;
+      // A store never becomes a standby, so one that is open here is open when this is applied.
+      if (standby.getAsBoolean() && !leavesCopyAlone(command, credentials)) {
+        fail(ApiError.STANDBY);
+      } else if (!backend.accounts().enabled()) {
+        unnamed = credentials;
+        check(command);
+      } else if (!(credentials.caller() instanceof ClientIdentity.Known(Identity identity, _))) {
+        fail(ApiError.INVALID_AUTH_TOKEN);
+      } else if (identity.equals(Identity.NOBODY)) {
+        fail(ApiError.USER_EMPTY);
+      } else {
+        check(new Command.OnBehalf(identity, command));
+      }
+    }
+
+    void check(Command command) {
+      ApiError refusal = space.refusal(command);
+      refusal = refusal == null ? encode(command) : refusal;
+      if (refusal != null) {
+        fail(refusal);
+      } else if (DryRun.isNeeded(inner(command))) {
+        measureOn(backend.slowReaders());
+      } else if (maybeEstimate(inner(command))) {
+        enqueue();
+      } else {
+        measureOn(backend.diskReaders());
+      }
+    }
+
+    /// Makes the entry, or returns the limit that the command exceeds.
+    private @Nullable ApiError encode(Command command) {
+      Command inner = inner(command);
+      long fitting = RequestLimit.OF_PROCESS.bytesAmong(backend.cluster().members().size());
+      // Encoding makes two more copies, and every member parses the entry.
+      if ((inner instanceof Command.Txn txn && TxnWork.of(txn).bytes() > fitting)
+          || (inner instanceof Command.Put put && put.value().length() > fitting)) {
+        return ApiError.REQUEST_TOO_LARGE;
+      }
+      entry = CommandCodec.encode(ids.next(), command);
+      if (requestBytesOf(inner, entry) > Math.min(maxRequestBytes, fitting)) {
+        return ApiError.REQUEST_TOO_LARGE;
+      }
+      if (CommandCheck.storesLongKey(inner)) {
+        return ApiError.KEY_TOO_LONG;
+      }
+      return entry.length > MAX_ADDITION_BYTES && backend.accounts().wouldGrow(inner)
+          ? ApiError.REQUEST_TOO_LARGE
+          : null;
+    }
+
+    private boolean maybeEstimate(Command command) {
+      try (ReadView view = backend.retainView()) {
+        estimate(command, view.cached());
+        return true;
+      } catch (WouldWaitException _) {
+        return false;
+      }
+    }
+
+    private void estimate(Command command, ReadView view) {
+      WriteCost cost = WriteCost.of(command, entry.length, view);
+      ticket = new WriteScheduler.Ticket<>(this, call.share(), cost);
+    }
+
+    private void measureOn(Readers readers) {
+      enter(State.MEASURING);
+      if (!call.maybeQueue(readers, entry.length, this::measure)) {
+        enter(State.ANSWERED);
+      }
+    }
+
+    private void measure() {
+      if (maybeAbandon()) {
+        return;
+      }
+      Command named = CommandCodec.decode(entry);
+      Command command = inner(named);
+      try (ReadView view = backend.retainView()) {
+        // Permissions are checked later. This only keeps unknown callers from causing work.
+        ApiError refusal =
+            named instanceof Command.OnBehalf(Identity user, _)
+                ? new ClientIdentity.Known(user).refusal(view.accounts(), Access::anyUser)
+                : null;
+        if (refusal != null) {
+          fail(refusal);
+        } else if (DryRun.isTooMuchWork(command, view)) {
+          fail(ApiError.TOO_MUCH_WORK);
+        } else {
+          estimate(command, view);
+          reserve(Upload.COPIES * DryRun.responseBytes(backend, view, (Operation) command));
+        }
+      }
+    }
+
+    private void reserve(long bytes) {
+      enter(State.RESERVING);
+      if (call.memory.maybeTake(bytes)) {
+        reserved();
+      } else {
+        call.memory.await(bytes, this::reserved, () -> fail(ApiError.TOO_MANY_REQUESTS));
+      }
+    }
+
+    private void reserved() {
+      if (!maybeAbandon()) {
+        enqueue();
+      }
+    }
+
+    private void enqueue() {
+      enter(State.QUEUED);
+      switch (scheduler.offer(ticket())) {
+        case STARTS -> proposeAll(List.of(this));
+        case WAITS_FOR_TURN -> {}
+        case WAITS_FOR_SPACE -> backend.counters().writesDelayed.increment();
+        case REJECTED -> answer(new Answer.TooManyRequests());
+      }
+    }
+
+    boolean exceedsAccounts() {
+      if (ticket().cost.kind() != WriteCost.Kind.ACCOUNTS) {
+        return false;
+      }
+      long bytes = backend.accounts().bytes();
+      return bytes > MAX_ACCOUNTS_BYTES
+          || (bytes > MAX_NEW_ACCOUNTS_BYTES
+              && CommandCodec.read(entry) instanceof CommandCodec.Content.Valid(Command command)
+              && Accounts.addsAccount(inner(command)));
+    }
+
+    void propose() {
+      enter(State.PROPOSED);
+      backend.submit(Request.Proposal.of(CommandCodec.requestId(entry), entry, this));
+    }
+
+    @Override
+    protected void stored(long bytes) {
+      storedBytes = bytes;
+    }
+
+    @Override
+    protected void answered(Answer answer) {
+      if (answer instanceof Answer.TooManyRequests && mayWaitForRaft()) {
+        enter(State.QUEUED);
+        scheduler.requeue(ticket());
+        return;
+      }
+      // A write that has timed out may still be applied.
+      long stored = answer instanceof Answer.TimedOut ? ticket().cost.storedBytes() : storedBytes;
+      long returned =
+          switch (answer) {
+            case Answer.Applied(Outcome.OperationSuccess done) -> bytes(done);
+            case Answer.Applied(Outcome.AnswerLeftOut _) -> maxRequestBytes;
+            case Answer _ -> 0;
           };
-      backend.submit(Request.Proposal.of(id, encoded, proposer));
+      proposeAll(scheduler.finish(ticket(), stored, returned));
+      if (unnamed != null
+          && answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
+          && reason == AuthRefusal.USER_EMPTY
+          && backend.accounts().enabled()) {
+        enter(State.CHECKING);
+        call.memory.reset();
+        identify(CommandCodec.decode(entry), unnamed);
+      } else {
+        answer(answer);
+      }
     }
+
+    private boolean mayWaitForRaft() {
+      long now = System.nanoTime();
+      deadlineNanos = deadlineNanos == 0 ? now + ClientMemory.MAX_WAIT.toNanos() : deadlineNanos;
+      return !isDraining && now - deadlineNanos < 0;
+    }
+
+    private void answer(Answer answer) {
+      enter(State.ANSWERED);
+      call.completeWith(answer);
+    }
+
+    void fail(ApiError error) {
+      Invariant.check(state != State.PROPOSED, "only Raft answers a proposed write");
+      enter(State.ANSWERED);
+      call.fail(error);
+    }
+
+    /// Ends the write if its client has left.
+    private boolean maybeAbandon() {
+      if (call.isOpen()) {
+        return false;
+      }
+      enter(State.ANSWERED);
+      call.memory.close();
+      return true;
+    }
+
+    private void enter(State next) {
+      Invariant.check(next.mayFollow(state), "a write goes through its states in order", next);
+      state = next;
+    }
+
+    WriteScheduler.Ticket<Write> ticket() {
+      return Objects.requireNonNull(ticket);
+    }
+  }
+
+  private static Command inner(Command command) {
+    return command instanceof Command.OnBehalf(_, Command asked) ? asked : command;
   }
 
   /// A standby takes many of the source's requests in one. It rejects a value that its own clients
-  /// could not write after the cut-over.
-  private static int requestBytes(Command command, byte[] encoded) {
-    return command instanceof Command.OnBehalf(_, StandbyCommand copy)
-        ? copy.changes().stream()
-            .mapToInt(kv -> kv.key().length() + kv.value().length())
-            .max()
-            .orElse(0)
-        : encoded.length;
+  /// could not write after the cut-over. API v2 limits its forms instead.
+  private static int requestBytesOf(Command command, byte[] entry) {
+    return switch (command) {
+      case StandbyCommand copy ->
+          copy.changes().stream()
+              .mapToInt(kv -> kv.key().length() + kv.value().length())
+              .max()
+              .orElse(0);
+      case V2Command _ -> 0;
+      case Command _ -> entry.length;
+    };
   }
 
   private static boolean leavesCopyAlone(Command command, ClientIdentity.Credentials credentials) {

@@ -49,11 +49,11 @@ import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
 import java.util.List;
 import java.util.function.Function;
 
@@ -68,7 +68,8 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   private final Passwords passwords;
   private final Logins logins;
 
-  AuthService(Backend backend, WriteAdmission admission, Passwords passwords, TokenProvider tokens) {
+  AuthService(
+      Backend backend, WriteAdmission admission, Passwords passwords, TokenProvider tokens) {
     this.backend = backend;
     this.admission = admission;
     this.passwords = passwords;

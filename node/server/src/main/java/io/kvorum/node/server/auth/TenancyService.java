@@ -20,11 +20,11 @@ import io.kvorum.node.proto.tenancy.ListedRole;
 import io.kvorum.node.proto.tenancy.SetTenantRequest;
 import io.kvorum.node.proto.tenancy.SetTenantResponse;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
-import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.ViewRead;
+import io.kvorum.node.server.api.WriteAdmission;
 import org.jspecify.annotations.Nullable;
 
 /// The Tenancy service: what a program needs to manage many accounts.

@@ -19,11 +19,11 @@ import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
 import io.kvorum.node.proto.archive.HoldsResponse;
-import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
 

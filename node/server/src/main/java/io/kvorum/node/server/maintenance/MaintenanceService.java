@@ -33,12 +33,12 @@ import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.DowngradeJob;
 import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.backup.Backups;
 import io.kvorum.node.server.standby.StandbyMessages;
 import io.kvorum.node.server.status.DurationHistogram;
@@ -55,7 +55,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private final Defragmentation defragmentation;
 
   public MaintenanceService(
-      Backend backend, WriteAdmission admission, String apiVersion, Defragmentation defragmentation) {
+      Backend backend,
+      WriteAdmission admission,
+      String apiVersion,
+      Defragmentation defragmentation) {
     this.backend = backend;
     this.admission = admission;
     this.apiVersion = apiVersion;

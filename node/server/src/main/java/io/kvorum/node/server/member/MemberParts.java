@@ -27,13 +27,13 @@ import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.HeapGrowth;
-import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.api.KvService;
 import io.kvorum.node.server.api.Listings;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.api.Readers;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
@@ -146,7 +146,7 @@ final class MemberParts {
   final CompactionStage compaction;
   final LogTrimmer logTrimmer;
   final SpaceGuard space;
-  private final WriteAdmission admission;
+  final WriteAdmission admission;
   final Authentication authentication;
   private final ClusterService clusterService;
   final V2Api v2;
@@ -253,9 +253,18 @@ final class MemberParts {
     clusterService =
         new ClusterService(
             backend, ids, network.leaderClient(), departure, MemberParts::unixSeconds);
+    space =
+        new SpaceGuard(
+            backend,
+            config.limits().retention(),
+            new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
+    admission =
+        new WriteAdmission(
+            backend, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
     v2 =
         new V2Api(
             backend,
+            admission,
             clusterService,
             config.identity().name(),
             config.limits().maxRequestBytes(),
@@ -294,14 +303,6 @@ final class MemberParts {
             () -> recovered.log().log().excessIndex(disk.maxLogBytes()),
             HeapGrowth.ofProcess(() -> memory.usage().reserved()),
             failed);
-    space =
-        new SpaceGuard(
-            backend,
-            config.limits().retention(),
-            new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
-    admission =
-        new WriteAdmission(
-            backend, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
   }
 
   private static MemberRecovery.Recovered recover(
@@ -327,7 +328,7 @@ final class MemberParts {
   }
 
   private List<StateObserver> observers() {
-    var observers = new ArrayList<StateObserver>(List.of(hub));
+    var observers = new ArrayList<StateObserver>(List.of(hub, admission));
     observers.addAll(authentication.observers());
     if (config.peers().isOpen()) {
       observers.add(new OpenPeerPortWarning());

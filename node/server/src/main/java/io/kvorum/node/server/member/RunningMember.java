@@ -144,7 +144,7 @@ public final class RunningMember implements Member {
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);
     new ArchiveDriver(parts.backend, parts.network.leaderClient()).start(loop);
     parts.comparison.start();
-    parts.space.start();
+    parts.space.start(parts.admission);
     if (config.founding() instanceof Founding.Resume && !parts.comparison.runsBeforeServing()) {
       Timers.after(loop, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS, this::openFront);
     }
@@ -281,6 +281,7 @@ public final class RunningMember implements Member {
     }
     parts.backend.drain();
     parts.space.close();
+    parts.admission.drain();
     if (graceful) {
       parts.departure.handOver();
     }

@@ -9,9 +9,10 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.scheduling.Allowance;
+import io.kvorum.node.server.scheduling.WriteScheduler;
 import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.storage.disk.DiskSpace;
@@ -26,11 +27,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Measures the store and its disk on a thread of its own, and does what [HistoryPressure],
-/// [SpaceAlarm] and [WriteGate] decide. Every member does so, because their disks may differ.
+/// Measures the store and its disk on a thread of its own, and does what [HistoryPressure] and
+/// [SpaceAlarm] decide. Every member does so, because their disks may differ.
 public final class SpaceGuard implements WriteAdmission.Space {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceGuard.class);
-  private static final long INTERVAL_MILLIS = 100;
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
   /// A write reaches the disk several times: in the log, as a value, as history and in merges.
@@ -39,17 +39,11 @@ public final class SpaceGuard implements WriteAdmission.Space {
   /// A fetched snapshot is on the disk beside the old state for about this long.
   private static final long INSTALLATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /// Waiting writes may use one part in this many of the heap.
-  private static final int WAITING_SHARE_OF_HEAP = 8;
-
   private final Backend backend;
   private final Parts parts;
   private final Alarm own;
   private final SpaceAlarm alarm;
   private final @Nullable HistoryPressure pressure;
-  private final WriteGate<Write> gate =
-      new WriteGate<>(
-          Runtime.getRuntime().maxMemory() / WAITING_SHARE_OF_HEAP, write -> write.call().isOpen());
   private final AtomicBoolean changingAlarm = new AtomicBoolean();
   private final AtomicBoolean compacting = new AtomicBoolean();
   private final ScheduledExecutorService timer =
@@ -73,8 +67,6 @@ public final class SpaceGuard implements WriteAdmission.Space {
       Runnable freeSpace,
       Consumer<Throwable> onFailure) {}
 
-  private record Write(UnaryCall<?> call, Runnable proceed) {}
-
   public SpaceGuard(Backend backend, Retention retention, Parts parts) {
     this.backend = backend;
     this.parts = parts;
@@ -86,34 +78,31 @@ public final class SpaceGuard implements WriteAdmission.Space {
             : null;
   }
 
-  public void start() {
+  /// @param writes is told after each measurement what may be stored
+  public void start(WriteAdmission writes) {
+    Runnable look = () -> reportingFailure(() -> look(writes));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::recallHistory));
-    Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::look));
-    Timers.every(timer, INTERVAL_MILLIS, TimeUnit.MILLISECONDS, () -> reportingFailure(this::look));
+    Timers.after(timer, 0, TimeUnit.MILLISECONDS, look);
+    Timers.every(timer, WriteScheduler.TICK_MILLIS, TimeUnit.MILLISECONDS, look);
   }
 
   @Override
-  public void whenRoomFor(Command command, UnaryCall<?> call, Runnable proceed) {
+  public @Nullable ApiError refusal(Command command) {
     long cost = Quota.cost(command);
     ReadView figures = parts.views().figures();
     if (!parts.disk().hasRoomForDeletions(command)) {
-      call.fail(ApiError.DELETION_TOO_LARGE);
-    } else if (cost == 0) {
-      proceed.run();
-    } else if (isAlarmed(figures)) {
+      return ApiError.DELETION_TOO_LARGE;
+    }
+    if (cost > 0 && isAlarmed(figures)) {
       // The state machine would refuse it too, but only after it has taken space in the log.
-      call.fail(ApiError.NO_SPACE);
-    } else if (usedBytes(figures) > backend.quotaBytes() - cost) {
+      return ApiError.NO_SPACE;
+    }
+    if (cost > 0 && usedBytes(figures) > backend.quotaBytes() - cost) {
       alarm.refused(cost, System.nanoTime());
       changeAlarm(Alarm.Action.ACTIVATE, "the store has reached its quota");
-      call.fail(ApiError.NO_SPACE);
-    } else {
-      switch (gate.offer(new Write(call, proceed), cost)) {
-        case PASSES -> proceed.run();
-        case WAITS -> backend.counters().writesDelayed.increment();
-        case TOO_MANY -> call.retry();
-      }
+      return ApiError.NO_SPACE;
     }
+    return null;
   }
 
   /// Whether a NOSPACE is raised for a real lack of space. That of a person hides this member's
@@ -169,7 +158,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     }
   }
 
-  private void look() {
+  private void look(WriteAdmission writes) {
     try (ReadView view = backend.retainView()) {
       long nowNanos = System.nanoTime();
       MemberDisk.Measurement disk = parts.disk().measure(view.liveBytes());
@@ -183,7 +172,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
       if (disk.usable().spareBytes() < disk.usable().marginBytes() / 2) {
         parts.freeSpace().run();
       }
-      pace(nowNanos, view, disk.usable(), relieve(nowNanos, view, disk.usable()));
+      pace(writes, nowNanos, view, disk.usable());
     }
   }
 
@@ -260,28 +249,24 @@ public final class SpaceGuard implements WriteAdmission.Space {
     }
   }
 
-  private void pace(long nowNanos, ReadView view, DiskSpace disk, HistoryPressure.Relief relief) {
+  private void pace(WriteAdmission writes, long nowNanos, ReadView view, DiskSpace disk) {
+    HistoryPressure.Relief relief = relieve(nowNanos, view, disk);
     long written = view.liveBytes() + view.obsoleteBytes();
     long sinceLast = lastWrittenBytes == 0 ? 0 : written - lastWrittenBytes;
     lastWrittenBytes = written;
     double seconds = (nowNanos - lastLookNanos) / 1e9;
     lastLookNanos = nowNanos;
-    if (isAlarmed(view)) {
-      gate.refill(WriteGate.Allowance.UNLIMITED, 0)
-          .forEach(write -> write.call().fail(ApiError.NO_SPACE));
-      return;
-    }
     int members = Math.max(1, backend.cluster().membership().voters().size());
     var allowance =
-        new WriteGate.Allowance(
+        new Allowance(
             disk.spareBytes() / WRITE_AMPLIFICATION / members,
             relief.burstBytes() / members,
             relief.bytesPerSecond() * seconds,
             members);
-    gate.refill(allowance, sinceLast).forEach(write -> write.proceed().run());
+    writes.tick(allowance, sinceLast, isAlarmed(view));
   }
 
-  /// Stops measuring and lets the waiting writes pass, so that they get an answer.
+  /// Stops measuring.
   public void close() {
     timer.shutdown();
     try {
@@ -289,6 +274,5 @@ public final class SpaceGuard implements WriteAdmission.Space {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-    gate.refill(WriteGate.Allowance.UNLIMITED, 0).forEach(write -> write.proceed().run());
   }
 }

@@ -253,6 +253,9 @@ public final class ApplyStage {
     for (int i = 0; i < work.callers().size(); i++) {
       Caller caller = work.callers().get(i);
       Answer answer = batch.answers().get(i);
+      if (caller instanceof PendingCall call) {
+        call.stored(batch.applied().writes().storedBytes(i));
+      }
       if (caller != null) {
         answers.answer(caller, answer);
       }

@@ -35,6 +35,13 @@ public abstract class PendingCall implements Caller {
     this.home = current == null ? ImmediateEventExecutor.INSTANCE : current;
   }
 
+  protected PendingCall(EventExecutor home) {
+    this.home = home;
+  }
+
+  /// Receives what its command has added to the store, before the answer and on a stage's thread.
+  protected void stored(long bytes) {}
+
   /// Receives the answer to a request. From then on the call may make another request.
   protected abstract void answered(Answer answer);
 
@@ -75,7 +82,8 @@ public abstract class PendingCall implements Caller {
     }
   }
 
-  private static long bytes(Outcome.OperationSuccess done) {
+  /// The size of the keys and values in a response.
+  protected static long bytes(Outcome.OperationSuccess done) {
     return switch (done) {
       case Outcome.Ranged read -> bytes(read.result().kvs());
       case Outcome.PutDone put -> put.previous() == null ? 0 : bytes(List.of(put.previous()));

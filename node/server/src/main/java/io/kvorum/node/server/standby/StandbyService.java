@@ -14,9 +14,9 @@ import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import io.kvorum.node.proto.standby.UpdateStandbyResponse;
-import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.standby.Phases;
 import java.util.Optional;
 

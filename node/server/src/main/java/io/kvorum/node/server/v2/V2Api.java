@@ -8,6 +8,7 @@ import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.stage.StateObserver;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Collection;
@@ -55,6 +56,7 @@ public final class V2Api implements HttpPages {
   /// @param nanosNow nanoseconds since the epoch
   public V2Api(
       Backend backend,
+      WriteAdmission admission,
       ClusterService members,
       String name,
       int maxRequestBytes,
@@ -68,7 +70,7 @@ public final class V2Api implements HttpPages {
                 (long) FORM_FACTOR * maxRequestBytes + FORM_OVERHEAD,
                 Math.min(MAX_FORM_BYTES, RequestLimit.OF_PROCESS.aloneBytes()));
 
-    keys = new V2KeysHandler.Parts(backend, watches, counts, nanosNow, maxBodyBytes);
+    keys = new V2KeysHandler.Parts(backend, admission, watches, counts, nanosNow, maxBodyBytes);
     stats = new V2Stats(backend, name, nanosNow);
     expiry = new V2Expiry(backend, nanosNow);
   }

@@ -17,6 +17,8 @@ import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.status.LocalStatus;
 import io.netty.buffer.Unpooled;
@@ -59,6 +61,7 @@ final class V2KeysHandler extends BufferedBody {
   /// @param nanosNow nanoseconds since the epoch
   record Parts(
       Backend backend,
+      WriteAdmission admission,
       V2Watches watches,
       V2Counters counts,
       LongSupplier nanosNow,
@@ -142,16 +145,31 @@ final class V2KeysHandler extends BufferedBody {
       internal(ApiError.NO_SPACE);
       return;
     }
-    parts
-        .backend()
-        .propose(
-            change.command(),
-            new PendingCall() {
-              @Override
-              protected void answered(Answer answer) {
-                changed(change, answer);
-              }
-            });
+    parts.admission().admit(change.command(), new Changing(change));
+  }
+
+  private final class Changing extends UnaryCall<Void> {
+    private final KeysRequest.Change change;
+
+    Changing(KeysRequest.Change change) {
+      super(parts.backend(), reply.memory());
+      this.change = change;
+    }
+
+    @Override
+    protected void answered(Answer answer) {
+      succeeded(answer);
+    }
+
+    @Override
+    protected void succeeded(Answer answer) {
+      changed(change, answer);
+    }
+
+    @Override
+    public void fail(ApiError error) {
+      home().execute(() -> internal(error));
+    }
   }
 
   private void changed(KeysRequest.Change change, Answer answer) {

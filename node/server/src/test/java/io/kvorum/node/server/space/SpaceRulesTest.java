@@ -2,11 +2,17 @@ package io.kvorum.node.server.space;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.server.scheduling.Allowance;
+import io.kvorum.node.server.scheduling.WriteCost;
+import io.kvorum.node.server.scheduling.WriteScheduler;
 import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /// The rules for space, on a clock that the test advances.
@@ -30,11 +36,12 @@ final class SpaceRulesTest {
           boolean isDiskSmall = random.nextBoolean();
           long diskBytes = isDiskSmall ? QUOTA : 100 * QUOTA;
           var pressure = new HistoryPressure(WINDOW, QUOTA);
-          var gates = new ArrayList<WriteGate<Integer>>();
+          var schedulers = new ArrayList<WriteScheduler<Integer>>();
           for (int i = 0; i < MEMBERS; i++) {
-            gates.add(new WriteGate<>(QUOTA, _ -> true));
+            schedulers.add(new WriteScheduler<>(QUOTA, QUOTA));
           }
-          var isWaiting = new boolean[MEMBERS];
+          var waiting = new HashMap<Integer, WriteScheduler.Ticket<Integer>>();
+          var cost = new WriteCost(WriteCost.Kind.LARGE, (int) valueBytes, valueBytes, 0, 0);
           var revisions = new ArrayList<>(List.of(0L));
           long revision = 0;
           long compacted = 0;
@@ -60,7 +67,7 @@ final class SpaceRulesTest {
             }
 
             var allowance =
-                new WriteGate.Allowance(
+                new Allowance(
                     Long.MAX_VALUE,
                     relief.burstBytes() / MEMBERS,
                     relief.bytesPerSecond() / 10,
@@ -68,33 +75,26 @@ final class SpaceRulesTest {
             long written = (revision - revisions.get(Math.max(0, tick - 2))) * valueBytes;
             boolean pauses = tick / (WINDOW_TICKS / 2) == 5;
             for (int i = 0; i < MEMBERS; i++) {
-              WriteGate<Integer> gate = gates.get(i);
-              for (int since : gate.refill(allowance, written)) {
+              WriteScheduler<Integer> scheduler = schedulers.get(i);
+              for (int since : scheduler.tick(allowance, written, true)) {
                 assertThat(tick - since).as("ticks of waiting").isLessThan(20);
-                isWaiting[i] = false;
+                scheduler.finish(Objects.requireNonNull(waiting.remove(i)), valueBytes, 0);
                 revision++;
               }
-              while (!pauses && !isWaiting[i]) {
-                isWaiting[i] = gate.offer(tick, valueBytes) == WriteGate.Offer.WAITS;
-                revision += isWaiting[i] ? 0 : 1;
+              while (!pauses && !waiting.containsKey(i)) {
+                var ticket = new WriteScheduler.Ticket<>(tick, Share.of(this), cost);
+                if (scheduler.offer(ticket) == WriteScheduler.Offer.STARTS) {
+                  scheduler.finish(ticket, valueBytes, 0);
+                  revision++;
+                } else {
+                  waiting.put(i, ticket);
+                }
               }
             }
             revisions.add(revision);
           }
           assertThat(revision * valueBytes).isGreaterThan(isDiskSmall ? QUOTA : 3 * QUOTA);
         });
-  }
-
-  @Test
-  void gate_passesSmallWritesFirst_dropsAbandonedOnes_andIsBounded() {
-    var gate = new WriteGate<String>(2_000, write -> !write.equals("abandoned"));
-    gate.refill(new WriteGate.Allowance(0, 0, 0, 1), 0);
-    gate.offer("large", 1_000);
-    gate.offer("abandoned", 999);
-    gate.offer("small", 1);
-
-    assertThat(gate.offer("late", 1)).isEqualTo(WriteGate.Offer.TOO_MANY);
-    assertThat(gate.refill(WriteGate.Allowance.UNLIMITED, 0)).containsExactly("small", "large");
   }
 
   @Test
@@ -111,19 +111,6 @@ final class SpaceRulesTest {
               : '-');
     }
     assertThat(raised).hasToString("------!!!!---!");
-  }
-
-  /// A snapshot brings all the bytes that the cluster has ever written.
-  @Test
-  void gate_forgetsADebtThatCannotBePaid() {
-    var gate = new WriteGate<String>(2_000, _ -> true);
-    var allowance = new WriteGate.Allowance(Long.MAX_VALUE, 0, 300, 3);
-    gate.refill(allowance, 1L << 40);
-    for (int i = 0; i < 1_000; i++) {
-      gate.refill(allowance, 0);
-    }
-    gate.offer("beyond its own share", 1_000);
-    assertThat(gate.offer("next", 1)).isEqualTo(WriteGate.Offer.PASSES);
   }
 
   @Test

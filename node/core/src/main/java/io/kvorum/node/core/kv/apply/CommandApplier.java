@@ -13,6 +13,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.model.RecordChange;
@@ -77,6 +78,7 @@ final class CommandApplier implements Access.Leases {
 
   List<Outcome> apply(List<Committed> batch) {
     var outcomes = new ArrayList<Outcome>(batch.size());
+    workspace.writeCounts.storedBytes = new long[batch.size()];
     for (Committed entry : batch) {
       if (entry.index() <= state.appliedIndex()) {
         outcomes.add(new Outcome.AlreadyApplied(state.revision()));
@@ -87,7 +89,9 @@ final class CommandApplier implements Access.Leases {
           "entries are applied one after the other",
           entry.index(),
           state.appliedIndex());
+      long before = workspace.addedBytes();
       outcomes.add(apply(entry));
+      workspace.writeCounts.storedBytes[outcomes.size() - 1] = workspace.addedBytes() - before;
       workspace.endEntry();
       state = state.applied(entry.index(), entry.term());
       if (workspace.isFull()) {
@@ -161,6 +165,7 @@ final class CommandApplier implements Access.Leases {
     Access access = Access.of(accounts, identity);
     if (refusal == null && accounts.enabled()) {
       refusal = refusalByAccounts(command, access);
+      noteWriter(command, identity.user(), access.tenant());
     }
     if (refusal != null) {
       return refusal;
@@ -195,6 +200,15 @@ final class CommandApplier implements Access.Leases {
       case V2Command v2 -> change(v2, entry);
       case Command.OnBehalf _ -> throw Invariant.unreachable("the identity was taken off");
     };
+  }
+
+  private void noteWriter(Command command, String user, @Nullable Tenant tenant) {
+    if (!user.isEmpty()
+        && (command instanceof Operation
+            || command instanceof Command.LeaseGrant
+            || command instanceof Command.LeaseRevoke)) {
+      workspace.writeCounts.writers.add(tenant == null ? user : tenant.prefix());
+    }
   }
 
   private Outcome.@Nullable Failure refusalByAccounts(Command command, Access access) {

@@ -165,6 +165,11 @@ final class Workspace implements Keyspace {
     return counts.counts();
   }
 
+  /// The size of all versions and tombstones so far.
+  long addedBytes() {
+    return added.cost();
+  }
+
   /// Returns the state with the sizes that include the changes so far.
   AppliedState withBytes(AppliedState state) {
     return state.withSizes(new HistorySizes(added, obsolete, compacted));

@@ -1,10 +1,26 @@
 package io.kvorum.node.core.kv.apply;
 
-/// The operations that one batch has applied, for the metrics.
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/// The operations that one batch has applied, for the metrics and the pacing.
+
 public final class WriteCounts {
   long puts;
   long putBytes;
   long deletes;
+  long[] storedBytes = {};
+  final Set<Object> writers = new LinkedHashSet<>();
+
+  /// What the entry at this position in the batch has added to the history.
+  public long storedBytes(int position) {
+    return storedBytes[position];
+  }
+
+  /// Who has asked to change keys or leases: the prefixes of tenants, and the names of other users.
+  public Set<Object> writers() {
+    return writers;
+  }
 
   public long puts() {
     return puts;

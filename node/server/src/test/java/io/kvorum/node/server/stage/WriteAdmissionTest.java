@@ -1,0 +1,111 @@
+package io.kvorum.node.server.stage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+/// The test plays Raft, so it is in the package that answers calls.
+
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.scheduling.Allowance;
+import io.kvorum.node.server.status.MemberCounters;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class WriteAdmissionTest {
+  private static final Command PUT = Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v"));
+
+  private final List<Request.Proposal> proposed = new ArrayList<>();
+  private final List<ApiError> errors = new ArrayList<>();
+  private final MemoryStore store = new MemoryStore();
+  private final Backend member =
+      (Backend)
+          Proxy.newProxyInstance(
+              Backend.class.getClassLoader(),
+              new Class<?>[] {Backend.class},
+              (_, method, arguments) ->
+                  switch (method.getName()) {
+                    case "accounts" -> Accounts.read(store.latest());
+                    case "retainView" -> KvStateMachine.open(store).view();
+                    case "cluster" -> Cluster.UNKNOWN;
+                    case "leader" -> new Backend.Leader(1, 1);
+                    case "counters" -> new MemberCounters();
+                    case "memory" -> new ClientMemory(1 << 20);
+                    case "submit" -> proposed.add((Request.Proposal) arguments[0]);
+                    default -> throw new UnsupportedOperationException(method.getName());
+                  });
+  private final WriteAdmission admission =
+      new WriteAdmission(member, new RequestIds(1), 1 << 20, _ -> null, () -> false);
+
+  private void propose(Command command) {
+    admission.propose(
+        command,
+        new UnaryCall<Void>(member, member.memory().current()) {
+          @Override
+          protected void succeeded(Answer answer) {}
+
+          @Override
+          public void fail(ApiError error) {
+            errors.add(error);
+          }
+        });
+  }
+
+  private void answerFirst(Answer answer) {
+    ((PendingCall) proposed.removeFirst().caller()).answered(answer);
+  }
+
+  @Test
+  void write_isProposedAgain_onlyIfRaftHadNoRoom() {
+    propose(PUT);
+    answerFirst(new Answer.TooManyRequests());
+    assertThat(proposed).isEmpty();
+    admission.tick(Allowance.UNLIMITED, 0, false);
+    admission.tick(Allowance.UNLIMITED, 0, false);
+    assertThat(errors).isEmpty();
+
+    answerFirst(new Answer.TimedOut(Answer.Cause.UNKNOWN));
+    admission.drain();
+    assertThat(proposed).isEmpty();
+    assertThat(errors).hasSize(1);
+  }
+
+  @Test
+  void fullStore_rejectsTheWaitingWrite_butNotTheProposedOne() {
+    propose(PUT);
+    admission.tick(new Allowance(0, 0, 0, 1), 0, false);
+    propose(PUT);
+    admission.tick(Allowance.UNLIMITED, 0, true);
+
+    assertThat(proposed).hasSize(1);
+    assertThat(errors).containsExactly(ApiError.NO_SPACE);
+  }
+
+  @Test
+  void ninthAddition_waitsForAnAnswer_andADeletionDoesNot() {
+    for (int i = 0; i < 9; i++) {
+      propose(new AuthCommand.RoleAdd("r" + i));
+    }
+    assertThat(proposed).hasSize(8);
+    propose(new AuthCommand.RoleDelete("r"));
+    assertThat(proposed).hasSize(9);
+
+    answerFirst(new Answer.NeverProposed());
+    assertThat(CommandCodec.decode(proposed.getLast().command()))
+        .isEqualTo(new AuthCommand.RoleAdd("r8"));
+  }
+}
