@@ -239,7 +239,7 @@ public final class WriteAdmission implements StateObserver {
 
     private boolean maybeEstimate(Command command) {
       try (ReadView view = backend.retainView()) {
-        estimate(command, view.cached());
+        estimate(command, view);
         return true;
       } catch (WouldWaitException _) {
         return false;
@@ -247,7 +247,7 @@ public final class WriteAdmission implements StateObserver {
     }
 
     private void estimate(Command command, ReadView view) {
-      WriteCost cost = WriteCost.of(command, entry.length, view);
+      WriteCost cost = WriteCost.of(command, entry.length, view, state == State.MEASURING);
       ticket = new WriteScheduler.Ticket<>(this, call.share(), cost);
     }
 

@@ -41,8 +41,10 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
   }
 
   /// Reads the size of each value that the command copies, and nothing else.
-  public static WriteCost of(Command command, int entryBytes, ReadView view) {
-    var sums = new Sums(view);
+  ///
+  /// @param mayWait false to read only [ReadView#cached]
+  public static WriteCost of(Command command, int entryBytes, ReadView view, boolean mayWait) {
+    var sums = new Sums(view, mayWait);
     if (command instanceof Command.Txn txn) {
       TxnWork.forEach(txn, sums::add);
     } else if (command instanceof Operation operation) {
@@ -66,18 +68,20 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
 
   private static final class Sums {
     private final ReadView view;
+    private final boolean mayWait;
     private int copies;
     private long copiedBytes;
     private long rows;
 
-    Sums(ReadView view) {
+    Sums(ReadView view, boolean mayWait) {
       this.view = view;
+      this.mayWait = mayWait;
     }
 
     void add(Operation operation) {
       switch (operation) {
         case Command.Put put when put.ignoreValue() -> {
-          StoredVersion current = view.present().head(put.key());
+          StoredVersion current = (mayWait ? view : view.cached()).present().head(put.key());
           copies++;
           copiedBytes += current == null ? 0 : current.valueLength();
         }
