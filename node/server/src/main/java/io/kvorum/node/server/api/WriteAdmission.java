@@ -323,6 +323,11 @@ public final class WriteAdmission implements StateObserver {
     }
 
     @Override
+    protected Object group() {
+      return call.group();
+    }
+
+    @Override
     protected void stored(long bytes) {
       storedBytes = bytes;
     }

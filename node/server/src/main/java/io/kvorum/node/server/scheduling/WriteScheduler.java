@@ -96,8 +96,7 @@ public final class WriteScheduler<T> {
       this.write = write;
       this.share = share;
       this.cost = cost;
-      boolean isCommon = share.user().isEmpty() || cost.kind() == WriteCost.Kind.ACCOUNTS;
-      key = new Key(isCommon ? "" : share.owner(), cost.kind());
+      key = new Key(cost.kind() == WriteCost.Kind.ACCOUNTS ? "" : share.group(), cost.kind());
     }
   }
 
