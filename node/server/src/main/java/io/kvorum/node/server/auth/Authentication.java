@@ -6,8 +6,8 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.runtime.http.HttpCall;
-import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.stage.StateWaiters;
 import java.util.List;
@@ -56,7 +56,7 @@ public final class Authentication implements AutoCloseable {
     return List.of(simple, entries);
   }
 
-  public BindableService service(Admission admission) {
+  public BindableService service(WriteAdmission admission) {
     return new AuthService(backend, admission, passwords, tokens);
   }
 

@@ -28,7 +28,6 @@ import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.ClientIdentity;
@@ -37,6 +36,7 @@ import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.ViewRead;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
@@ -55,7 +55,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public static final long LEASE_BYTES = 160;
 
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
   private final Lessor lessor;
   private final LeaseRequests leaseRequests;
   private final OpenStreams streams;
@@ -63,7 +63,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   public LeaseService(
       Backend backend,
-      Admission admission,
+      WriteAdmission admission,
       Lessor lessor,
       LeaseRequests leaseRequests,
       OpenStreams streams) {
