@@ -2,8 +2,6 @@ package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-/// Performs the reads of a write before it is proposed. Once it is in the log, it can neither be
-/// rejected for its work nor wait for the memory of its response.
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.TxnWork;
@@ -11,6 +9,8 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.runtime.limits.Upload;
 import java.util.stream.Stream;
 
+/// Performs the reads of a write before it is proposed. Once it is in the log, it can neither be
+/// rejected for its work nor wait for the memory of its response.
 final class DryRun {
   private DryRun() {}
 

@@ -31,15 +31,15 @@ import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.StateObserver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
 /// Takes every client's write from its service to Raft, through the states of [State].
 ///
 /// A write takes effect at most once. It is proposed again only after two answers, and both prove
 /// that it has had no effect: Raft had no room for it, or auth was enabled while it was on its way
 /// without a user.
-import java.util.Objects;
-import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
-
 public final class WriteAdmission implements StateObserver {
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 

@@ -1,12 +1,6 @@
 package io.kvorum.node.server.scheduling;
 
 import io.kvorum.node.core.kv.model.Command;
-/// An estimate of what a write costs.
-///
-/// @param entryBytes the size of its log entry
-/// @param storedBytes what it adds to the store; 0 if it must not wait for space
-/// @param copies how many stored values it writes again. They may grow before it is applied
-/// @param scannedRows the keys that it reads or deletes
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.model.RangeQuery;
@@ -14,6 +8,12 @@ import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.StoredVersion;
 
+/// An estimate of what a write costs.
+///
+/// @param entryBytes the size of its log entry
+/// @param storedBytes what it adds to the store; 0 if it must not wait for space
+/// @param copies how many stored values it writes again. They may grow before it is applied
+/// @param scannedRows the keys that it reads or deletes
 public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies, long scannedRows) {
   private static final int SMALL_BYTES = 8 << 10;
   private static final int CALL_MEMORY_BYTES = 512;

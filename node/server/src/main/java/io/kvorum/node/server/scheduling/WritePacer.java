@@ -9,7 +9,6 @@ import java.util.List;
 ///
 /// The rate is that of the cluster. A member always has an equal share of it, and also takes what
 /// the other members leave.
-
 final class WritePacer {
   /// All buckets together hold the rate of this many ticks. Unused rate lasts as long.
   private static final int BUCKET_TICKS = 3;

@@ -8,6 +8,11 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
 /// The queue in which writes wait before they are proposed. Any thread may call it.
 ///
 /// A flow is the writes of one [WriteCost.Kind] by one tenant or user. Clients without a user count
@@ -17,11 +22,6 @@ import java.util.List;
 /// The window limits what is proposed and not answered. Nothing can overtake in the log, on the way
 /// to the leader or in the apply stage, so a flood must wait here instead. The window is small only
 /// while the log shows more than one writer. Every member sees that, wherever the writers connect.
-import java.util.Map;
-import java.util.Set;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
-
 public final class WriteScheduler<T> {
   public static final long TICK_MILLIS = 100;
 

@@ -1,8 +1,6 @@
 package io.kvorum.node.server.stage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-/// The test plays Raft, so it is in the package that answers calls.
-
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
@@ -26,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// The test plays Raft, so it is in the package that answers calls.
 final class WriteAdmissionTest {
   private static final Command PUT = Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v"));
 
