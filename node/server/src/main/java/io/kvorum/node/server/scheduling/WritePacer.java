@@ -94,7 +94,7 @@ final class WritePacer {
   private long spend(Bucket bucket, long bytes) {
     long borrowed = Math.max(0, bytes - burstBytes);
     burstBytes -= bytes - borrowed;
-    owe(bucket, borrowed);
+    owe(bucket, (double) borrowed);
     return borrowed;
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.stage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
