@@ -78,7 +78,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
             : null;
   }
 
-  /// @param writes is told after each measurement what may be stored
+  /// Starts measuring, and tells the admission each time what may be stored.
   public void start(WriteAdmission writes) {
     Runnable look = () -> reportingFailure(() -> look(writes));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::recallHistory));
