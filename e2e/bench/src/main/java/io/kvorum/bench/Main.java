@@ -5,6 +5,7 @@ import io.kvorum.bench.cli.FaultsCommand;
 import io.kvorum.bench.cli.HealthyCommand;
 import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
+import io.kvorum.bench.cli.NeighboursCommand;
 import io.kvorum.bench.cli.WorkloadsCommand;
 import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
@@ -28,6 +29,7 @@ import picocli.CommandLine.ParameterException;
       LoadCommands.Mixed.class,
       LoadCommands.Watch.class,
       LoadCommands.KeepAlive.class,
+      NeighboursCommand.class,
       CompareCommand.class,
       WorkloadsCommand.class,
       FaultsCommand.class,

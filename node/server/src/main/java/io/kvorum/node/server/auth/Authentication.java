@@ -2,13 +2,12 @@ package io.kvorum.node.server.auth;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.runtime.http.HttpCall;
-import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.stage.StateWaiters;
 import java.util.List;
@@ -57,9 +56,8 @@ public final class Authentication implements AutoCloseable {
     return List.of(simple, entries);
   }
 
-  public BindableService service(Admission admission) {
-    var service = new AuthService(backend, admission, passwords, tokens);
-    return () -> ServerInterceptors.intercept(service, new CallOrigin());
+  public BindableService service(WriteAdmission admission) {
+    return new AuthService(backend, admission, passwords, tokens);
   }
 
   /// Drops expired tokens and times out waiting calls. Call it about once a second.
