@@ -56,7 +56,7 @@ public final class LoopRounds {
   }
 
   private static LoopRounds of(FastThreadLocal<LoopRounds> rounds, EventExecutor loop) {
-    if (!rounds.isSet()) {
+    if (!rounds.isSet() || !rounds.get().loop.equals(loop)) {
       rounds.set(new LoopRounds(loop));
     }
     return rounds.get();

@@ -154,8 +154,13 @@ final class PortProtocols {
         sslHandler = handshakes.addBefore(ctx, tls.context());
         sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
         ConnectionMemory.of(ctx.channel()).keep(TLS_BYTES);
-        ctx.pipeline().addBefore(ctx.name(), null, new WriteSlices());
+        sliceWrites(ctx);
       }
+    }
+
+    private static void sliceWrites(ChannelHandlerContext ctx) {
+      ctx.pipeline()
+          .addBefore(ctx.name(), null, new WriteSlices(ConnectionMemory.of(ctx.channel())::share));
     }
 
     @Override
@@ -247,6 +252,8 @@ final class PortProtocols {
                   sslHandler == null ? SecurityLevel.NONE : SecurityLevel.PRIVACY_AND_INTEGRITY);
       if (sslHandler != null) {
         attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, sslHandler.engine().getSession());
+      } else {
+        sliceWrites(ctx);
       }
       ctx.pipeline()
           .addAfter(

@@ -1,18 +1,18 @@
 package io.kvorum.node.runtime.port;
 
-import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.runtime.limits.Share;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.PendingWriteQueue;
 import java.nio.channels.ClosedChannelException;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Limits how much output a connection encrypts in one turn of its event loop. The rest waits here
-/// until the other connections have had their turn, so a large response does not delay their watch
-/// events. [TimeSlices] does the same for input.
+/// Limits how much output a connection encrypts and sends in one turn of its event loop. The rest
+/// waits here until the other connections have had their turn, so a large response does not delay
+/// their watch events. [TimeSlices] does the same for input.
 ///
 /// Waiting bytes count against the channel's writability. HTTP/2 therefore holds back further data,
 /// and can still put a small response between the frames of a large one.
@@ -26,6 +26,12 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
 
   /// Bytes passed on since the last pause.
   private int written;
+
+  private final Supplier<Share> share;
+
+  WriteSlices(Supplier<Share> share) {
+    this.share = share;
+  }
 
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
@@ -50,10 +56,9 @@ final class WriteSlices extends ChannelOutboundHandlerAdapter {
     var _ = ctx.write(slice, promise);
   }
 
-  /// A plain task would run before the loop polls the other connections; a scheduled one runs
-  /// after.
   private void scheduleTurn(ChannelHandlerContext ctx) {
-    Timers.forClient(ctx.executor(), 0, TimeUnit.NANOSECONDS, () -> takeTurn(ctx));
+    LoopRounds rounds = LoopRounds.ofResponses(ctx.executor());
+    rounds.enqueue(share.get(), () -> rounds.runCharged(() -> takeTurn(ctx)));
   }
 
   private void takeTurn(ChannelHandlerContext ctx) {

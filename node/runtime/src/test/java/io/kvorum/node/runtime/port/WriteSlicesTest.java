@@ -3,6 +3,7 @@ package io.kvorum.node.runtime.port;
 import static io.kvorum.node.runtime.port.WriteSlices.TURN_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.testkit.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -21,7 +22,8 @@ final class WriteSlicesTest {
 
   /// Stands in for TLS and the socket. Only the test starts turns, since nothing passes it.
   private static final class Wire extends ChannelOutboundHandlerAdapter {
-    final EmbeddedChannel connection = new EmbeddedChannel(this, new WriteSlices());
+    final EmbeddedChannel connection =
+        new EmbeddedChannel(this, new WriteSlices(() -> Share.of(this)));
     final ByteArrayOutputStream written = new ByteArrayOutputStream();
     int flushed;
 
@@ -82,5 +84,18 @@ final class WriteSlicesTest {
     var _ = wire.connection.pipeline().close();
     assertThat(response.isSuccess()).isTrue();
     assertThat(wire.flushed).isEqualTo(10 * TURN_BYTES);
+  }
+
+  @Test
+  void turn_waitsForTheNextRound_whenOthersHaveUsedThisOne() {
+    var wire = new Wire();
+    LoopRounds rounds = LoopRounds.ofResponses(wire.connection.eventLoop());
+    rounds.enqueue(Share.of("other"), () -> rounds.charge(LoopRounds.ROUND_NANOS));
+    var _ = wire.send(new byte[2 * TURN_BYTES]);
+
+    for (int round = 1; round <= 2; round++) {
+      wire.connection.runScheduledPendingTasks();
+      assertThat(wire.flushed).isEqualTo(round * TURN_BYTES);
+    }
   }
 }
