@@ -9,7 +9,6 @@ import java.util.List;
 ///
 /// The rate is that of the cluster. A member always has an equal share of it, and also takes what
 /// the other members leave.
-
 final class WritePacer {
   /// All buckets together hold the rate of this many ticks. Unused rate lasts as long.
   private static final int BUCKET_TICKS = 3;
@@ -95,7 +94,7 @@ final class WritePacer {
   private long spend(Bucket bucket, long bytes) {
     long borrowed = Math.max(0, bytes - burstBytes);
     burstBytes -= bytes - borrowed;
-    owe(bucket, borrowed);
+    owe(bucket, (double) borrowed);
     return borrowed;
   }
 
