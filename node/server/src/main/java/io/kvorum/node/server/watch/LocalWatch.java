@@ -44,7 +44,7 @@ public final class LocalWatch implements AutoCloseable {
   private final class Client implements WatchStream.Client {
     @Override
     public void send(WatchMessage response) {
-      Reservation memory = stream.connection.reservation();
+      Reservation memory = stream.reservation();
       memory.add(response.size());
       responses.add(new Unread(response, memory));
       if (closed) {
