@@ -3,6 +3,7 @@ package io.kvorum.node.runtime.limits;
 import io.kvorum.node.core.invariant.Invariant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.TreeSet;
 import java.util.WeakHashMap;
 import java.util.function.ToLongFunction;
@@ -16,7 +17,7 @@ public final class FairQueue<T> {
   private final ToLongFunction<T> cost;
 
   /// Each item keeps its share, and so the weak keys of its lanes.
-  private final Level<Level<LinkedHashMap<T, Share>>> owners = new Level<>();
+  private final Level<Level<SequencedMap<T, Share>>> owners = new Level<>();
 
   private static final class Lane<C> implements Comparable<Lane<C>> {
     final C content;
@@ -136,11 +137,11 @@ public final class FairQueue<T> {
     return owner(share).size;
   }
 
-  private Lane<Level<LinkedHashMap<T, Share>>> owner(Share share) {
+  private Lane<Level<SequencedMap<T, Share>>> owner(Share share) {
     return owners.lanes.computeIfAbsent(share.owner(), _ -> new Lane<>(new Level<>()));
   }
 
-  private Lane<LinkedHashMap<T, Share>> lane(Share share) {
+  private Lane<SequencedMap<T, Share>> lane(Share share) {
     return owner(share)
         .content
         .lanes
@@ -154,7 +155,7 @@ public final class FairQueue<T> {
     owners.lineUp(owner, added, owner.content.size == 0 ? 0 : firstCost(owner.content.first()));
   }
 
-  private long firstCost(LinkedHashMap<T, Share> items) {
+  private long firstCost(SequencedMap<T, Share> items) {
     return cost.applyAsLong(items.firstEntry().getKey());
   }
 }
