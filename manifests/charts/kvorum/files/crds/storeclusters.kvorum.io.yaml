@@ -1706,6 +1706,9 @@ spec:
                       - Learner
                       - None
                       type: string
+                    sickness:
+                      description: Evidence that the member is sick.
+                      type: string
                     version:
                       description: Version that the member reports.
                       type: string

@@ -184,7 +184,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     List.of(),
                     0,
                     "",
-                    StatusView.sickness(member))));
+                    Objects.requireNonNullElse(member.sickness(), ""))));
       }
     }
     List<MemberListEntry> list =

@@ -12,7 +12,6 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.kubernetes.ConditionList;
-import io.kvorum.operator.model.FailureDetector;
 import io.kvorum.operator.model.OperationRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -257,16 +256,8 @@ public record StatusView(
     return text.toString();
   }
 
-  /// The evidence that the member is sick, or empty.
-  static String sickness(MemberStatus member) {
-    String message = Objects.requireNonNullElse(member.message(), "");
-    return message.startsWith(FailureDetector.SICK)
-        ? message.substring(FailureDetector.SICK.length())
-        : "";
-  }
-
   static String health(MemberStatus member, Instant now) {
-    if (!sickness(member).isEmpty()) {
+    if (member.sickness() != null) {
       return "sick";
     }
     if (member.healthy()) {

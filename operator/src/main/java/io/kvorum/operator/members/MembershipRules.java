@@ -2,6 +2,7 @@ package io.kvorum.operator.members;
 
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.MemberPhase;
+import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
@@ -20,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /// Adds, promotes, removes and replaces members. These rules run only when the member list is known
 /// and a quorum of voters is healthy.
@@ -37,15 +39,18 @@ public final class MembershipRules {
   private MembershipRules() {}
 
   /// Pauses a move while voters are unhealthy but not down, as after one missed call. No [Move] is
-  /// due then, so the later rules would remove the successor as surplus.
+  /// due then, so the later rules would remove the successor as surplus. A healthy learner is kept
+  /// however long it has taken, because it does not count towards the quorum.
   public static Optional<Step> pauseMove(Situation s) {
+    boolean catchesUp =
+        s.ownVoters().size() == s.size() && s.learners().stream().anyMatch(ListedMember::healthy);
     boolean moves =
         s.listedMembers().stream().filter(listed -> listed.member() != null).count() > s.size()
             && s.operation()
                 .filter(o -> o.type() == ChangeType.REPLACE_MEMBER || s.wasReplaced(o.target()))
                 .isPresent()
             && s.leaving().isEmpty()
-            && s.operationIsYoungerThan(LEARNER_START_LIMIT);
+            && (catchesUp || s.operationIsYoungerThan(LEARNER_START_LIMIT));
     return moves && s.voters().stream().allMatch(voter -> isProbablyUp(s, voter))
         ? awaitHealthyVoters(s)
         : Optional.empty();
@@ -55,7 +60,13 @@ public final class MembershipRules {
     if (voter.healthy()) {
       return voter.member() == null || !s.isCrashLooping(voter.member());
     }
-    return voter.member() != null && voter.member().record().outage() == null && !due(s, voter);
+    // A sick voter has an outage while it is up.
+    boolean isSlow =
+        s.recordedSickness(voter).isPresent()
+            && s.diagnose(voter).reason() == Reason.NOT_RESPONDING;
+    return voter.member() != null
+        && (isSlow || voter.member().record().outage() == null)
+        && !due(s, voter);
   }
 
   /// Removes one voter if there are more than desired.
@@ -98,7 +109,9 @@ public final class MembershipRules {
     Instant now = s.observed().now();
     return new Step.UpdateClusterState(
         s.clusterRecord()
-            .replacing(new ClusterRecord.Replacement(victim.name(), now, cause))
+            .replacing(
+                new ClusterRecord.Replacement(
+                    victim.name(), now, cause, s.recordedSickness(victim).orElse(null)))
             .begin(ChangeType.REMOVE_MEMBER, victim.name(), now, reason),
         ChangeType.REMOVE_MEMBER.text() + " begins for " + victim.name() + ": " + reason);
   }
@@ -201,12 +214,15 @@ public final class MembershipRules {
             .filter(o -> s.wasReplaced(failed.name()) && !isStranded(s, o))
             .map(ClusterRecord.Operation::target);
     if (successor.isEmpty()) {
-      var replacement = new ClusterRecord.Replacement(failed.name(), s.observed().now(), why);
+      ClusterRecord.Sickness sickness = sickness(s, failed).orElse(null);
+      var replacement =
+          new ClusterRecord.Replacement(failed.name(), s.observed().now(), why, sickness);
       return begin(
           s,
           s.clusterRecord().replacing(replacement),
           ChangeType.REPLACE_MEMBER,
-          "replaces " + failed.name() + " because " + why);
+          "replaces " + failed.name() + " because " + why,
+          sickness);
     }
     return Optional.of(successor.get())
         .filter(_ -> !diagnosis.dataIsLost())
@@ -216,6 +232,17 @@ public final class MembershipRules {
             s.leads(failed)
                 ? moveLeader(s, failed, why)
                 : new Step.RemoveMember(failed.name(), failed.entry().id(), why));
+  }
+
+  /// What to record if the voter's replacement begins now.
+  private static Optional<ClusterRecord.Sickness> sickness(Situation s, ListedMember voter) {
+    return s.recordedSickness(voter)
+        .or(() ->
+            Optional.of(voter)
+                .filter(ListedMember::sick)
+                .map(_ ->
+                    new ClusterRecord.Sickness(
+                        voter.name(), s.diagnose(voter).why(), s.nextSerial())));
   }
 
   /// Whether its container is running but not ready. The replacement may need the capacity that its
@@ -461,6 +488,7 @@ public final class MembershipRules {
     if (s.healthyVoters() < s.voters().size()) {
       return Optional.of(new Step.Wait("a member can be added only while all voters are healthy"));
     }
+    Optional<Move> move = s.move().filter(_ -> s.ownVoters().size() == s.size());
     return Optional.of(
         s.operation()
             .filter(o -> o.type() == ChangeType.ADD_MEMBER || o.type() == ChangeType.REPLACE_MEMBER)
@@ -470,10 +498,11 @@ public final class MembershipRules {
                 begin(
                     s,
                     s.clusterRecord(),
-                    s.move().isPresent() && s.ownVoters().size() == s.size()
-                        ? ChangeType.REPLACE_MEMBER
-                        : ChangeType.ADD_MEMBER,
-                    reasonToAdd(s))));
+                    move.isPresent() ? ChangeType.REPLACE_MEMBER : ChangeType.ADD_MEMBER,
+                    reasonToAdd(s),
+                    move.filter(Move::optional)
+                        .flatMap(due -> sickness(s, due.voter()))
+                        .orElse(null))));
   }
 
   /// Whether the target can still become a member. It must have the newest serial. If it has a
@@ -517,11 +546,15 @@ public final class MembershipRules {
   }
 
   private static Step begin(
-      Situation s, ClusterRecord clusterRecord, ChangeType kind, String reason) {
+      Situation s,
+      ClusterRecord clusterRecord,
+      ChangeType kind,
+      String reason,
+      ClusterRecord.@Nullable Sickness sickness) {
     int serial = s.nextSerial();
     String name = s.naming().member(serial);
     return new Step.UpdateClusterState(
-        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason),
+        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason, sickness),
         kind.text() + " begins with the new member " + name + ": " + reason);
   }
 }

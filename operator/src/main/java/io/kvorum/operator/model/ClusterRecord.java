@@ -31,10 +31,22 @@ public record ClusterRecord(
   /// The change in progress. It is saved with optimistic locking before the change is made, so only
   /// one of two operators can make it.
   public record Operation(
-      long id, ChangeType type, String target, Instant startedAt, String reason) {}
+      long id,
+      ChangeType type,
+      String target,
+      Instant startedAt,
+      String reason,
+      @Nullable Sickness sickness) {}
 
   /// The latest replacement of a member.
-  public record Replacement(String member, Instant at, String reason) {}
+  public record Replacement(
+      String member, Instant at, String reason, @Nullable Sickness sickness) {}
+
+  /// Marks the replacement of a member that was sick when it began.
+  ///
+  /// @param why is only shown
+  /// @param firstSerial the lowest serial that its successor can have
+  public record Sickness(String member, String why, int firstSerial) {}
 
   /// What is needed when the members no longer respond.
   ///
@@ -66,8 +78,13 @@ public record ClusterRecord(
   }
 
   public ClusterRecord begin(ChangeType type, String target, Instant now, String reason) {
+    return begin(type, target, now, reason, null);
+  }
+
+  public ClusterRecord begin(
+      ChangeType type, String target, Instant now, String reason, @Nullable Sickness sickness) {
     long id = lastOperationId + 1;
-    var begun = new Operation(id, type, target, now, reason);
+    var begun = new Operation(id, type, target, now, reason, sickness);
     return new ClusterRecord(
         bootstrapped,
         clusterId,

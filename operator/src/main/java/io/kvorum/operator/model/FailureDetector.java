@@ -18,9 +18,6 @@ public final class FailureDetector {
   /// The exit code of a member that has already joined and finds its data directory empty.
   public static final int EXIT_IDENTITY_LOST = 64;
 
-  /// Comes before the evidence in every message and recorded reason about a sick member.
-  public static final String SICK = "it is sick: ";
-
   /// A member that has exited this often with the same known cause will do so again.
   private static final int REPEATED = 2;
 
@@ -75,7 +72,7 @@ public final class FailureDetector {
           "it returns when its Pod has its own address");
     }
     if (member.isSick()) {
-      return ofSickness(SICK + up.sickness());
+      return ofSickness("it is sick: " + up.sickness());
     }
     if (up.leaderId().isEmpty()) {
       String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
@@ -93,7 +90,8 @@ public final class FailureDetector {
 
   private MemberDiagnosis ofSickness(String why) {
     String advice = "check its node, its volume and its network";
-    if (hasRelapsed()) {
+    // A voter without a leader cannot be left: no member joins while it is there.
+    if (member.seesLeader() && hasRelapsed()) {
       return needsOwner(
           Reason.SICK,
           why,
@@ -112,8 +110,8 @@ public final class FailureDetector {
     StoreMemberRecord.Outage outage = member.record().outage();
     Instant since = outage == null ? s.observed().now() : outage.since();
     return latest != null
-        && latest.reason().contains(SICK)
-        && !s.wasReplaced(member.name())
+        && latest.sickness() != null
+        && member.serial() >= latest.sickness().firstSerial()
         && s.spread().voters().stream().allMatch(voter -> voter.serial() <= member.serial())
         && since.isBefore(latest.at().plus(RELAPSE));
   }

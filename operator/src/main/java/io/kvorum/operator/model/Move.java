@@ -66,22 +66,14 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
   /// loads the others, or is as slow.
   private static Optional<Move> ofSick(Situation s, List<ListedMember> own) {
     return Stream.concat(
-            own.stream().flatMap(listed -> begunForSickness(s, listed).stream()),
+            own.stream()
+                .flatMap(listed ->
+                    s.recordedSickness(listed).stream()
+                        .map(begun -> offItsNode(s, listed, begun.why()))),
             own.stream()
                 .filter(listed -> listed.sick() && s.outlook(member(listed)).isDue())
                 .map(listed -> offItsNode(s, listed, s.diagnose(listed).why())))
         .findFirst();
-  }
-
-  private static Optional<Move> begunForSickness(Situation s, ListedMember listed) {
-    return s.operation()
-        .map(ClusterRecord.Operation::reason)
-        .filter(reason ->
-            reason.contains(FailureDetector.SICK)
-                && (reason.startsWith("replaces " + listed.name() + " ")
-                    || s.operationIs(ChangeType.REMOVE_MEMBER, listed.name())))
-        .map(reason -> reason.substring(reason.indexOf(FailureDetector.SICK)))
-        .map(why -> offItsNode(s, listed, why));
   }
 
   private static Move offItsNode(Situation s, ListedMember listed, String why) {

@@ -564,6 +564,16 @@ public final class Situation {
     return latest != null && latest.member().equals(name);
   }
 
+  /// The sickness for which the running operation replaces or removes this voter.
+  public Optional<ClusterRecord.Sickness> recordedSickness(ListedMember voter) {
+    Optional<ClusterRecord.Sickness> recorded =
+        operationIs(ChangeType.REMOVE_MEMBER, voter.name())
+            ? Optional.ofNullable(clusterRecord().lastReplacement())
+                .map(ClusterRecord.Replacement::sickness)
+            : operation().map(ClusterRecord.Operation::sickness);
+    return recorded.filter(sickness -> sickness.member().equals(voter.name()));
+  }
+
   public boolean operationIs(ChangeType kind, String target) {
     return operation().filter(o -> o.type() == kind && o.target().equals(target)).isPresent();
   }

@@ -913,7 +913,7 @@ public final class ClusterSimulation {
 
   private MemberHealth health(String name) {
     Volume volume = kubernetes.volumes.get(name);
-    if (!runs(name) || volume == null || volume.identity == null) {
+    if (!runs(name) || volume == null || volume.identity == null || volume.missesCalls) {
       return new MemberHealth.Silent("connection refused");
     }
     String id = volume.identity;

@@ -117,6 +117,9 @@ final class FakeKubernetes {
     /// A member that runs on it votes, but is slow.
     boolean slow;
 
+    /// A member that runs on it does not answer the operator in time.
+    boolean missesCalls;
+
     /// Not 0 if its keys differ from those that were written.
     int wrongKeys;
 

@@ -273,10 +273,11 @@ final class PlanScript {
                 ChangeType.valueOf(operation[0]),
                 operation[1],
                 ago(operation.length > 2 ? operation[2] : "0m"),
-                "test"),
+                "test",
+                null),
         replaced.length < 2
             ? null
-            : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test"),
+            : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test", null),
         null,
         1,
         DataOrigin.NONE,

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
+import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.List;
@@ -53,6 +55,9 @@ final class SickMemberSimulationTest {
         .singleElement()
         .asString()
         .contains("demo-2", "it is sick: evidence", "replaces it at");
+    assertThat(status.members())
+        .map(MemberStatus::sickness)
+        .containsExactly(null, "evidence", null);
     assertThat(world.members()).hasSize(3);
     runMinutes(3);
     assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
@@ -101,6 +106,49 @@ final class SickMemberSimulationTest {
     assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
     assertThat(world.nextName()).isEqualTo("demo-5");
     scenario.status.requireReason(ConditionType.STALLED, Reason.SICK);
+  }
+
+  @Test
+  void successorThatIsCutOff_isReplaced() {
+    volume("demo-2").slow = true;
+    runMinutes(4);
+    volume("demo-4").cutOff = true;
+    runMinutes(12);
+    assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-5");
+  }
+
+  @Test
+  void twoOfFiveCutOff_areBothReplaced() {
+    world.kubernetes.nodes = 7;
+    world.scale(5);
+    runMinutes(2);
+    volume("demo-2").cutOff = true;
+    volume("demo-5").cutOff = true;
+    runMinutes(15);
+    assertThat(world.members()).hasSize(5).doesNotContain("demo-2", "demo-5");
+    scenario.status.requireHealthy();
+  }
+
+  @Test
+  void sickVoterThatMissesCalls_keepsItsSuccessor() {
+    missCallsDuringAMove("demo-2", 4);
+  }
+
+  @Test
+  void longMove_outlastsMissedCalls() {
+    missCallsDuringAMove("demo-3", 15);
+  }
+
+  private void missCallsDuringAMove(String voter, int afterMinutes) {
+    world.forbidden = Step.Promote.class::isInstance;
+    volume("demo-2").slow = true;
+    runMinutes(afterMinutes);
+    volume(voter).missesCalls = true;
+    scenario.runFor(Duration.ofSeconds(5));
+    volume(voter).missesCalls = false;
+    world.forbidden = _ -> false;
+    runMinutes(2);
+    assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
   }
 
   @Test

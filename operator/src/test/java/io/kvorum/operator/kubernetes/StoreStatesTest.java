@@ -54,14 +54,16 @@ final class StoreStatesTest {
             "hash",
             new RestoreRecord.Failure("j", Reason.DAMAGED, "x.db", 2, TIME),
             data);
+    var sickness = new ClusterRecord.Sickness("demo-2", "it is slow", 4);
     assertStored(
         "cluster",
         new ClusterRecord(
             true,
             "c1",
             4,
-            new ClusterRecord.Operation(5, ChangeType.REPLACE_MEMBER, "demo-2", TIME, "it is down"),
-            new ClusterRecord.Replacement("demo-2", TIME, "it is down"),
+            new ClusterRecord.Operation(
+                5, ChangeType.REPLACE_MEMBER, "demo-2", TIME, "it is down", sickness),
+            new ClusterRecord.Replacement("demo-2", TIME, "it is down", sickness),
             null,
             5,
             new DataOrigin(

@@ -218,6 +218,7 @@ public final class StatusBuilder {
             .map(each -> each.diagnosis().why())
             .orElse(
                 member.record().phase() == MemberPhase.REMOVED ? member.record().reason() : null),
+        member.isSick() && member.health() instanceof MemberHealth.Up up ? up.sickness() : null,
         details.version(),
         details.node(),
         details.databaseBytes() == 0 ? null : size(member.name(), details.databaseBytes()),
