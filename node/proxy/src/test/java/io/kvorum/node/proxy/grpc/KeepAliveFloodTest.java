@@ -45,7 +45,7 @@ final class KeepAliveFloodTest {
   }
 
   private final class EndlessStream extends ServerCall<RawMessage, RawMessage> {
-    Listener<RawMessage> listener = new Listener<>() {};
+    ServerCall.Listener<RawMessage> listener = new ServerCall.Listener<>() {};
 
     @Override
     public void request(int messages) {
@@ -80,7 +80,7 @@ final class KeepAliveFloodTest {
     public <Q, S> ClientCall<Q, S> newCall(MethodDescriptor<Q, S> method, CallOptions options) {
       return new ClientCall<>() {
         @Override
-        public void start(Listener<S> listener, Metadata headers) {}
+        public void start(ClientCall.Listener<S> listener, Metadata headers) {}
 
         @Override
         public void request(int messages) {}
