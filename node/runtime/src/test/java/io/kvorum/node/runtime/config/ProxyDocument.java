@@ -41,6 +41,7 @@ final class ProxyDocument {
         through the proxy invalidates them, and a linearizable read refreshes them. Calls with a token, or
         that require a leader, bypass the cache.
       - **Large reads** pass in pieces, at the client's pace. Losing the member then gives `Unavailable`, and clients ask again.
+        Up to 16 of them may stall, which means less than 128 KiB in ten seconds. Further ones end in the same way.
         With a namespace, or in front of etcd, the proxy holds each response whole. Those that arrive at once
         may have about 170 MB with a memory limit of 1Gi. One may have 100 MB with a namespace or for other calls than `Range`. Beyond that they get `ResourceExhausted`.
       - **Other calls** are forwarded unchanged to the healthy members, in turn.
