@@ -15,10 +15,13 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.EventQuery;
 import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.HistoryWalkTest;
 import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.read.PastWrite;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
@@ -28,6 +31,7 @@ import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -56,6 +60,48 @@ final class KvRandomTest {
                 .forEach(seed ->
                     compareWithTheSlowOne(FaultyStore.with(bug), new SplittableRandom(seed))))
         .isInstanceOfAny(AssertionError.class, Invariant.Violation.class);
+  }
+
+  @Test
+  void responseFromTheHistory_isThatOfTheWrite_unlessItIsCompacted() {
+    Seeds.forEach(
+        8,
+        random -> {
+          KvStateMachine kv = KvStateMachine.open(new MemoryStore());
+          var commands = new RandomCommands(random);
+          var recent = new ArrayList<Map.Entry<Operation, Outcome.OperationSuccess>>();
+          long revision = 1;
+          for (int i = 1; i <= COMMANDS; i++) {
+            Command command = commands.next(revision);
+            Applied applied =
+                kv.apply(
+                    List.of(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, command))));
+            if (command instanceof Operation write
+                && PastWrite.isReadable(write)
+                && applied.outcomes().getFirst() instanceof Outcome.OperationSuccess done) {
+              recent.addFirst(Map.entry(write, done));
+            }
+            try (ReadView view = applied.view()) {
+              revision = view.revision();
+              if (applied.outcomes().getFirst() instanceof Outcome.Compacted) {
+                var compacted = new Outcome.RevisionCompacted(view.compactRevision());
+                recent.removeIf(write -> readAgain(view, write).equals(compacted));
+              }
+              recent.stream()
+                  .limit(5)
+                  .forEach(write ->
+                      assertThat(readAgain(view, write))
+                          .as("%s", write.getKey())
+                          .isEqualTo(write.getValue()));
+            }
+          }
+        });
+  }
+
+  private static Outcome readAgain(
+      ReadView view, Map.Entry<Operation, Outcome.OperationSuccess> write) {
+    return new PastWrite(view, Outcome.AnswerLeftOut.of(write.getValue()), ResponseBudget.ENDLESS)
+        .read(write.getKey());
   }
 
   private static void compareWithTheSlowOne(KvStore store, RandomGenerator random) {

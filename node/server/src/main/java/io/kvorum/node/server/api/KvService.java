@@ -31,6 +31,7 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
+import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Optional;
@@ -133,7 +134,7 @@ public final class KvService implements BindableService {
     Command.Put command = CommandReader.put(request);
     propose(
         command,
-        new Writing<>(backend, client) {
+        new Writing<>(backend, command, client) {
           @Override
           PutResponse response(Outcome.Success success) {
             if (success instanceof Outcome.PutDone done) {
@@ -146,21 +147,9 @@ public final class KvService implements BindableService {
 
   public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> client) {
     Command.DeleteRange command = CommandReader.delete(request);
-    DeletedValues values = request.getPrevKv() ? new DeletedValues(backend, command, client) : null;
     propose(
         command,
-        new Writing<>(backend, client) {
-          @Override
-          protected void answered(Answer answer) {
-            if (values != null
-                && answer instanceof Answer.Applied(Outcome.AnswerLeftOut(long revision))) {
-              memory.close();
-              values.send(revision);
-            } else {
-              super.answered(answer);
-            }
-          }
-
+        new Writing<>(backend, command, client) {
           @Override
           DeleteRangeResponse response(Outcome.Success success) {
             if (success instanceof Outcome.Deleted done) {
@@ -185,7 +174,7 @@ public final class KvService implements BindableService {
     } else {
       propose(
           command,
-          new Writing<>(backend, client) {
+          new Writing<>(backend, command, client) {
             @Override
             protected int requestBytes() {
               return TxnWork.of(command).bytes();
@@ -287,8 +276,41 @@ public final class KvService implements BindableService {
   private abstract static class Writing<T> extends UnaryCall<T> {
     private final long beganNanos = System.nanoTime();
 
-    Writing(Backend backend, StreamObserver<T> client) {
+    /// Null if the response is small, or for a caller in this process, which no cancellation
+    /// reaches.
+    private final @Nullable LateResponse<T> late;
+
+    Writing(Backend backend, Operation write, StreamObserver<T> client) {
       super(backend, client);
+      late =
+          client instanceof ServerCallStreamObserver && LateResponse.returnsKeys(write)
+              ? new LateResponse<>(backend, write, client, this::response)
+              : null;
+    }
+
+    @Override
+    protected void answered(Answer answer) {
+      if (late != null
+          && answer instanceof Answer.Applied(Outcome outcome)
+          && maybeDefer(late, outcome)) {
+        memory.close();
+      } else {
+        super.answered(answer);
+      }
+    }
+
+    private boolean maybeDefer(LateResponse<T> later, Outcome outcome) {
+      if (outcome instanceof Outcome.OperationSuccess done) {
+        long bytes = bytes(done);
+        // After a dry run the memory is reserved already.
+        boolean fits =
+            bytes <= Math.max(Reservation.SMALL_BYTES, memory.needed())
+                || memory.isUnused()
+                || bytes <= later.prepaidBytes()
+                || memory.maybeAdd(bytes);
+        return !fits && later.maybeSend(Outcome.AnswerLeftOut.of(done));
+      }
+      return outcome instanceof Outcome.AnswerLeftOut leftOut && later.maybeSend(leftOut);
     }
 
     abstract T response(Outcome.Success success);

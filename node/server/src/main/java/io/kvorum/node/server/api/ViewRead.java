@@ -40,7 +40,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   static final long MAX_WHOLE_BYTES = 8 << 20;
 
   /// Null if the response must be built whole.
-  final @Nullable ResponsePieces pieces = ResponsePieces.OF_CALL.get();
+  final @Nullable ResponsePieces pieces;
 
   /// Confined to the event loop.
   private @Nullable PacedResponse paced;
@@ -54,7 +54,12 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   final long beganNanos = System.nanoTime();
 
   protected ViewRead(Backend backend, StreamObserver<T> client) {
+    this(backend, client, ResponsePieces.OF_CALL.get());
+  }
+
+  ViewRead(Backend backend, StreamObserver<T> client, @Nullable ResponsePieces pieces) {
     super(backend, client);
+    this.pieces = pieces;
 
     if (client instanceof ServerCallStreamObserver<T> call) {
       call.setOnCancelHandler(this::cancelled);

@@ -1,7 +1,5 @@
 package io.kvorum.node.server.auth;
 
-import com.google.protobuf.MessageLite;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
@@ -20,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A linearizable read of users and roles. It needs the root role, unless callers read their own
 /// user or one of their own roles.
-final class AccountsRead<T extends MessageLite> extends UnaryCall<T> {
+final class AccountsRead<T> extends UnaryCall<T> {
 
   private final ClientIdentity caller = ClientIdentity.Credentials.current().caller();
   private final BiPredicate<Identity, Accounts> isOwn;
@@ -48,9 +46,6 @@ final class AccountsRead<T extends MessageLite> extends UnaryCall<T> {
     this.isOwn = isOwn;
     this.missing = missing;
     this.response = response;
-    if (client instanceof ServerCallStreamObserver<T> call) {
-      call.setOnCancelHandler(memory::close);
-    }
   }
 
   /// Starts a read whose functions hold this name.
@@ -91,18 +86,9 @@ final class AccountsRead<T extends MessageLite> extends UnaryCall<T> {
       refusal = missing.apply(accounts);
     }
     if (refusal == null) {
-      respondOrWait(response.apply(accounts, header(backend.revision())));
+      respond(response.apply(accounts, header(backend.revision())));
     } else {
       fail(refusal);
-    }
-  }
-
-  private void respondOrWait(T built) {
-    int bytes = built.getSerializedSize();
-    if (memory.isUnused() || memory.maybeAdd(bytes)) {
-      respond(built);
-    } else {
-      memory.awaitWhole(bytes, this::serve, () -> fail(ApiError.TOO_MANY_REQUESTS));
     }
   }
 }

@@ -70,12 +70,13 @@ public abstract class PendingCall implements Caller {
       responseBytes = bytes > Reservation.SMALL_BYTES ? bytes : 0;
       if (responseBytes > 0 && RESPONSE_BYTES.addAndGet(responseBytes) > MAX_RESPONSE_BYTES) {
         stopWaiting();
-        answer = new Answer.Applied(new Outcome.AnswerLeftOut(done.revision()));
+        answer = new Answer.Applied(Outcome.AnswerLeftOut.of(done));
       }
     }
   }
 
-  private static long bytes(Outcome.OperationSuccess done) {
+  /// The memory of the key-values in a response.
+  protected static long bytes(Outcome.OperationSuccess done) {
     return switch (done) {
       case Outcome.Ranged read -> bytes(read.result().kvs());
       case Outcome.PutDone put -> put.previous() == null ? 0 : bytes(List.of(put.previous()));

@@ -325,8 +325,8 @@ final class CommandApplier implements Access.Leases {
 
   private Outcome done(TxnWrite write, Outcome outcome) {
     state = state.atRevision(write.revision());
-    return write.leavesAnswerOut() && outcome instanceof Outcome.Success
-        ? new Outcome.AnswerLeftOut(write.revision())
+    return write.leavesAnswerOut() && outcome instanceof Outcome.OperationSuccess done
+        ? Outcome.AnswerLeftOut.of(done)
         : outcome;
   }
 

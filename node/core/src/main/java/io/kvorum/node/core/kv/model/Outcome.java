@@ -62,7 +62,22 @@ public sealed interface Outcome {
       implements Success {}
 
   /// The write succeeded, but its response did not fit in memory.
-  record AnswerLeftOut(long revision) implements Success {}
+  ///
+  /// @param before the revision that it found; the same as `revision` if it changed nothing
+  record AnswerLeftOut(long revision, long before) implements Success {
+    public static AnswerLeftOut of(OperationSuccess done) {
+      return new AnswerLeftOut(done.revision(), done.revision() - (hasChanged(done) ? 1 : 0));
+    }
+
+    private static boolean hasChanged(OperationSuccess done) {
+      return switch (done) {
+        case Ranged _ -> false;
+        case PutDone _ -> true;
+        case Deleted deleted -> deleted.count() > 0;
+        case TxnDone txn -> txn.responses().stream().anyMatch(AnswerLeftOut::hasChanged);
+      };
+    }
+  }
 
   /// A checksum over every version of every key that is retained up to `hashedRevision`.
   record Hashed(long revision, long hashedRevision, long compactRevision, int hash)

@@ -1,0 +1,139 @@
+package io.kvorum.node.server.api;
+
+import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RangeResult;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.TxnWork;
+import io.kvorum.node.core.kv.read.PastWrite;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.proto.etcd.DeleteRangeResponse;
+import io.kvorum.node.runtime.limits.Upload;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Answers a write whose response found no memory when it was applied. It waits like any read, and
+/// then reads the response from the history. The previous values of a delete may go in pieces.
+final class LateResponse<T> extends ViewRead<T> {
+  private final Operation write;
+  private final Function<Outcome.Success, T> response;
+  private Outcome.@Nullable AnswerLeftOut applied;
+
+  LateResponse(
+      Backend backend,
+      Operation write,
+      StreamObserver<T> client,
+      Function<Outcome.Success, T> response) {
+    super(
+        backend,
+        client,
+        write instanceof Command.DeleteRange ? ResponsePieces.OF_CALL.get() : null);
+    this.write = write;
+    this.response = response;
+  }
+
+  static boolean returnsKeys(Operation operation) {
+    return switch (operation) {
+      case RangeQuery _ -> true;
+      case Command.Put put -> put.previousWanted();
+      case Command.DeleteRange delete -> delete.previousWanted();
+      case Command.Txn txn -> returnsKeys(txn.failure()) || returnsKeys(txn.success());
+    };
+  }
+
+  private static boolean returnsKeys(List<Operation> branch) {
+    for (Operation operation : branch) {
+      if (returnsKeys(operation)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// Takes over the call, unless the history cannot tell its response.
+  boolean maybeSend(Outcome.AnswerLeftOut leftOut) {
+    if (!PastWrite.isReadable(write)) {
+      return false;
+    }
+    applied = leftOut;
+    start(true);
+    return true;
+  }
+
+  /// How much of the response fits in the memory of the request, whose copies are gone by now. If
+  /// it waited for more, it would wait behind requests that wait for this one to end.
+  long prepaidBytes() {
+    return (long) Upload.COPIES / 2 * requestBytes();
+  }
+
+  @Override
+  protected int requestBytes() {
+    return TxnWork.of(asTxn()).bytes();
+  }
+
+  private Command.Txn asTxn() {
+    return write instanceof Command.Txn txn
+        ? txn
+        : new Command.Txn(List.of(), List.of(write), List.of());
+  }
+
+  @Override
+  protected long maxRows(ReadView view) {
+    long[] rows = {0};
+    TxnWork.forEach(
+        asTxn(),
+        each ->
+            rows[0] +=
+                each instanceof RangeQuery read && !read.rangeEnd().isEmpty()
+                    ? Integer.MAX_VALUE
+                    : 1);
+    return rows[0];
+  }
+
+  /// The permissions were checked when the write was applied.
+  @Override
+  protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
+    return null;
+  }
+
+  @Override
+  protected Outcome read(ReadView view, ResponseBudget room) {
+    long[] prepaid = {prepaidBytes()};
+    return new PastWrite(
+            view,
+            Objects.requireNonNull(applied),
+            bytes -> (prepaid[0] -= bytes) >= 0 || room.maybeTake(bytes))
+        .read(write);
+  }
+
+  @Override
+  Outcome measure(ReadView view, ResponseScan scan) {
+    var delete = (Command.DeleteRange) write;
+    Outcome.AnswerLeftOut done = Objects.requireNonNull(applied);
+    RangeQuery range = RangeQuery.of(delete.key(), delete.rangeEnd()).withRevision(done.before());
+    Outcome outcome = scan.measure(view, range, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER);
+    return outcome instanceof Outcome.Ranged(_, RangeResult result)
+        ? new Outcome.Deleted(done.revision(), result.count(), List.of())
+        : outcome;
+  }
+
+  @Override
+  protected T response(Outcome.Success success) {
+    return response.apply(success);
+  }
+
+  /// Any other error would tell the client that nothing was written.
+  @Override
+  public void fail(ApiError error) {
+    super.fail(ApiError.ANSWER_LEFT_OUT);
+  }
+}
