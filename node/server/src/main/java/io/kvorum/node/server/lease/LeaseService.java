@@ -39,6 +39,7 @@ import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -57,6 +58,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final LeaseRequests leaseRequests;
   private final OpenStreams streams;
   private final KeepAlives.Backlog backlog = new KeepAlives.Backlog();
+  private volatile WeakReference<Listed> lastList = new WeakReference<>(null);
 
   public LeaseService(
       Backend backend,
@@ -225,8 +227,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> client) {
     new ViewRead<>(backend, client) {
-      // What a tenant sees; null for other callers.
-      private @Nullable List<Long> own;
+      private final long arrivedNanos = System.nanoTime();
+
+      // Null unless the caller is a tenant, which sees only its own leases.
+      private @Nullable Access tenant;
+      private LeaseLeasesResponse found = LeaseLeasesResponse.getDefaultInstance();
 
       // There may be any number of leases and attached keys.
       @Override
@@ -236,32 +241,53 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
       @Override
       protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
-        if (access.tenant() == null) {
-          return refusalOfList(access, view);
-        }
-        own =
-            view.leases().stream()
-                .map(Lease::id)
-                .filter(id -> access.readAll(id, view) == null)
-                .toList();
-        return access.anyUser();
+        tenant = access.tenant() == null ? null : access;
+        return tenant == null ? refusalOfList(access, view) : access.anyUser();
       }
 
       @Override
       protected Outcome read(ReadView view, ResponseBudget room) {
-        return room.maybeTake(lessor.size() * LEASE_BYTES / 2)
-            ? new Outcome.Attached(view.revision(), List.of())
-            : new Outcome.AnswerTooLarge();
+        // At the limit of leases this still fits in the least room that the account leaves.
+        if (!room.maybeTake(lessor.size() * LEASE_BYTES / 3)) {
+          return new Outcome.AnswerTooLarge();
+        }
+        found = tenant == null ? listedAfter(arrivedNanos) : listOf(tenant, view);
+        return new Outcome.Attached(view.revision(), List.of());
       }
 
       @Override
       protected LeaseLeasesResponse response(Outcome.Success success) {
-        var response = LeaseLeasesResponse.newBuilder().setHeader(header(success.revision()));
-        (own == null ? lessor.ids() : own)
-            .forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
-        return response.build();
+        var response = found.toBuilder().setHeader(header(success.revision())).build();
+        // The call outlives its reservation if the client is slow.
+        found = LeaseLeasesResponse.getDefaultInstance();
+        return response;
       }
     }.start(true);
+  }
+
+  private record Listed(long beganNanos, LeaseLeasesResponse leases) {}
+
+  /// Sorting is slow, so a list serves all calls that had arrived when it was begun.
+  private LeaseLeasesResponse listedAfter(long nanos) {
+    Listed list = lastList.get();
+    if (list == null || list.beganNanos() - nanos <= 0) {
+      long began = System.nanoTime();
+      var leases = LeaseLeasesResponse.newBuilder();
+      lessor.ids().forEach(id -> leases.addLeases(LeaseStatus.newBuilder().setID(id)));
+      list = new Listed(began, leases.build());
+      lastList = new WeakReference<>(list);
+    }
+    return list.leases();
+  }
+
+  private static LeaseLeasesResponse listOf(Access tenant, ReadView view) {
+    var leases = LeaseLeasesResponse.newBuilder();
+    view.forEachLease(lease -> {
+      if (tenant.readAll(lease.id(), view) == null) {
+        leases.addLeases(LeaseStatus.newBuilder().setID(lease.id()));
+      }
+    });
+    return leases.build();
   }
 
   /// Listing leases requires read permission for every attached key.
