@@ -1,6 +1,7 @@
 package io.kvorum.node.core.json;
 
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.stream.Collectors;
 
 /// Strings in JSON as etcd's encoder writes them.
@@ -33,7 +34,7 @@ public final class JsonText {
         case '\t' -> quoted.append("\\t");
         default -> {
           if (c < ' ' || alsoEscaped.indexOf(c) >= 0) {
-            quoted.append("\\u%04x".formatted((int) c));
+            quoted.append("\\u").append(HexFormat.of().toHexDigits(c));
           } else {
             quoted.append(c);
           }

@@ -42,12 +42,14 @@ public final class V2Api implements HttpPages {
   /// Go's limit, and so etcd's.
   private static final int MAX_FORM_BYTES = 10 << 20;
 
+  /// Enough for the most and longest peer URLs. Parsed JSON can take forty times its length.
+  private static final int MAX_MEMBER_BYTES = 32 << 10;
+
   private final Backend backend;
   private final ClusterService members;
   private final V2Watches watches;
   private final V2Counters counts = new V2Counters();
   private final V2KeysHandler.Parts keys;
-  private final int maxBodyBytes;
   private final V2Stats stats;
   private final V2Expiry expiry;
 
@@ -62,7 +64,7 @@ public final class V2Api implements HttpPages {
     this.backend = backend;
     this.members = members;
     watches = new V2Watches(backend, counts);
-    maxBodyBytes =
+    int maxBodyBytes =
         (int)
             Math.min(
                 (long) FORM_FACTOR * maxRequestBytes + FORM_OVERHEAD,
@@ -111,7 +113,7 @@ public final class V2Api implements HttpPages {
       return null;
     }
     return reply -> {
-      var talk = new V2MembersHandler(backend, members, call, idIn(path), reply, maxBodyBytes);
+      var talk = new V2MembersHandler(backend, members, call, idIn(path), reply, MAX_MEMBER_BYTES);
       talk.read();
       return talk;
     };

@@ -215,7 +215,13 @@ final class V2KeysHandler extends BufferedBody {
                   Outcome outcome = found(get);
                   String text =
                       outcome instanceof Outcome.V2Done done ? V2EventJson.event(done.event()) : "";
-                  inTurn(() -> read(get, outcome, text));
+                  // A directory has its memory already. A single value is never too large.
+                  if (memory.needed() > 0 || memory.isUnused() || memory.maybeTake(text.length())) {
+                    inTurn(() -> read(get, outcome, text));
+                  } else {
+                    memory.await(
+                        text.length(), () -> get(get), () -> internal(ApiError.TOO_MANY_REQUESTS));
+                  }
                 });
     if (!offered) {
       internal(ApiError.TOO_MANY_REQUESTS);
@@ -249,12 +255,16 @@ final class V2KeysHandler extends BufferedBody {
 
   /// Starts watching at an index. A streaming watch calls it again after each historical event.
   private void look(long from) {
+    if (closed) {
+      return;
+    }
     var wanted = new V2Watches.Watch(watch.path(), watch.recursive(), watch.stream(), from, inbox);
     watching = true;
     switch (parts.watches().begin(wanted)) {
       case V2Watches.Begun.Cleared(V2Error error) -> {
         watching = false;
-        if (ending || writing || !waiting.isEmpty()) {
+        memory.reset();
+        if (begun) {
           finish();
         } else {
           refuse(error);
@@ -263,10 +273,14 @@ final class V2KeysHandler extends BufferedBody {
       case V2Watches.Begun.Waiting(long index) -> beginReply(index);
       case V2Watches.Begun.Found(long index, V2Event event) -> {
         watching = false;
-        beginReply(index);
-        deliver(event);
-        if (watch.stream() && !closed) {
-          look(event.index() + 1);
+        // Unlike a live event, this one is not shared, so it is not kept while the watch waits.
+        if (memory.isUnused() || memory.maybeTake(V2Inbox.bytes(event))) {
+          long next = event.index() + 1;
+          beginReply(index);
+          ending = !watch.stream();
+          write(event, ending ? this::writeNext : () -> inTurn(() -> look(next)));
+        } else {
+          memory.await(V2Inbox.bytes(event), () -> look(from), null);
         }
       }
     }
@@ -326,9 +340,9 @@ final class V2KeysHandler extends BufferedBody {
     if (next != null) {
       writing = true;
       if (memory.maybeTake(V2Inbox.bytes(next))) {
-        write(next);
+        write(next, this::writeNext);
       } else {
-        memory.await(V2Inbox.bytes(next), () -> write(next), null);
+        memory.await(V2Inbox.bytes(next), () -> write(next, this::writeNext), null);
       }
     } else if (ending) {
       closed = true;
@@ -336,14 +350,14 @@ final class V2KeysHandler extends BufferedBody {
     }
   }
 
-  private void write(V2Event event) {
+  private void write(V2Event event, Runnable then) {
     memory.reset();
     if (!closed) {
       reply.write(
           Unpooled.wrappedBuffer(V2EventJson.event(event).getBytes(StandardCharsets.UTF_8)),
           () -> {
             writing = false;
-            writeNext();
+            then.run();
           });
     }
   }
