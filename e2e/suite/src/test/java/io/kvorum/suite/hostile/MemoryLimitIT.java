@@ -25,6 +25,8 @@ import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.lock.LockRequest;
+import io.kvorum.node.proto.tenancy.AccountsRequest;
+import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.MemberProcess;
@@ -33,7 +35,13 @@ import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.hostile.RawHttp2Connection;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -188,13 +196,24 @@ final class MemoryLimitIT {
               .launch()
               .environment("KVORUM_JAVA_OPTS", "-XX:MaxRAM=256m")
               .with(flags.toArray(String[]::new))
-              .with("--max-request-bytes=" + (100 << 20), "--max-txn-ops=1000"));
+              .with("--max-request-bytes=" + (100 << 20), "--max-txn-ops=1000", "--enable-v2"));
       member.awaitHealthy();
       var auth = AuthGrpc.newBlockingStub(client.channel());
 
       assertThatThrownBy(() -> client.put(MEGABYTE, "")).hasMessageContaining("key is longer");
       assertThatThrownBy(() -> client.put("k", MEGABYTE.repeat(20)))
           .hasMessageContaining("RESOURCE_EXHAUSTED");
+      Path objects = Files.writeString(folder.resolve("json"), "[" + "{},".repeat(1_300_000));
+      assertThat(
+              Program.command(
+                      "curl",
+                      "-s",
+                      "-HContent-Type:application/json",
+                      "-d@" + objects,
+                      "http://" + member.endpoint() + "/v2/members")
+                  .run(BOUND)
+                  .output())
+          .contains("request body too large");
       var nested = TxnRequest.newBuilder();
       for (int depth = 0; depth < 2; depth++) {
         var each = RequestOp.newBuilder().setRequestTxn(nested).build();
@@ -250,7 +269,7 @@ final class MemoryLimitIT {
   }
 
   @Test
-  void largeLeaderValue_andLargeRole_reachManyCallers() throws Exception {
+  void largeValue_andLargeRole_reachManyCallers() throws Exception {
     try (var member = MemberProcess.named("infra0", folder, "localhost");
         var client = new StoreClient(member.endpoint(), BOUND)) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
@@ -258,7 +277,8 @@ final class MemoryLimitIT {
           member
               .launch()
               .environment("KVORUM_JAVA_OPTS", "-Xmx64m")
-              .with(flags.toArray(String[]::new)));
+              .with(flags.toArray(String[]::new))
+              .with("--enable-v2"));
       member.awaitHealthy();
       var name = ByteString.copyFromUtf8("e");
       int callers = 80;
@@ -290,7 +310,46 @@ final class MemoryLimitIT {
             .roleGet(AuthRoleGetRequest.newBuilder().setRole("r").build(), new Sizes<>(sizes));
       }
       assertLarge(sizes, callers);
+      for (int i = 0; i < callers; i++) {
+        TenancyGrpc.newStub(client.channel())
+            .accounts(AccountsRequest.getDefaultInstance(), new Sizes<>(sizes));
+      }
+      assertLarge(sizes, callers);
+
+      client.put("e", MEGABYTE);
+      var failedSwap = TxnRequest.newBuilder();
+      failedSwap.addCompareBuilder().setKey(name);
+      failedSwap.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(name);
+      failedSwap.addFailureBuilder().getRequestRangeBuilder().setKey(name);
+      for (int i = 0; i < callers; i++) {
+        KVGrpc.newStub(client.channel()).txn(failedSwap.build(), new Sizes<>(sizes));
+      }
+      assertLarge(sizes, callers);
       assertThat(locks).noneMatch(Future::isDone);
+      assertV2HistoryIsPaced(member);
+    }
+  }
+
+  private void assertV2HistoryIsPaced(MemberProcess member) throws IOException {
+    String key = "http://" + member.endpoint() + "/v2/keys/e";
+    Path form = Files.writeString(folder.resolve("form"), "value=" + "v".repeat(200_000));
+    int changes = 50;
+    var _ =
+        Program.command(
+                "curl",
+                "-s",
+                "-XPUT",
+                "-d@" + form,
+                key + "?noValueOnSuccess=true&n=[1-" + changes + "]")
+            .run(BOUND);
+    var watches = new ArrayList<InputStream>();
+    while (watches.size() < 8) {
+      watches.add(URI.create(key + "?wait=true&stream=true&waitIndex=1").toURL().openStream());
+    }
+    for (InputStream watch : watches) {
+      try (var events = new BufferedReader(new InputStreamReader(watch, StandardCharsets.UTF_8))) {
+        assertThat(events.lines().limit(changes).count()).isEqualTo(changes);
+      }
     }
   }
 

@@ -22,6 +22,7 @@ public final class Methods {
       String name,
       Callers callers,
       boolean servedByLearner,
+      Accounting accounting,
       Proxying proxying,
       List<String> jsonPaths) {
 
@@ -42,6 +43,17 @@ public final class Methods {
     ROOT
   }
 
+  /// How a member bounds the memory of a method's responses.
+  public enum Accounting {
+    /// The handler reserves it, or paces its stream.
+    HANDLER,
+    /// A response that does not fit is dropped, and the call runs again in its turn. Only for
+    /// reads.
+    REPEAT,
+    /// The response is counted, and left out if the account is overdrawn.
+    COUNT
+  }
+
   /// What the gRPC proxy does with a call.
   public enum Proxying {
     /// Forwards it unchanged.
@@ -58,80 +70,81 @@ public final class Methods {
 
   private static final String HEALTH = "grpc.health.v1.Health/";
 
-  /// Each service, then its methods: name, callers, served by a learner, proxying, JSON paths.
+  /// Each service, then its methods: name, callers, served by a learner, accounting, proxying, JSON
+  /// paths.
   private static final String TABLE =
       """
       etcdserverpb.KV
-        Range                 HANDLER  yes  CACHE    kv/range
-        RangeStream           HANDLER  yes  REWRITE
-        Put                   HANDLER  no   REWRITE  kv/put
-        DeleteRange           HANDLER  no   REWRITE  kv/deleterange
-        Txn                   HANDLER  no   REWRITE  kv/txn
-        Compact               HANDLER  no   REWRITE  kv/compaction
+        Range                 HANDLER  yes  HANDLER  CACHE    kv/range
+        RangeStream           HANDLER  yes  HANDLER  REWRITE
+        Put                   HANDLER  no   HANDLER  REWRITE  kv/put
+        DeleteRange           HANDLER  no   HANDLER  REWRITE  kv/deleterange
+        Txn                   HANDLER  no   HANDLER  REWRITE  kv/txn
+        Compact               HANDLER  no   COUNT    REWRITE  kv/compaction
       etcdserverpb.Watch
-        Watch                 HANDLER  no   OWN      watch
+        Watch                 HANDLER  no   HANDLER  OWN      watch
       etcdserverpb.Lease
-        LeaseGrant            HANDLER  no   FORWARD  lease/grant
-        LeaseRevoke           HANDLER  no   REWRITE  lease/revoke kv/lease/revoke
-        LeaseKeepAlive        HANDLER  no   OWN      lease/keepalive
-        LeaseTimeToLive       HANDLER  no   REWRITE  lease/timetolive kv/lease/timetolive
-        LeaseLeases           HANDLER  no   FORWARD  lease/leases kv/lease/leases
+        LeaseGrant            HANDLER  no   COUNT    FORWARD  lease/grant
+        LeaseRevoke           HANDLER  no   COUNT    REWRITE  lease/revoke kv/lease/revoke
+        LeaseKeepAlive        HANDLER  no   HANDLER  OWN      lease/keepalive
+        LeaseTimeToLive       HANDLER  no   HANDLER  REWRITE  lease/timetolive kv/lease/timetolive
+        LeaseLeases           HANDLER  no   HANDLER  FORWARD  lease/leases kv/lease/leases
       etcdserverpb.Cluster
-        MemberAdd             ROOT     no   FORWARD  cluster/member/add
-        MemberRemove          ROOT     no   FORWARD  cluster/member/remove
-        MemberUpdate          ROOT     no   FORWARD  cluster/member/update
-        MemberList            USER     no   OWN      cluster/member/list
-        MemberPromote         ROOT     no   FORWARD  cluster/member/promote
+        MemberAdd             ROOT     no   COUNT    FORWARD  cluster/member/add
+        MemberRemove          ROOT     no   COUNT    FORWARD  cluster/member/remove
+        MemberUpdate          ROOT     no   COUNT    FORWARD  cluster/member/update
+        MemberList            USER     no   REPEAT   OWN      cluster/member/list
+        MemberPromote         ROOT     no   COUNT    FORWARD  cluster/member/promote
       etcdserverpb.Maintenance
-        Alarm                 HANDLER  no   FORWARD  maintenance/alarm
-        Status                USER     yes  FORWARD  maintenance/status
-        Defragment            ROOT     no   FORWARD  maintenance/defragment
-        Hash                  ROOT     no   FORWARD  maintenance/hash
-        HashKV                ROOT     no   FORWARD  maintenance/hashkv
-        Snapshot              ROOT     yes  FORWARD  maintenance/snapshot
-        MoveLeader            ROOT     no   FORWARD  maintenance/transfer-leadership
-        Downgrade             ROOT     no   FORWARD  maintenance/downgrade
+        Alarm                 HANDLER  no   COUNT    FORWARD  maintenance/alarm
+        Status                USER     yes  REPEAT   FORWARD  maintenance/status
+        Defragment            ROOT     no   COUNT    FORWARD  maintenance/defragment
+        Hash                  ROOT     no   COUNT    FORWARD  maintenance/hash
+        HashKV                ROOT     no   COUNT    FORWARD  maintenance/hashkv
+        Snapshot              ROOT     yes  HANDLER  FORWARD  maintenance/snapshot
+        MoveLeader            ROOT     no   COUNT    FORWARD  maintenance/transfer-leadership
+        Downgrade             ROOT     no   COUNT    FORWARD  maintenance/downgrade
       etcdserverpb.Auth
-        AuthEnable            HANDLER  no   CLEAR    auth/enable
-        AuthDisable           HANDLER  no   CLEAR    auth/disable
-        AuthStatus            HANDLER  no   CLEAR    auth/status
-        Authenticate          ANYONE   no   CLEAR    auth/authenticate
-        UserAdd               HANDLER  no   CLEAR    auth/user/add
-        UserGet               HANDLER  no   CLEAR    auth/user/get
-        UserList              HANDLER  no   CLEAR    auth/user/list
-        UserDelete            HANDLER  no   CLEAR    auth/user/delete
-        UserChangePassword    HANDLER  no   CLEAR    auth/user/changepw
-        UserGrantRole         HANDLER  no   CLEAR    auth/user/grant
-        UserRevokeRole        HANDLER  no   CLEAR    auth/user/revoke
-        RoleAdd               HANDLER  no   CLEAR    auth/role/add
-        RoleGet               HANDLER  no   CLEAR    auth/role/get
-        RoleList              HANDLER  no   CLEAR    auth/role/list
-        RoleDelete            HANDLER  no   CLEAR    auth/role/delete
-        RoleGrantPermission   HANDLER  no   CLEAR    auth/role/grant
-        RoleRevokePermission  HANDLER  no   CLEAR    auth/role/revoke
+        AuthEnable            HANDLER  no   COUNT    CLEAR    auth/enable
+        AuthDisable           HANDLER  no   COUNT    CLEAR    auth/disable
+        AuthStatus            HANDLER  no   COUNT    CLEAR    auth/status
+        Authenticate          ANYONE   no   COUNT    CLEAR    auth/authenticate
+        UserAdd               HANDLER  no   COUNT    CLEAR    auth/user/add
+        UserGet               HANDLER  no   REPEAT   CLEAR    auth/user/get
+        UserList              HANDLER  no   REPEAT   CLEAR    auth/user/list
+        UserDelete            HANDLER  no   COUNT    CLEAR    auth/user/delete
+        UserChangePassword    HANDLER  no   COUNT    CLEAR    auth/user/changepw
+        UserGrantRole         HANDLER  no   COUNT    CLEAR    auth/user/grant
+        UserRevokeRole        HANDLER  no   COUNT    CLEAR    auth/user/revoke
+        RoleAdd               HANDLER  no   COUNT    CLEAR    auth/role/add
+        RoleGet               HANDLER  no   REPEAT   CLEAR    auth/role/get
+        RoleList              HANDLER  no   REPEAT   CLEAR    auth/role/list
+        RoleDelete            HANDLER  no   COUNT    CLEAR    auth/role/delete
+        RoleGrantPermission   HANDLER  no   COUNT    CLEAR    auth/role/grant
+        RoleRevokePermission  HANDLER  no   COUNT    CLEAR    auth/role/revoke
       v3lockpb.Lock
-        Lock                  HANDLER  no   CLEAR    lock/lock
-        Unlock                HANDLER  no   CLEAR    lock/unlock
+        Lock                  HANDLER  no   COUNT    CLEAR    lock/lock
+        Unlock                HANDLER  no   COUNT    CLEAR    lock/unlock
       v3electionpb.Election
-        Campaign              HANDLER  no   CLEAR    election/campaign
-        Proclaim              HANDLER  no   CLEAR    election/proclaim
-        Leader                HANDLER  no   REWRITE  election/leader
-        Observe               HANDLER  no   REWRITE  election/observe
-        Resign                HANDLER  no   CLEAR    election/resign
+        Campaign              HANDLER  no   COUNT    CLEAR    election/campaign
+        Proclaim              HANDLER  no   COUNT    CLEAR    election/proclaim
+        Leader                HANDLER  no   HANDLER  REWRITE  election/leader
+        Observe               HANDLER  no   HANDLER  REWRITE  election/observe
+        Resign                HANDLER  no   COUNT    CLEAR    election/resign
       kvorum.Archive
-        Changes               ROOT     no   FORWARD
-        Hold                  ROOT     no   FORWARD
-        Holds                 ROOT     no   FORWARD
-        Clock                 USER     no   FORWARD
+        Changes               ROOT     no   HANDLER  FORWARD
+        Hold                  ROOT     no   COUNT    FORWARD
+        Holds                 ROOT     no   REPEAT   FORWARD
+        Clock                 USER     no   COUNT    FORWARD
       kvorum.Standby
-        Get                   ROOT     no   FORWARD
-        Update                ROOT     no   CLEAR
+        Get                   ROOT     no   REPEAT   FORWARD
+        Update                ROOT     no   COUNT    CLEAR
       kvorum.Tenancy
-        Accounts              ROOT     no   FORWARD
-        SetTenant             ROOT     no   CLEAR
+        Accounts              ROOT     no   REPEAT   FORWARD
+        SetTenant             ROOT     no   COUNT    CLEAR
       grpc.health.v1.Health
-        Check                 ANYONE   yes  FORWARD
-        Watch                 ANYONE   yes  FORWARD
+        Check                 ANYONE   yes  COUNT    FORWARD
+        Watch                 ANYONE   yes  HANDLER  FORWARD
       """;
 
   private static final String PEER = "kvorum.peer.Peer/";
@@ -140,7 +153,7 @@ public final class Methods {
 
   /// A method without a row gets the most restrictive treatment.
   private static final Method UNLISTED =
-      new Method("", Callers.ROOT, false, Proxying.FORWARD, List.of());
+      new Method("", Callers.ROOT, false, Accounting.COUNT, Proxying.FORWARD, List.of());
 
   /// The writes that etcd's Go client or jetcd repeats after Unavailable, and whose second attempt
   /// would have another effect or answer.
@@ -203,8 +216,9 @@ public final class Methods {
                 service + "/" + words.get(0),
                 Callers.valueOf(words.get(1)),
                 words.get(2).equals("yes"),
-                Proxying.valueOf(words.get(3)),
-                words.subList(4, words.size()));
+                Accounting.valueOf(words.get(3)),
+                Proxying.valueOf(words.get(4)),
+                words.subList(5, words.size()));
         methods.put(method.name(), method);
       }
     }

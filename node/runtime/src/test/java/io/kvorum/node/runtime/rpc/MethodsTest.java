@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.Descriptors.MethodDescriptor;
 import io.grpc.health.v1.HealthProto;
 import io.kvorum.node.proto.archive.ArchiveProto;
 import io.kvorum.node.proto.election.ElectionProto;
@@ -13,6 +14,7 @@ import io.kvorum.node.proto.tenancy.TenancyProto;
 import io.kvorum.node.runtime.rpc.Methods.Callers;
 import io.kvorum.node.runtime.rpc.Methods.Method;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -29,20 +31,40 @@ final class MethodsTest {
 
   @Test
   void table_listsExactlyTheMethodsOfTheProtocol() {
-    List<String> declared =
-        Stream.of(
-                EtcdProto.getDescriptor(),
-                LockProto.getDescriptor(),
-                ElectionProto.getDescriptor(),
-                ArchiveProto.getDescriptor(),
-                StandbyProto.getDescriptor(),
-                TenancyProto.getDescriptor(),
-                HealthProto.getDescriptor())
-            .flatMap(file -> file.getServices().stream())
-            .flatMap(service -> service.getMethods().stream())
-            .map(method -> method.getService().getFullName() + "/" + method.getName())
-            .toList();
-    assertThat(Methods.all()).map(Method::name).containsExactlyInAnyOrderElementsOf(declared);
+    assertThat(Methods.all())
+        .map(Method::name)
+        .containsExactlyInAnyOrderElementsOf(declared(_ -> true));
+  }
+
+  /// Every other method is accounted for in one place.
+  @Test
+  void onlyStreams_andReadsFromAView_accountForThemselves() {
+    List<String> streams = declared(MethodDescriptor::isServerStreaming);
+
+    assertThat(Methods.all())
+        .filteredOn(method -> method.accounting() == Methods.Accounting.HANDLER)
+        .map(Method::name)
+        .containsAll(streams)
+        .filteredOn(name -> !streams.contains(name))
+        .map(name -> name.substring(name.indexOf('/') + 1))
+        .containsExactlyInAnyOrder(
+            "Range", "Put", "DeleteRange", "Txn", "LeaseTimeToLive", "LeaseLeases", "Leader");
+  }
+
+  private static List<String> declared(Predicate<MethodDescriptor> wanted) {
+    return Stream.of(
+            EtcdProto.getDescriptor(),
+            LockProto.getDescriptor(),
+            ElectionProto.getDescriptor(),
+            ArchiveProto.getDescriptor(),
+            StandbyProto.getDescriptor(),
+            TenancyProto.getDescriptor(),
+            HealthProto.getDescriptor())
+        .flatMap(file -> file.getServices().stream())
+        .flatMap(service -> service.getMethods().stream())
+        .filter(wanted)
+        .map(method -> method.getService().getFullName() + "/" + method.getName())
+        .toList();
   }
 
   @Test

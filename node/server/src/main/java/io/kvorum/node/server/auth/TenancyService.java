@@ -60,7 +60,10 @@ public final class TenancyService extends TenancyGrpc.TenancyImplBase {
 
       @Override
       protected AccountsResponse response(Outcome.Success success) {
-        return response.build();
+        AccountsResponse built = response.build();
+        // The call lives on while its client is slow.
+        response.clear();
+        return built;
       }
     }.start(false);
   }

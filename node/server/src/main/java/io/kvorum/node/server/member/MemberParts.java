@@ -34,6 +34,7 @@ import io.kvorum.node.server.api.Listings;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.api.Readers;
+import io.kvorum.node.server.api.ResponseAccounting;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
@@ -396,6 +397,7 @@ final class MemberParts {
 
   /// Creates the gRPC services for clients, each behind the interceptors.
   List<ServerServiceDefinition> services() {
+    var accounting = new ResponseAccounting(backend.memory());
     var gate = new PreconditionInterceptor(backend);
     var keys =
         new KvService(
@@ -427,7 +429,8 @@ final class MemberParts {
             authentication.service(admission),
             new HealthStatusManager().getHealthService());
     return Stream.concat(own, concurrency.services().stream())
-        .map(service -> ServerInterceptors.intercept(service, authentication.interceptor(), gate))
+        .map(service ->
+            ServerInterceptors.intercept(service, accounting, authentication.interceptor(), gate))
         .toList();
   }
 
