@@ -1,6 +1,5 @@
 package io.kvorum.node.core.kv.v2;
 
-import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.V2Node;
 import io.kvorum.node.core.kv.store.Rows;
@@ -9,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a directory with its children or all its descendants. It does not recurse, because a tree
@@ -72,11 +70,8 @@ final class V2Subtree {
         (key, row) -> {
           String name = V2Rows.name(key, prefix);
           if (!name.startsWith("_")) {
-            V2Node child = V2Rows.entry(row).shown(V2Rows.child(path, name), now);
-            children.add(child);
-            // Escapes make a text up to six times as long.
-            long bytes =
-                JsonText.quote(child.path() + Objects.toString(child.value(), "")).length();
+            children.add(V2Rows.entry(row).shown(V2Rows.child(path, name), now));
+            long bytes = (long) path.length() + name.length() + row.length;
             fits[0] = room.maybeTake(ResponseBudget.OVERHEAD_BYTES + FORMS * bytes);
           }
           return fits[0];
