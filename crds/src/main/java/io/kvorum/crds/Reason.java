@@ -67,6 +67,7 @@ public enum Reason implements ApiName {
   NOT_RESPONDING,
   RESTARTING,
   NO_LEADER,
+  SICK,
   POD_MISSING,
   EVICTED,
   NODE_CORDONED,
@@ -95,6 +96,7 @@ public enum Reason implements ApiName {
   RESTORED_WITH_WARNING,
   UNDECLARED_USERS,
   BOOTSTRAP_IGNORED,
+  THROTTLED,
 
   // A standby.
   CATCHING_UP,

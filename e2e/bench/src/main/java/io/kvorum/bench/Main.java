@@ -1,8 +1,11 @@
 package io.kvorum.bench;
 
 import io.kvorum.bench.cli.CompareCommand;
+import io.kvorum.bench.cli.FaultsCommand;
+import io.kvorum.bench.cli.HealthyCommand;
 import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
+import io.kvorum.bench.cli.NeighboursCommand;
 import io.kvorum.bench.cli.WorkloadsCommand;
 import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
@@ -26,8 +29,11 @@ import picocli.CommandLine.ParameterException;
       LoadCommands.Mixed.class,
       LoadCommands.Watch.class,
       LoadCommands.KeepAlive.class,
+      NeighboursCommand.class,
       CompareCommand.class,
       WorkloadsCommand.class,
+      FaultsCommand.class,
+      HealthyCommand.class,
       KubernetesCommand.class
     })
 public final class Main {

@@ -179,10 +179,12 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     member.role() == MemberStatus.Role.LEARNER,
                     member.version(),
                     0,
+                    0,
                     SpaceUsage.UNKNOWN,
                     List.of(),
                     0,
-                    "")));
+                    "",
+                    StatusView.sickness(member))));
       }
     }
     List<MemberListEntry> list =

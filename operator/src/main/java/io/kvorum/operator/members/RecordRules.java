@@ -108,7 +108,11 @@ public final class RecordRules {
     }
     String url = listed.entry().peerUrl();
     if (listed.entry().learner()) {
-      return new StoreMemberRecord(MemberPhase.LEARNER, url, id, volume, old.node(), null, "");
+      StoreMemberRecord.Outage outage =
+          MembershipRules.isLate(s, member)
+              ? StoreMemberRecord.Outage.extend(old.outage(), s.observed().now(), false)
+              : null;
+      return new StoreMemberRecord(MemberPhase.LEARNER, url, id, volume, old.node(), outage, "");
     }
     return voter(
         s,
@@ -131,7 +135,8 @@ public final class RecordRules {
           StoreMemberRecord.Outage.extend(before, s.observed().now(), false),
           s.diagnose(listed).why());
     }
-    if (listed.healthy() || s.hibernates() || (before == null && !isDown(member))) {
+    boolean isWell = !member.isSick() && (listed.healthy() || (before == null && !isDown(member)));
+    if (isWell || s.hibernates()) {
       return whenHealthy;
     }
     MemberDiagnosis diagnosis = s.diagnose(listed);
@@ -141,7 +146,7 @@ public final class RecordRules {
                 && diagnosis.remedy() != MemberDiagnosis.Remedy.NONE
                 && diagnosis.remedy() != MemberDiagnosis.Remedy.OWNER);
     return new StoreMemberRecord(
-        MemberPhase.UNREACHABLE,
+        listed.healthy() ? MemberPhase.VOTER : MemberPhase.UNREACHABLE,
         whenHealthy.peerUrl(),
         whenHealthy.memberId(),
         whenHealthy.volumeUid(),
@@ -183,6 +188,9 @@ public final class RecordRules {
     }
     if (!old.node().equals(learned.node())) {
       return "recording its node";
+    }
+    if (learned.phase() == MemberPhase.LEARNER) {
+      return learned.outage() == null ? "its outage has ended" : "the learner is overdue";
     }
     return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
   }

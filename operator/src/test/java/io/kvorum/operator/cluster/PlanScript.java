@@ -334,7 +334,8 @@ final class PlanScript {
             .map(id -> new StoreAlarm(StoreAlarm.Type.NOSPACE, String.valueOf(id)))
             .toList(),
         "",
-        "c1");
+        "c1",
+        "");
   }
 
   private SpaceUsage space(Map<String, String> line) {
@@ -361,7 +362,7 @@ final class PlanScript {
     @Nullable String volume = line.containsKey("noVolume") ? null : "v";
     if (line.containsKey("suspect")) {
       return new StoreMemberRecord(
-          MemberPhase.UNREACHABLE,
+          learner ? MemberPhase.LEARNER : MemberPhase.UNREACHABLE,
           url,
           memberId,
           volume,

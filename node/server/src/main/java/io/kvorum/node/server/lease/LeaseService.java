@@ -25,8 +25,9 @@ import io.kvorum.node.proto.etcd.LeaseRevokeResponse;
 import io.kvorum.node.proto.etcd.LeaseStatus;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.ClientIdentity;
@@ -35,7 +36,9 @@ import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.ViewRead;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
+import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
@@ -53,7 +56,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public static final long LEASE_BYTES = 160;
 
   private final Backend backend;
-  private final Admission admission;
+  private final WriteAdmission admission;
   private final Lessor lessor;
   private final LeaseRequests leaseRequests;
   private final OpenStreams streams;
@@ -62,7 +65,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   public LeaseService(
       Backend backend,
-      Admission admission,
+      WriteAdmission admission,
       Lessor lessor,
       LeaseRequests leaseRequests,
       OpenStreams streams) {
@@ -306,11 +309,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> client) {
     ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
+    Share share = backend.memory().currentShare();
     var stream =
         new KeepAlives(
             (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
             id -> renew(id, credentials),
-            home(),
+            share,
+            home() instanceof EventLoop loop
+                ? turn -> loop.execute(() -> LoopRounds.ofResponses(loop).take(share, turn))
+                : home(),
             backlog,
             System::nanoTime);
     stream.start(streams);

@@ -3,7 +3,6 @@ package io.kvorum.node.server.member;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.protobuf.services.HealthStatusManager;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -27,7 +26,6 @@ import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.HeapGrowth;
-import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.api.KvService;
 import io.kvorum.node.server.api.Listings;
@@ -35,9 +33,11 @@ import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.api.Readers;
 import io.kvorum.node.server.api.ResponseAccounting;
+import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
+import io.kvorum.node.server.auth.OperatorWitness;
 import io.kvorum.node.server.auth.TenancyService;
 import io.kvorum.node.server.backup.ArchiveService;
 import io.kvorum.node.server.comparison.StateComparison;
@@ -51,6 +51,7 @@ import io.kvorum.node.server.lock.ConcurrencyServices;
 import io.kvorum.node.server.maintenance.Defragmentation;
 import io.kvorum.node.server.maintenance.MaintenanceService;
 import io.kvorum.node.server.maintenance.StatusTrailers;
+import io.kvorum.node.server.peer.HealthService;
 import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerPort;
 import io.kvorum.node.server.snapshot.SnapshotFetch;
@@ -147,7 +148,7 @@ final class MemberParts {
   final CompactionStage compaction;
   final LogTrimmer logTrimmer;
   final SpaceGuard space;
-  private final Admission admission;
+  final WriteAdmission admission;
   final Authentication authentication;
   private final ClusterService clusterService;
   final V2Api v2;
@@ -254,9 +255,18 @@ final class MemberParts {
     clusterService =
         new ClusterService(
             backend, ids, network.leaderClient(), departure, MemberParts::unixSeconds);
+    space =
+        new SpaceGuard(
+            backend,
+            config.limits().retention(),
+            new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
+    admission =
+        new WriteAdmission(
+            backend, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
     v2 =
         new V2Api(
             backend,
+            admission,
             clusterService,
             config.identity().name(),
             config.limits().maxRequestBytes(),
@@ -295,14 +305,6 @@ final class MemberParts {
             () -> recovered.log().log().excessIndex(disk.maxLogBytes()),
             HeapGrowth.ofProcess(() -> memory.usage().reserved()),
             failed);
-    space =
-        new SpaceGuard(
-            backend,
-            config.limits().retention(),
-            new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
-    admission =
-        new Admission(
-            backend, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
   }
 
   private static MemberRecovery.Recovered recover(
@@ -328,7 +330,7 @@ final class MemberParts {
   }
 
   private List<StateObserver> observers() {
-    var observers = new ArrayList<StateObserver>(List.of(hub));
+    var observers = new ArrayList<StateObserver>(List.of(hub, admission));
     observers.addAll(authentication.observers());
     if (config.peers().isOpen()) {
       observers.add(new OpenPeerPortWarning());
@@ -355,6 +357,7 @@ final class MemberParts {
     var replicaConfig =
         new ReplicaConfig(
             self,
+            timing.tickMillis(),
             ticks(timing.requestTimeoutMillis()),
             timing.electionTicks(),
             timing.hastensFirstElection(),
@@ -422,12 +425,16 @@ final class MemberParts {
                         config.versions().api(),
                         new Defragmentation(
                             () -> stateHolder.current().store().defragment(), backend.counters())),
+                    new OperatorWitness(
+                        backend,
+                        config.auth().hasAdminPort(),
+                        () -> raftStage.post(Replica::witnessed)),
                     new StatusTrailers(Version.product(), backend)),
             new ArchiveService(backend, admission),
             new StandbyService(backend, admission),
             new TenancyService(backend, admission),
             authentication.service(admission),
-            new HealthStatusManager().getHealthService());
+            new HealthService(backend.clusterId(), backend));
     return Stream.concat(own, concurrency.services().stream())
         .map(service ->
             ServerInterceptors.intercept(service, accounting, authentication.interceptor(), gate))

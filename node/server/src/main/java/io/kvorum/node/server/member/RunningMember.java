@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.RoleName;
@@ -103,6 +104,7 @@ public final class RunningMember implements Member {
     parts.raftStage.start(
         new RaftStage.Running(
             parts.replica(new ReplicaListener()),
+            parts.log.gauges(),
             parts::appliedIndex,
             parts.backend::publish,
             parts::flush));
@@ -144,7 +146,7 @@ public final class RunningMember implements Member {
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);
     new ArchiveDriver(parts.backend, parts.network.leaderClient()).start(loop);
     parts.comparison.start();
-    parts.space.start();
+    parts.space.start(parts.admission);
     if (config.founding() instanceof Founding.Resume && !parts.comparison.runsBeforeServing()) {
       Timers.after(loop, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS, this::openFront);
     }
@@ -190,6 +192,8 @@ public final class RunningMember implements Member {
 
   /// Handles the replica's events, on the Raft loop.
   private final class ReplicaListener implements ReplicaEvents {
+    private final HealthLadder ladder =
+        new HealthLadder(parts, front, config.timing().requestTimeoutMillis());
     private long leading;
     private MemberId leader = MemberId.NONE;
 
@@ -223,6 +227,11 @@ public final class RunningMember implements Member {
       } else {
         LOG.info("raft.node: {} changed leader from {} to {} at term {}", self, leader, next, term);
       }
+    }
+
+    @Override
+    public void healthChanged(Verdict verdict) {
+      ladder.follow(verdict);
     }
 
     @Override
@@ -281,6 +290,7 @@ public final class RunningMember implements Member {
     }
     parts.backend.drain();
     parts.space.close();
+    parts.admission.drain();
     if (graceful) {
       parts.departure.handOver();
     }

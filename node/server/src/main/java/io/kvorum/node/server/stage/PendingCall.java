@@ -35,6 +35,13 @@ public abstract class PendingCall implements Caller {
     this.home = current == null ? ImmediateEventExecutor.INSTANCE : current;
   }
 
+  protected PendingCall(EventExecutor home) {
+    this.home = home;
+  }
+
+  /// Receives what its command has added to the store, before the answer and on a stage's thread.
+  protected void stored(long bytes) {}
+
   /// Receives the answer to a request. From then on the call may make another request.
   protected abstract void answered(Answer answer);
 
@@ -52,6 +59,11 @@ public abstract class PendingCall implements Caller {
     waitsIn = waiting;
     countedBytes = bytes;
     return true;
+  }
+
+  /// The [io.kvorum.node.runtime.limits.Share#group] in whose turn it is answered.
+  protected Object group() {
+    return "";
   }
 
   public EventExecutor home() {
@@ -75,7 +87,7 @@ public abstract class PendingCall implements Caller {
     }
   }
 
-  /// The memory of the key-values in a response.
+  /// The size of the keys and values in a response.
   protected static long bytes(Outcome.OperationSuccess done) {
     return switch (done) {
       case Outcome.Ranged read -> bytes(read.result().kvs());
