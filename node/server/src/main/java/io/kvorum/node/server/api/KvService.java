@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
+import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
@@ -30,7 +31,6 @@ import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.runtime.limits.Reservation;
-import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -289,6 +289,13 @@ public final class KvService implements BindableService {
         memory.close();
       } else {
         super.answered(answer);
+      }
+    }
+
+    @Override
+    void proposedAs(byte[] entry) {
+      if (late != null) {
+        late.proposedAs(entry);
       }
     }
 

@@ -2,6 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
@@ -24,9 +25,11 @@ import org.jspecify.annotations.Nullable;
 /// Answers a write whose response found no memory when it was applied. It waits like any read, and
 /// then reads the response from the history. The previous values of a delete may go in pieces.
 final class LateResponse<T> extends ViewRead<T> {
-  private final Operation write;
   private final Function<Outcome.Success, T> response;
   private Outcome.@Nullable AnswerLeftOut applied;
+
+  /// The write waits in this form. Parsed, it can be many times as large.
+  private byte[] entry = {};
 
   LateResponse(
       Backend backend,
@@ -37,7 +40,6 @@ final class LateResponse<T> extends ViewRead<T> {
         backend,
         client,
         write instanceof Command.DeleteRange ? ResponsePieces.OF_CALL.get() : null);
-    this.write = write;
     this.response = response;
   }
 
@@ -61,7 +63,7 @@ final class LateResponse<T> extends ViewRead<T> {
 
   /// Takes over the call, unless the history cannot tell its response.
   boolean maybeSend(Outcome.AnswerLeftOut leftOut) {
-    if (!PastWrite.isReadable(write)) {
+    if (!PastWrite.isReadable(write())) {
       return false;
     }
     applied = leftOut;
@@ -77,10 +79,21 @@ final class LateResponse<T> extends ViewRead<T> {
 
   @Override
   protected int requestBytes() {
-    return TxnWork.of(asTxn()).bytes();
+    return entry.length;
+  }
+
+  @Override
+  void proposedAs(byte[] proposed) {
+    entry = proposed;
+  }
+
+  private Operation write() {
+    Command command = CommandCodec.decode(entry);
+    return (Operation) (command instanceof Command.OnBehalf(_, Command inner) ? inner : command);
   }
 
   private Command.Txn asTxn() {
+    Operation write = write();
     return write instanceof Command.Txn txn
         ? txn
         : new Command.Txn(List.of(), List.of(write), List.of());
@@ -112,12 +125,12 @@ final class LateResponse<T> extends ViewRead<T> {
             view,
             Objects.requireNonNull(applied),
             bytes -> (prepaid[0] -= bytes) >= 0 || room.maybeTake(bytes))
-        .read(write);
+        .read(write());
   }
 
   @Override
   Outcome measure(ReadView view, ResponseScan scan) {
-    var delete = (Command.DeleteRange) write;
+    var delete = (Command.DeleteRange) write();
     Outcome.AnswerLeftOut done = Objects.requireNonNull(applied);
     RangeQuery range = RangeQuery.of(delete.key(), delete.rangeEnd()).withRevision(done.before());
     Outcome outcome = scan.measure(view, range, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER);

@@ -43,7 +43,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
     Counted(ServerCall<Q, S> call, ClientMemory account) {
       super(call);
       this.account = account;
-      memory = account.current().reservation();
+      memory = account.current().reservation(account.currentShare());
     }
 
     @Override

@@ -97,6 +97,9 @@ public abstract class UnaryCall<T> extends PendingCall {
     return readDeadlineNanos != 0 && isOpen() && System.nanoTime() - readDeadlineNanos < 0;
   }
 
+  /// Tells a write its log entry, just before its answer.
+  void proposedAs(byte[] entry) {}
+
   /// Answers the call from outside the stages, on the current thread.
   public final void completeWith(Answer answer) {
     answered(answer);

@@ -368,6 +368,7 @@ public final class WriteAdmission implements StateObserver {
 
     private void answer(Answer answer) {
       enter(State.ANSWERED);
+      call.proposedAs(entry);
       call.completeWith(answer);
     }
 

@@ -292,13 +292,14 @@ final class V2KeysHandler extends BufferedBody {
       case V2Watches.Begun.Found(long index, V2Event event) -> {
         watching = false;
         // Unlike a live event, this one is not shared, so it is not kept while the watch waits.
-        if (memory.isUnused() || memory.maybeTake(V2Inbox.bytes(event))) {
+        String text = V2EventJson.event(event);
+        if (memory.isUnused() || memory.maybeTake(text.length())) {
           long next = event.index() + 1;
           beginReply(index);
           ending = !watch.stream();
-          write(event, ending ? this::writeNext : () -> inTurn(() -> look(next)));
+          write(text, ending ? this::writeNext : () -> inTurn(() -> look(next)));
         } else {
-          memory.await(V2Inbox.bytes(event), () -> look(from), null);
+          memory.await(text.length(), () -> look(from), null);
         }
       }
     }
@@ -358,9 +359,10 @@ final class V2KeysHandler extends BufferedBody {
     if (next != null) {
       writing = true;
       if (memory.maybeTake(V2Inbox.bytes(next))) {
-        write(next, this::writeNext);
+        write(V2EventJson.event(next), this::writeNext);
       } else {
-        memory.await(V2Inbox.bytes(next), () -> write(next, this::writeNext), null);
+        memory.await(
+            V2Inbox.bytes(next), () -> write(V2EventJson.event(next), this::writeNext), null);
       }
     } else if (ending) {
       closed = true;
@@ -368,11 +370,11 @@ final class V2KeysHandler extends BufferedBody {
     }
   }
 
-  private void write(V2Event event, Runnable then) {
+  private void write(String event, Runnable then) {
     memory.reset();
     if (!closed) {
       reply.write(
-          Unpooled.wrappedBuffer(V2EventJson.event(event).getBytes(StandardCharsets.UTF_8)),
+          Unpooled.wrappedBuffer(event.getBytes(StandardCharsets.UTF_8)),
           () -> {
             writing = false;
             then.run();
