@@ -82,7 +82,7 @@ public abstract class PendingCall implements Caller {
       responseBytes = bytes > Reservation.SMALL_BYTES ? bytes : 0;
       if (responseBytes > 0 && RESPONSE_BYTES.addAndGet(responseBytes) > MAX_RESPONSE_BYTES) {
         stopWaiting();
-        answer = new Answer.Applied(new Outcome.AnswerLeftOut(done.revision()));
+        answer = new Answer.Applied(Outcome.AnswerLeftOut.of(done));
       }
     }
   }
