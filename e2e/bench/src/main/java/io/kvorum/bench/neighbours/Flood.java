@@ -45,19 +45,23 @@ public enum Flood {
     this.clients = clients;
   }
 
-  /// Floods a member until the standard input ends. It prints a line when it begins, and the
-  /// requests that were answered each second when it ends.
+  /// Floods a member until the standard input ends. It prints a line when it begins. The first byte
+  /// of input ends the warm-up. At the end it prints the answers per second since then.
   public void run(ClientEndpoint member) throws IOException {
     Connections connections = Tenants.connect(member, Tenants.LOUD, CONNECTIONS);
     var load = new Load(connections.loop(), LoadPlan.of(clients, Long.MAX_VALUE), on(connections));
-    long began = System.nanoTime();
     CompletableFuture<LoadResult> ended = load.start();
     System.out.println("flooding");
+    var _ = System.in.read();
+    long began = System.nanoTime();
+    long before = load.answered();
     var _ = System.in.readAllBytes();
     System.out.println(
         ended.isDone()
             ? "gave up"
-            : "%.0f".formatted(load.answered() / BenchCluster.secondsSince(began)));
+            : "%.0f"
+                .formatted(
+                    Math.ceil((load.answered() - before) / BenchCluster.secondsSince(began))));
   }
 
   private BenchWorkload on(Connections connections) {

@@ -101,9 +101,15 @@ public final class NeighboursRun {
         throw new IllegalStateException("the flood of " + name + " did not start");
       }
       var _ = probe(duration.dividedBy(2), PROBES_PER_SECOND);
+      process.getOutputStream().write('\n');
+      process.getOutputStream().flush();
       Row row = probe(duration, PROBES_PER_SECOND);
       process.getOutputStream().close();
-      return judge(name, Objects.requireNonNullElse(lines.readLine(), "died"), row, alone);
+      String rate = Objects.requireNonNullElse(lines.readLine(), "died");
+      if (!rate.matches("[1-9][0-9]*")) {
+        row.errors().add("the flood was not served");
+      }
+      return judge(name, rate, row, alone);
     } finally {
       process.destroyForcibly();
     }
