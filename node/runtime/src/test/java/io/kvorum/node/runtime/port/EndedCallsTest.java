@@ -138,6 +138,12 @@ final class EndedCallsTest {
     }
 
     ports.drain(0);
+    assertThat(statusOf(put(connect())).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+  }
+
+  @Test
+  void drainWithoutRefusal_acceptsNewClients() throws Exception {
+    open(Duration.ZERO).drain(0);
     Future<PutResponse> later = put(connect());
     puts.take().answer();
     assertThat(statusOf(later).isOk()).isTrue();
