@@ -152,7 +152,7 @@ public final class RolloutRules {
   /// A sick member that still votes turns ready as soon as the quorum needs it.
   private static boolean canServe(Situation s, ListedMember listed) {
     ObservedMember member = listed.member();
-    return member != null && member.isSick()
+    return (member != null && member.isSick())
         ? listed.healthy() && !s.mayBeSickFromEdit(member)
         : listed.ready();
   }
