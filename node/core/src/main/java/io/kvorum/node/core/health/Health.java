@@ -147,7 +147,7 @@ public final class Health {
       endPeriod(readings);
     }
     judge(judged, readings.lateMillis());
-    boolean wantsWitness = judged && isCutOff() && !isVouchedFor();
+    boolean wantsWitness = judged && isCutOff() && !isVouchedFor() && missesMajority();
     return new Outcome(
         new Verdict(ladder.step(), ladder.evidence(), wantsWitness),
         sickMembers(),
@@ -166,7 +166,8 @@ public final class Health {
         links.computeIfAbsent(voter, _ -> new Link(session, nowMillis));
       }
     }
-    if (situation.inContact()) {
+    // A start may end before the first heartbeat.
+    if (situation.inContact() || !situation.started()) {
       contactMillis = nowMillis;
     }
     if (!isUnheard()) {
@@ -347,6 +348,11 @@ public final class Health {
   /// Whether a peer that is still heard does the job of a witness.
   private boolean isVouchedFor() {
     return count(CUT_OFF_PERIODS, peer -> servesWithOthers(peer, 1)) > 0;
+  }
+
+  /// Whether the silent peers could be a majority. During an election they are too few.
+  private boolean missesMajority() {
+    return links.size() - count(CUT_OFF_PERIODS, _ -> true) >= quorum;
   }
 
   private boolean isWitnessed() {

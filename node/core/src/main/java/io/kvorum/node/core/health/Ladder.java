@@ -22,6 +22,9 @@ final class Ladder {
   /// may look well only while it has no clients.
   private static final long RECOVERED_MILLIS = 10_000;
 
+  /// How long a lossy link may be silent: its connection times out, and so does the next.
+  private static final long GAP_MILLIS = 15_000;
+
   private static final int MAX_RELAPSES = 3;
 
   /// After this long in good health, falling sick is no relapse.
@@ -67,13 +70,21 @@ final class Ladder {
     }
     long wait = step == Step.HAND_OVER ? HAND_OVER_MILLIS : Verdict.UNREADY_MILLIS;
     if (finding.isPresent() && step != Step.SEND_AWAY && nowMillis - stepMillis >= wait) {
-      evidence = finding;
+      adopt(finding.get());
       take(step == Step.HAND_OVER ? Step.UNREADY : Step.SEND_AWAY, nowMillis);
     } else if (finding.isPresent() && !lingers) {
-      evidence = finding;
+      adopt(finding.get());
     } else if (nowMillis - symptomMillis >= recoveryMillis()) {
       relapses = Math.min(relapses + 1, MAX_RELAPSES);
       leave(nowMillis);
+    }
+  }
+
+  /// A gap is part of a lossy link. As a partition, its end would count as a recovery.
+  private void adopt(Evidence finding) {
+    boolean isGap = finding.symptom() == Symptom.PARTITIONED && finding.ownMillis() < GAP_MILLIS;
+    if (!isGap || evidence.orElseThrow().symptom() != Symptom.LOSSY_LINK) {
+      evidence = Optional.of(finding);
     }
   }
 

@@ -7,6 +7,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /// Stories with more than one event. The simulator has those with a single fault.
@@ -24,6 +25,7 @@ final class HealthTest {
     final MemberId id;
     final Health health;
     Verdict verdict = Verdict.HEALTHY;
+    boolean started = true;
     long syncMillis = 2;
     long lateMillis;
     long millicores = 100;
@@ -120,6 +122,27 @@ final class HealthTest {
   }
 
   @Test
+  void slowElection_needsNoWitness() {
+    passSecond();
+    running.remove(leader);
+    for (int i = 0; i < 10; i++) {
+      passSecond();
+      assertThat(third.verdict).isEqualTo(Verdict.HEALTHY);
+    }
+  }
+
+  @Test
+  void startThatEndsBeforeTheFirstHeartbeat_isNoPartition() {
+    running.retainAll(List.of(third));
+    now = 5_000;
+    third.started = false;
+    passSecond();
+    third.started = true;
+    passSecond();
+    assertThat(third.verdict).isEqualTo(Verdict.HEALTHY);
+  }
+
+  @Test
   void secondSymptom_keepsTheStepWhenThePeersGetTheFirst() {
     leader.millicores = 1_000;
     second.millicores = 1_000;
@@ -148,6 +171,18 @@ final class HealthTest {
       passSecond();
       assertThat(third.verdict.step()).isEqualTo(Step.HEALTHY);
     }
+  }
+
+  @Test
+  void endOfAGapOnALossyLink_isNoRecovery() {
+    var ladder = new Ladder();
+    var lossy = Optional.of(new Evidence(Symptom.LOSSY_LINK, 235, 25));
+    ladder.maybeEnter(3_000, lossy);
+    ladder.move(6_000, lossy, true);
+    ladder.move(10_000, lossy, true);
+    ladder.move(17_000, Optional.of(new Evidence(Symptom.PARTITIONED, 7_000, 0)), false);
+    ladder.move(22_000, Optional.empty(), false);
+    assertThat(ladder.step()).isEqualTo(Step.SEND_AWAY);
   }
 
   private void sicken(Member member) {
@@ -182,7 +217,8 @@ final class HealthTest {
     Health.Outcome outcome =
         member.health.tick(
             new Readings(now, member.lateMillis, member.cpuMillis, now, member.syncMillis),
-            new Health.Situation(membership, leader.id, true, running.contains(leader), 0));
+            new Health.Situation(
+                membership, leader.id, member.started, running.contains(leader), 0));
     member.verdict = outcome.verdict();
     for (Member peer : running) {
       Report report = outcome.reports().get(peer.id);
