@@ -119,6 +119,7 @@ final class SickMemberIT {
       try (var client = new SteadyGoClient(sick.endpoint(), "--ttl=5");
           Program _ = delaySyncs(sick)) {
         sick.program().awaitLine(SENDS_AWAY, BOUND);
+        assertThat(page(sick, "/health")).contains("true");
         // The fault outlasts four rounds of sending away.
         Pacing.pause(Duration.ofSeconds(16));
         assertThat(client.finish()).contains("failed calls: 0 ");

@@ -80,8 +80,8 @@ final class HealthChecks {
       // A leader may be the only member that can take clients.
       case WARMED_UP ->
           done(check, status.currentStatus().leader() ? "" : "its code is being compiled");
-      case SERIALIZABLE_READ -> read(check, false);
-      case LINEARIZABLE_READ -> read(check, true);
+      case SERIALIZABLE_READ -> read(check, status.probe(false));
+      case LINEARIZABLE_READ -> read(check, status.probeReadiness());
     };
   }
 
@@ -94,18 +94,16 @@ final class HealthChecks {
         : "";
   }
 
-  private CompletableFuture<Result> read(Check check, boolean linearizable) {
-    return status
-        .probe(linearizable)
-        .handle((probe, failure) ->
-            new Result(
-                check,
-                failure != null
-                    ? String.valueOf(failure.getMessage())
-                    : switch (probe) {
-                      case Probe.Healthy() -> "";
-                      case Probe.Unhealthy(String reason) -> reason;
-                    }));
+  private static CompletableFuture<Result> read(Check check, CompletableFuture<Probe> read) {
+    return read.handle((probe, failure) ->
+        new Result(
+            check,
+            failure != null
+                ? String.valueOf(failure.getMessage())
+                : switch (probe) {
+                  case Probe.Healthy() -> "";
+                  case Probe.Unhealthy(String reason) -> reason;
+                }));
   }
 
   private static CompletableFuture<Result> done(Check check, String failure) {

@@ -104,7 +104,7 @@ final class HealthLadder {
   private void endCalls() {
     parts.streams.endResumable();
     Symptom symptom = parts.backend.verdict().evidence().orElseThrow().symptom();
-    var read = parts.backend.readThroughQuorum();
+    var read = parts.backend.probe(true);
     after(
         symptom == Symptom.PARTITIONED ? RECONNECTED_READ_MILLIS : requestTimeoutMillis,
         () -> {

@@ -320,17 +320,19 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @SuppressWarnings("CollectionUndefinedEquality") // Identity is meant.
   @Override
-  public CompletableFuture<Probe> probe(boolean linearizable) {
-    if (!linearizable || readsAlone) {
-      return CompletableFuture.completedFuture(probeLocally());
-    }
-    CompletableFuture<Probe> probe = readThroughQuorum();
+  public CompletableFuture<Probe> probeReadiness() {
+    CompletableFuture<Probe> probe =
+        unreadiness().map(CompletableFuture::completedFuture).orElseGet(() -> probe(true));
     probes.add(probe);
     unreadiness().ifPresent(probe::complete);
     return probe.whenComplete((_, _) -> probes.remove(probe));
   }
 
-  CompletableFuture<Probe> readThroughQuorum() {
+  @Override
+  public CompletableFuture<Probe> probe(boolean linearizable) {
+    if (!linearizable || readsAlone) {
+      return CompletableFuture.completedFuture(probeLocally());
+    }
     var probe = new CompletableFuture<Probe>();
     submit(
         new Request.Read(

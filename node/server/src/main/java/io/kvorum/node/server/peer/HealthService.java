@@ -40,7 +40,7 @@ public final class HealthService extends HealthGrpc.HealthImplBase {
     ((ServerCallStreamObserver<HealthCheckResponse>) client).setOnCancelHandler(() -> {});
     var _ =
         member
-            .probe(true)
+            .probeReadiness()
             .thenAccept(probe -> {
               ServingStatus status =
                   probe instanceof LocalStatus.Probe.Healthy

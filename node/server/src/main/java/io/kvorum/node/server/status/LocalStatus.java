@@ -17,9 +17,13 @@ public interface LocalStatus {
   boolean certificatesAreUsers();
 
   /// Reads the store the way a client would: through a quorum when linearizable, else locally.
-  /// Completes within the request timeout. A linearizable probe fails at once while the member is
-  /// sick or cut off.
+  /// Completes within the request timeout.
   CompletableFuture<Probe> probe(boolean linearizable);
+
+  /// A linearizable probe that fails at once while the member is sick or cut off.
+  default CompletableFuture<Probe> probeReadiness() {
+    return probe(true);
+  }
 
   /// A snapshot of a member's status.
   ///
