@@ -57,7 +57,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -156,6 +158,30 @@ final class TenancyTest {
       }
 
       assertThat(node.status().currentStatus().revision()).isLessThan(2 + 10 + 6);
+    }
+  }
+
+  /// All of them arrive while the store is nearly empty.
+  @Test
+  void waitingRewrites_endAtTheQuota() {
+    var retention = new Retention.Everything();
+    var limits = new NodeConfig.Limits(8 << 20, 1_572_864, 128, 1, true, 5_000, retention, 0);
+    try (var cluster = LocalCluster.of(folder, 1).withLimits(limits)) {
+      LocalCluster.Node node = cluster.node(1);
+      node.found();
+      node.awaitOpen();
+      setUp(node);
+      Channel noisy = as(node, "root");
+      assertThat(put(as(node, "b"), "b/1", 1, 0)).isEqualTo("OK");
+      assertThat(put(noisy, "large", 1_000_000, 0)).isEqualTo("OK");
+
+      var rewrite = putRequest("large", "").toBuilder().setIgnoreValue(true).build();
+      var calls =
+          Stream.generate(() -> KVGrpc.newFutureStub(noisy).put(rewrite)).limit(100).toList();
+      Await.until(
+          "all are answered", LocalCluster.BOUND, () -> calls.stream().allMatch(Future::isDone));
+
+      assertThat(node.status().currentStatus().revision()).isLessThan(2 + 12);
     }
   }
 

@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.model.CommandCheck;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.model.V2Command;
@@ -66,6 +67,9 @@ public final class WriteAdmission implements StateObserver {
   /// Decides whether the store has room for a command.
   public interface Space {
     @Nullable ApiError refusal(Command command);
+
+    /// The same for a write that counts this much against the quota.
+    @Nullable ApiError refusal(long cost);
   }
 
   /// Where a write is. One thread at a time moves it on.
@@ -133,6 +137,11 @@ public final class WriteAdmission implements StateObserver {
     proposeAll(scheduler.tick(allowance, writtenBytes, isServing));
   }
 
+  /// Ends the writes that wait for their turn. None of them will be applied.
+  public void timeOutAll() {
+    scheduler.removeIf(_ -> true).forEach(write -> write.fail(ApiError.DEADLINE_EXCEEDED));
+  }
+
   /// Lets the waiting writes pass after the last tick, so that they get an answer.
   public void drain() {
     isDraining = true;
@@ -152,9 +161,10 @@ public final class WriteAdmission implements StateObserver {
     while (!next.isEmpty()) {
       var successors = new ArrayList<Write>();
       for (Write write : next) {
-        if (write.exceedsAccounts()) {
+        ApiError refusal = write.refusalAtItsTurn();
+        if (refusal != null) {
           successors.addAll(scheduler.finish(write.ticket(), 0, 0));
-          write.fail(ApiError.TOO_MANY_ACCOUNTS);
+          write.fail(refusal);
         } else {
           write.propose();
         }
@@ -175,6 +185,7 @@ public final class WriteAdmission implements StateObserver {
     /// The caller, if the entry names none because auth was disabled.
     private ClientIdentity.@Nullable Credentials unnamed;
 
+    private long quotaCost;
     private long storedBytes;
 
     /// Until when it may find Raft full; 0 before the first time.
@@ -203,6 +214,7 @@ public final class WriteAdmission implements StateObserver {
     }
 
     void check(Command command) {
+      quotaCost = Quota.cost(command);
       ApiError refusal = space.refusal(command);
       refusal = refusal == null ? encode(command) : refusal;
       if (refusal != null) {
@@ -306,7 +318,15 @@ public final class WriteAdmission implements StateObserver {
       }
     }
 
-    boolean exceedsAccounts() {
+    /// The writes ahead of it may have used up the room that it found on arrival.
+    @Nullable ApiError refusalAtItsTurn() {
+      if (!call.isOpen()) {
+        return ApiError.DEADLINE_EXCEEDED;
+      }
+      return exceedsAccounts() ? ApiError.TOO_MANY_ACCOUNTS : space.refusal(quotaCost);
+    }
+
+    private boolean exceedsAccounts() {
       if (ticket().cost.kind() != WriteCost.Kind.ACCOUNTS) {
         return false;
       }

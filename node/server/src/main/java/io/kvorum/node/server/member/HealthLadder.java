@@ -116,6 +116,7 @@ final class HealthLadder {
 
   private void giveUpCalls() {
     parts.streams.endAll();
+    parts.admission.timeOutAll();
     parts.raftStage.post(Replica::timeOutAll);
     parts.apply.timeOutAll();
   }

@@ -16,6 +16,10 @@ final class WritePacer {
   /// The cluster's debt lasts for at most this many ticks. A snapshot looks like one huge write.
   private static final int MAX_OWED_TICKS = 600;
 
+  /// Deletions raise a debt to at most the rate of this many ticks. They do not wait, so a million
+  /// of them would stop their owner's puts for minutes.
+  private static final int MAX_DELETION_TICKS = 10;
+
   /// Beyond this debt of all flows, a large write must be paid for in advance.
   private static final long MAX_DEBT_BYTES = 2 << 20;
 
@@ -84,7 +88,10 @@ final class WritePacer {
     unsettledBytes -= cost.storedBytes();
     settledBytes += storedBytes;
     long excess = storedBytes - cost.storedBytes();
-    if (excess > 0) {
+    if (cost.storedBytes() == 0) {
+      double room = Math.max(0, MAX_DELETION_TICKS * allowance.pacedBytes() - bucket.owedBytes);
+      var _ = spend(bucket, Math.min(excess, (long) (burstBytes + room)));
+    } else if (excess > 0) {
       var _ = spend(bucket, excess);
     } else {
       owe(bucket, -Math.clamp(bucket.owedBytes, 0, (double) Math.min(borrowedBytes, -excess)));

@@ -119,7 +119,7 @@ public final class WriteScheduler<T> {
     if (flow.waiting.isEmpty() && maybeStart(flow, ticket)) {
       return Offer.STARTS;
     }
-    if (waitingBytes >= maxWaitingBytes && flow.waitingBytes >= MODEST_BYTES) {
+    if (isFullFor(flow, ticket)) {
       return Offer.REJECTED;
     }
     enqueue(flow, ticket);
@@ -197,6 +197,16 @@ public final class WriteScheduler<T> {
 
   private Flow<T> flow(Key key) {
     return flows.computeIfAbsent(key, _ -> new Flow<>());
+  }
+
+  /// The longer a flow's queue is, the sooner it ends. So a flood leaves room for the others.
+  private boolean isFullFor(Flow<T> flow, Ticket<T> ticket) {
+    // The additions of all owners are one flow.
+    boolean isModest =
+        flow.waitingBytes < MODEST_BYTES
+            || (ticket.cost.kind() == WriteCost.Kind.ACCOUNTS
+                && flow.turns.sizeOfOwner(ticket.share) < MAX_ADDITIONS);
+    return !isModest && waitingBytes - maxWaitingBytes >= (maxWaitingBytes - flow.waitingBytes) / 8;
   }
 
   private void enqueue(Flow<T> flow, Ticket<T> ticket) {

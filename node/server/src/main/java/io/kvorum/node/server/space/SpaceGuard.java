@@ -88,11 +88,14 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   @Override
   public @Nullable ApiError refusal(Command command) {
-    long cost = Quota.cost(command);
+    return parts.disk().hasRoomForDeletions(command)
+        ? refusal(Quota.cost(command))
+        : ApiError.DELETION_TOO_LARGE;
+  }
+
+  @Override
+  public @Nullable ApiError refusal(long cost) {
     ReadView figures = parts.views().figures();
-    if (!parts.disk().hasRoomForDeletions(command)) {
-      return ApiError.DELETION_TOO_LARGE;
-    }
     if (cost > 0 && isAlarmed(figures)) {
       // The state machine would refuse it too, but only after it has taken space in the log.
       return ApiError.NO_SPACE;

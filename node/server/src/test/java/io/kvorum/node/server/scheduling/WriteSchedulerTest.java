@@ -226,6 +226,39 @@ final class WriteSchedulerTest {
     offer("small, on the same connection", SMALL, Offer.STARTS);
   }
 
+  @Test
+  void hugeDeletion_delaysLaterPutsForASecond() {
+    ticks(1, PACED);
+    scheduler.finish(offer("deletion", put(0), Offer.STARTS), 100 * RATE, 0);
+    scheduler.tick(PACED, 100 * RATE, true);
+    offer("large", LARGE, Offer.WAITS_FOR_SPACE);
+    assertThat(ticks(10, PACED)).containsExactly("large");
+  }
+
+  @Test
+  void flood_leavesRoomInTheQueue_forANeighboursBacklog() {
+    ticks(1, new Allowance(0, 0, 0, 1));
+    flood(put(10_000));
+    for (int i = 0; i < 10; i++) {
+      offer("neighbour", put(20_000), Offer.WAITS_FOR_SPACE);
+    }
+  }
+
+  /// Permissions are checked only when a write is applied.
+  @Test
+  void floodOfAdditions_doesNotRejectThoseOfOthers() {
+    var addition = new WriteCost(Kind.ACCOUNTS, 8_000, 0, 0, 0);
+    flood(addition);
+    offer("operator", addition, Offer.WAITS_FOR_TURN);
+  }
+
+  private void flood(WriteCost cost) {
+    Share tenant = Share.ofUser("a", "a", this);
+    assertThat(
+            IntStream.range(0, 300).mapToObj(_ -> scheduler.offer(new Ticket<>("", tenant, cost))))
+        .endsWith(Offer.REJECTED);
+  }
+
   /// A snapshot brings all the bytes that the cluster has ever written.
   @Test
   void debtThatCannotBePaid_isForgotten() {

@@ -23,6 +23,7 @@ import io.kvorum.node.server.status.MemberCounters;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// The test plays Raft, so it is in the package that answers calls.
@@ -49,7 +50,21 @@ final class WriteAdmissionTest {
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
   private final WriteAdmission admission =
-      new WriteAdmission(member, new RequestIds(1), 1 << 20, _ -> null, () -> false);
+      new WriteAdmission(member, new RequestIds(1), 1 << 20, new AmpleSpace(), () -> false);
+
+  private boolean hasClientLeft;
+
+  private static final class AmpleSpace implements WriteAdmission.Space {
+    @Override
+    public @Nullable ApiError refusal(Command command) {
+      return null;
+    }
+
+    @Override
+    public @Nullable ApiError refusal(long cost) {
+      return null;
+    }
+  }
 
   private void propose(Command command) {
     admission.propose(
@@ -57,6 +72,11 @@ final class WriteAdmissionTest {
         new UnaryCall<Void>(member, member.memory().current()) {
           @Override
           protected void succeeded(Answer answer) {}
+
+          @Override
+          public boolean isOpen() {
+            return !hasClientLeft;
+          }
 
           @Override
           public void fail(ApiError error) {
@@ -93,6 +113,27 @@ final class WriteAdmissionTest {
 
     assertThat(proposed).hasSize(1);
     assertThat(errors).containsExactly(ApiError.NO_SPACE);
+  }
+
+  @Test
+  void waitingWrite_isNotProposed_afterItsClientHasLeft() {
+    for (int i = 0; i < 9; i++) {
+      propose(new AuthCommand.RoleAdd("r" + i));
+    }
+    hasClientLeft = true;
+    answerFirst(new Answer.NeverProposed());
+    assertThat(proposed).hasSize(7);
+  }
+
+  @Test
+  void waitingWrite_thatIsTimedOut_isNeverProposed() {
+    admission.tick(new Allowance(0, 0, 0, 1), 0, false);
+    propose(PUT);
+    admission.timeOutAll();
+    admission.drain();
+
+    assertThat(proposed).isEmpty();
+    assertThat(errors).containsExactly(ApiError.DEADLINE_EXCEEDED);
   }
 
   @Test
