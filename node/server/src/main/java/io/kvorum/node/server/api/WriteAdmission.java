@@ -150,7 +150,7 @@ public final class WriteAdmission implements StateObserver {
 
   @Override
   public void applied(Applied applied) {
-    applied.writes().writers().forEach(scheduler::sawWriter);
+    applied.writes().writers().forEach(writer -> scheduler.sawWriter(writer.toString()));
   }
 
   @Override

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The window limits what is proposed and not answered. Nothing can overtake in the log, on the way
 /// to the leader or in the apply stage, so a flood must wait here instead. The window is small only
-/// while the log shows more than one writer. Every member sees that, wherever the writers connect.
+/// while the log shows another writer. Every member sees that, wherever the writers connect.
 public final class WriteScheduler<T> {
   public static final long TICK_MILLIS = 100;
 
@@ -54,7 +54,7 @@ public final class WriteScheduler<T> {
   private long tick;
   private boolean hasWindows = true;
 
-  private @Nullable Object lastWriter;
+  private @Nullable String lastWriter;
   private long lastWriteTick;
   private long sharedUntilTick;
 
@@ -157,10 +157,10 @@ public final class WriteScheduler<T> {
   }
 
   /// Notes that a write of this tenant or user was applied, whichever member has proposed it.
-  public synchronized void sawWriter(Object writer) {
-    if (lastWriter != null && !lastWriter.equals(writer)) {
-      sharedUntilTick = lastWriteTick + SHARED_TICKS;
-    }
+  ///
+  /// @param writer the tenant's prefix, or else the user's name
+  public synchronized void sawWriter(String writer) {
+    sharedUntilTick = sharedUntilTickFor(writer);
     lastWriter = writer;
     lastWriteTick = tick;
   }
@@ -233,7 +233,7 @@ public final class WriteScheduler<T> {
 
   private boolean maybeStart(Flow<T> flow, Ticket<T> ticket) {
     WriteCost cost = ticket.cost;
-    if (flow.isPaused || !hasRoom(flow, cost) || !pacer.allows(flow.bucket, cost)) {
+    if (flow.isPaused || !hasRoom(flow, ticket) || !pacer.allows(flow.bucket, cost)) {
       return false;
     }
     Invariant.check(!ticket.isInFlight, "a write is in flight once");
@@ -247,15 +247,30 @@ public final class WriteScheduler<T> {
     return true;
   }
 
-  private boolean hasRoom(Flow<T> flow, WriteCost cost) {
+  private boolean hasRoom(Flow<T> flow, Ticket<T> ticket) {
+    WriteCost cost = ticket.cost;
     if (cost.kind() == WriteCost.Kind.ACCOUNTS) {
       return flow.inFlight < MAX_ADDITIONS;
     }
-    if (cost.copies() > 0 && flow.copiesInFlight >= MIN_COPIES + pacer.burstBytes() / COPY_BYTES) {
+    boolean isShared = hasWindows && hasNeighbour(ticket.share);
+    // A value may have grown since the estimate, so that one copy fills the shared window.
+    long maxCopies = isShared ? 1 : MIN_COPIES + pacer.burstBytes() / COPY_BYTES;
+    if (cost.copies() > 0 && flow.copiesInFlight >= maxCopies) {
       return false;
     }
-    return !hasWindows
-        || flow.windowBytes < (tick < sharedUntilTick ? SHARED_WINDOW_BYTES : loneWindowBytes);
+    return !hasWindows || flow.windowBytes < (isShared ? SHARED_WINDOW_BYTES : loneWindowBytes);
+  }
+
+  /// Whether somebody else has written lately. A flood that begins is not in the log yet.
+  private boolean hasNeighbour(Share share) {
+    String writer = share.tenant().isEmpty() ? share.user() : share.tenant();
+    return tick < sharedUntilTickFor(writer);
+  }
+
+  private long sharedUntilTickFor(String writer) {
+    return lastWriter == null || lastWriter.equals(writer)
+        ? sharedUntilTick
+        : lastWriteTick + SHARED_TICKS;
   }
 
   private Flow<T> settle(Ticket<T> ticket, long storedBytes) {

@@ -141,8 +141,6 @@ final class WriteSchedulerTest {
               cluster.new Client("b", random.nextInt(MEMBERS), new Load(SMALL, 100), 10_000);
           Load load = Load.draw(random);
           int usedMembers = random.nextInt(MEMBERS) + 1;
-          // From these the members learn that there are two writers, and of a wrong estimate.
-          cluster.flood("a", usedMembers, usedMembers, load);
           cluster.run(SECOND_MICROS / 10);
           int calls = load.cost().equals(SMALL) ? 10 * CONNECTIONS : CONNECTIONS;
           cluster.flood("a", calls, usedMembers, load);
