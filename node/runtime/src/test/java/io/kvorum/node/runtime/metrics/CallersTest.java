@@ -50,27 +50,44 @@ final class CallersTest {
         .forEach(point -> counts.put(point.getLabels().getValue(0), point.getValue()));
     assertThat(counts)
         .hasSize(Callers.MAX_TENANTS + 1)
-        .containsEntry("0/", each)
+        .containsValue(each)
         .containsEntry("other", 2 * each);
   }
 
   @Test
+  void tenantsLabel_cannotBeDerivedFromItsPrefix_andOnlyTheLogExplainsIt() {
+    List<String> lines = logOf(() -> put("/team-a/", Status.OK));
+    var otherMember = new CallersTest();
+    otherMember.put("/team-a/", Status.OK);
+
+    assertThat(label()).doesNotContain("team").isNotEqualTo(otherMember.label());
+    assertThat(lines).anySatisfy(line -> assertThat(line).contains(label(), "/team-a/"));
+    assertThat(logOf(() -> put("/team-a/", Status.OK))).noneMatch(line -> line.contains(label()));
+  }
+
+  private String label() {
+    var calls = registry.scrape(metric -> metric.startsWith("kvorum_tenant_calls")).get(0);
+    return calls.getDataPoints().getFirst().getLabels().getValue(0);
+  }
+
+  @Test
   void rejectedCall_isLoggedWithUserAndAddress() {
+    assertThat(logOf(() -> put("a/", Status.RESOURCE_EXHAUSTED)))
+        .anySatisfy(line -> assertThat(line).contains("ann", "10.0.0.1:5", "Put"));
+  }
+
+  private static List<String> logOf(Runnable action) {
     var lines = new ListAppender<ILoggingEvent>();
     lines.start();
     var log = (Logger) LoggerFactory.getLogger("front");
-    log.setLevel(Level.WARN);
+    log.setLevel(Level.INFO);
     log.addAppender(lines);
     try {
-      put("a/", Status.RESOURCE_EXHAUSTED);
+      action.run();
     } finally {
       log.detachAppender(lines);
       log.setLevel(null);
     }
-
-    assertThat(lines.list)
-        .anySatisfy(line ->
-            assertThat(String.valueOf(line.getKeyValuePairs()))
-                .contains("ann", "10.0.0.1:5", "Put"));
+    return lines.list.stream().map(line -> String.valueOf(line.getKeyValuePairs())).toList();
   }
 }
