@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /// Measures the quiet tenant alone, and then beside each flood. A flood is a process of low
-/// priority, so that its own work does not count as the member's.
+/// priority. It still takes CPU time from the member if cores are few.
 public final class NeighboursRun {
   private static final List<String> PROBES = List.of("put", "get", "event", "resume", "renew");
   private static final LoadKeys KEY = new LoadKeys(8, 1, true);
@@ -94,7 +94,6 @@ public final class NeighboursRun {
                 name)
             .redirectError(ProcessBuilder.Redirect.INHERIT);
     builder.environment().put("KVORUM_BUILD", "skip");
-    builder.environment().put("KVORUM_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
     Process process = builder.start();
     try (var lines = process.inputReader()) {
       if (lines.readLine() == null) {
