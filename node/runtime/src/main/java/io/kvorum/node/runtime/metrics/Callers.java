@@ -38,9 +38,15 @@ final class Callers {
   private final RateLimitedLog slow =
       new RateLimitedLog(LoggerFactory.getLogger("front"), MAX_LINES);
 
-  record Counts(String label, AtomicLong nextLineNanos, LongAdder calls, LongAdder received, LongAdder sent) {
+  record Counts(
+      String label, AtomicLong nextLineNanos, LongAdder calls, LongAdder received, LongAdder sent) {
     Counts(String label) {
-      this(label, new AtomicLong(System.nanoTime()), new LongAdder(), new LongAdder(), new LongAdder());
+      this(
+          label,
+          new AtomicLong(System.nanoTime()),
+          new LongAdder(),
+          new LongAdder(),
+          new LongAdder());
     }
   }
 
@@ -77,7 +83,10 @@ final class Callers {
     if (tenants.size() >= MAX_TENANTS && !tenants.containsKey(client.owner())) {
       return tenants.computeIfAbsent("other", _ -> new Counts("other"));
     }
-    Counts counts = tenants.computeIfAbsent(client.owner(), _ -> new Counts(HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong())));
+    Counts counts =
+        tenants.computeIfAbsent(
+            client.owner(),
+            _ -> new Counts(HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong())));
     maybeLogLabel(counts, client.tenant());
     return counts;
   }
@@ -86,7 +95,11 @@ final class Callers {
     long now = System.nanoTime();
     long due = counts.nextLineNanos().get();
     if (now - due >= 0 && counts.nextLineNanos().compareAndSet(due, now + LABEL_LINE_NANOS)) {
-      LoggerFactory.getLogger("front").atInfo().addKeyValue("tenant", counts.label()).addKeyValue("prefix", prefix).log("counting a tenant's calls");
+      LoggerFactory.getLogger("front")
+          .atInfo()
+          .addKeyValue("tenant", counts.label())
+          .addKeyValue("prefix", prefix)
+          .log("counting a tenant's calls");
     }
   }
 
