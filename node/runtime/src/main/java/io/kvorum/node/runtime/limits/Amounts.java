@@ -1,6 +1,7 @@
 package io.kvorum.node.runtime.limits;
 
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -33,5 +34,13 @@ public final class Amounts {
     return amounts.isEmpty()
         ? ""
         : Collections.max(amounts.entrySet(), Map.Entry.comparingByValue()).getKey();
+  }
+
+  /// Like [#largest], among the other keys.
+  Object largestExcept(Object key) {
+    return amounts.keySet().stream()
+        .filter(each -> !each.equals(key))
+        .max(Comparator.comparingLong(this::of))
+        .orElse("");
   }
 }

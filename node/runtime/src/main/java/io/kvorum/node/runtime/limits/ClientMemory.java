@@ -217,15 +217,16 @@ public final class ClientMemory {
     return connection.reserved + connection.reportedUnsent + bytes <= FREE_BYTES;
   }
 
-  /// Whatever the heaviest group holds, the other users together may have an eighth of the room. So
-  /// they do not wait until its clients read.
+  /// Whatever the heaviest tenant and callers without a user hold, the other users together may
+  /// have an eighth of the room. So they do not wait until those clients read.
   private boolean fitsReserve(Share share, long bytes) {
     if (!share.isProven()) {
       return false;
     }
-    Object heaviest = inTransit.largest();
-    return !heaviest.equals(share.group())
-        && inTransit.total() - inTransit.of(heaviest) + bytes <= room() / 8;
+    Object heaviest = inTransit.largestExcept(Share.UNPROVEN);
+    long ofUsers = inTransit.total() - inTransit.of(Share.UNPROVEN);
+    long exempt = ofUsers == 0 || heaviest.equals(share.group()) ? 0 : inTransit.of(heaviest);
+    return ofUsers - exempt + bytes <= room() / 8;
   }
 
   /// Once half of the room is used, a connection's backlog may grow only to a small part of what is

@@ -23,6 +23,9 @@ public record Share(Object owner, Object connection, String user, String tenant)
   /// Unset while auth is off. [ClientMemory#currentShare] covers that too.
   public static final Context.Key<Share> OF_CALL = Context.key("share");
 
+  /// The [#group] of all callers without a proven user.
+  static final Object UNPROVEN = "";
+
   /// The share of a connection, or of the process's own work, that is its own owner.
   public static Share of(Object owner) {
     return new Share(owner, owner, "", "");
@@ -42,7 +45,7 @@ public record Share(Object owner, Object connection, String user, String tenant)
   /// The owner, for work that is done for many connections at once. All callers without a proven
   /// user are one group.
   public Object group() {
-    return isProven() ? owner : "";
+    return isProven() ? owner : UNPROVEN;
   }
 
   public boolean isProven() {

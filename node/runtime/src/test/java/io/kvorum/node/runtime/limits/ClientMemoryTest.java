@@ -15,6 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The account, with a clock and checks that the test drives.
 final class ClientMemoryTest {
@@ -465,5 +467,18 @@ final class ClientMemoryTest {
 
     assertThat(clients.getLast().channel.isOpen()).isFalse();
     assertThat(quiet.channel.isOpen()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4, 12})
+  void callersWithoutAUser_doNotUseUpTheEighth(int mebibytes) {
+    new Client().send(mebibytes * MEBIBYTE);
+    new Client().of("loud").send((16 - mebibytes) * MEBIBYTE);
+
+    new Client().ask("nobody", MEBIBYTE);
+    new Client().of("loud").ask("loud", MEBIBYTE);
+    new Client().of("quiet").ask("quiet", 2 * MEBIBYTE);
+
+    assertThat(events).containsExactly("quiet");
   }
 }
