@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.EventQuery;
@@ -96,6 +97,18 @@ final class KvRandomTest {
             }
           }
         });
+  }
+
+  @Test
+  void nestedTransaction_isReadable_unlessItReadsBetweenTwoChanges() {
+    var read = RangeQuery.of(Bytes.EMPTY.next());
+    var delete = new Command.DeleteRange(read.key(), Bytes.EMPTY, true);
+    var either = new Command.Txn(List.of(), List.of(delete), List.of(read, delete));
+
+    assertThat(PastWrite.isReadable(new Command.Txn(List.of(), List.of(either, read), List.of())))
+        .isTrue();
+    assertThat(PastWrite.isReadable(new Command.Txn(List.of(), List.of(delete, either), List.of())))
+        .isFalse();
   }
 
   private static Outcome readAgain(

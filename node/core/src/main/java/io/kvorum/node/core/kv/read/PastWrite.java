@@ -10,8 +10,10 @@ import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.TxnWork;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Reads the response to an applied write from the history. Each of its operations has seen its
 /// keys as they were either before the write or after it.
@@ -20,25 +22,40 @@ public record PastWrite(ReadView view, Outcome.AnswerLeftOut applied, ResponseBu
   /// Whether that holds for a write. It does not if, say, a range lies between two puts into it.
   public static boolean isReadable(Operation write) {
     return !(write instanceof Command.Txn txn)
-        || (TxnWork.of(txn).isLightweight()
-            && isReadable(txn.success())
-            && isReadable(txn.failure()));
+        || (TxnWork.of(txn).isLightweight() && isReadable(List.of(txn), List.of(), List.of()));
   }
 
-  private static boolean isReadable(List<Operation> branch) {
-    return branch.stream().noneMatch(Command.Txn.class::isInstance)
-        && IntStream.range(0, branch.size())
-            .noneMatch(i ->
-                changes(branch.subList(0, i), branch.get(i))
-                    && changes(branch.subList(i, branch.size()), branch.get(i)));
+  /// @param earlier the operations of enclosing transactions before this branch
+  /// @param later those after it
+  private static boolean isReadable(
+      List<Operation> branch, List<Operation> earlier, List<Operation> later) {
+    return IntStream.range(0, branch.size())
+        .allMatch(i -> {
+          Operation next = branch.get(i);
+          List<Operation> before = concat(earlier, branch.subList(0, i));
+          List<Operation> after = concat(branch.subList(i + 1, branch.size()), later);
+          return next instanceof Command.Txn txn
+              ? isReadable(txn.success(), before, after) && isReadable(txn.failure(), before, after)
+              : !changes(before, next) || (next instanceof RangeQuery && !changes(after, next));
+        });
+  }
+
+  private static List<Operation> concat(List<Operation> first, List<Operation> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
   }
 
   private static boolean changes(List<Operation> operations, Operation reader) {
     KeyRange read = queryOf(reader).range();
     return operations.stream()
         .filter(Command.class::isInstance)
-        .map(write -> queryOf(write).range())
-        .anyMatch(written -> written.wants(read.start()) || read.wants(written.start()));
+        .anyMatch(write ->
+            write instanceof Command.Txn txn
+                ? changes(txn.success(), reader) || changes(txn.failure(), reader)
+                : overlap(queryOf(write).range(), read));
+  }
+
+  private static boolean overlap(KeyRange first, KeyRange second) {
+    return first.wants(second.start()) || second.wants(first.start());
   }
 
   private static RangeQuery queryOf(Operation operation) {
@@ -47,7 +64,7 @@ public record PastWrite(ReadView view, Outcome.AnswerLeftOut applied, ResponseBu
       case Command.Put put -> previous(RangeQuery.of(put.key()), put.previousWanted());
       case Command.DeleteRange delete ->
           previous(RangeQuery.of(delete.key(), delete.rangeEnd()), delete.previousWanted());
-      case Command.Txn _ -> throw Invariant.unreachable("a nested transaction is not readable");
+      case Command.Txn _ -> throw Invariant.unreachable("a transaction is read in parts");
     };
   }
 
@@ -64,21 +81,37 @@ public record PastWrite(ReadView view, Outcome.AnswerLeftOut applied, ResponseBu
     if (!(write instanceof Command.Txn txn)) {
       return read(write, applied.before(), applied.before());
     }
-    TxnPath path = TxnPath.of(txn, view.keysOf(applied.before()));
+    Outcome outcome = read(TxnPath.of(txn, view.keysOf(applied.before())), new Progress());
+    return outcome instanceof Outcome.TxnDone done ? done.atRevision(applied.revision()) : outcome;
+  }
+
+  /// The operations that were read so far, and the revision in the response to the last.
+  private final class Progress {
+    final List<Operation> operations = new ArrayList<>();
+    long revision = applied.before();
+  }
+
+  private Outcome read(TxnPath path, Progress done) {
     var responses = new ArrayList<Outcome.OperationSuccess>();
+    Iterator<TxnPath> nested = path.nested().iterator();
     for (Operation next : path.branch()) {
-      boolean isChanged = changes(path.branch().subList(0, responses.size()), next);
       Outcome outcome =
-          read(
-              next,
-              isChanged ? applied.revision() : applied.before(),
-              responses.isEmpty() ? applied.before() : responses.getLast().revision());
+          next instanceof Command.Txn
+              ? read(nested.next(), done)
+              : read(
+                  next,
+                  changes(done.operations, next) ? applied.revision() : applied.before(),
+                  done.revision);
       if (!(outcome instanceof Outcome.OperationSuccess response)) {
         return outcome;
       }
+      if (!(next instanceof Command.Txn)) {
+        done.operations.add(next);
+        done.revision = response.revision();
+      }
       responses.add(response);
     }
-    return new Outcome.TxnDone(applied.revision(), path.succeeded(), responses);
+    return new Outcome.TxnDone(0, path.succeeded(), responses);
   }
 
   /// @param seen the revision that shows the keys as the operation found them
