@@ -180,6 +180,7 @@ public final class Logs {
   private static final class Output extends UnsynchronizedAppenderBase<ILoggingEvent> {
     private final Encoder<ILoggingEvent> encoder;
     private final LogQueue queue;
+    private final RepeatedLines repeated = new RepeatedLines();
 
     Output(Encoder<ILoggingEvent> encoder, LogQueue queue) {
       this.encoder = encoder;
@@ -189,6 +190,11 @@ public final class Logs {
     @Override
     protected void append(ILoggingEvent event) {
       if (isMuted()) {
+        return;
+      }
+      // The thread that logs the reason of an exit holds the lock.
+      if (!ORDER.isHeldByCurrentThread() && !repeated.admits(event, System.nanoTime())) {
+        LogQueue.DROPPED.increment();
         return;
       }
       byte[] line = encoder.encode(event);

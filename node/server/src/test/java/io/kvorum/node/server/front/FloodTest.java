@@ -13,6 +13,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -37,6 +40,14 @@ final class FloodTest {
   private static final byte INITIAL_WINDOW_SIZE = 4;
   private static final byte END_STREAM = 1;
   private static final byte END_HEADERS = 4;
+
+  /// A member turns these warnings off in `Logs`, which the fixture does not configure.
+  private static final Logger STREAM_ERRORS = Logger.getLogger("io.grpc.netty.NettyServerHandler");
+
+  @BeforeAll
+  static void logAsAMemberDoes() {
+    STREAM_ERRORS.setLevel(Level.SEVERE);
+  }
 
   /// What is sent again and again.
   enum Flood {
