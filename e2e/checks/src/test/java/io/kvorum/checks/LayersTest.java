@@ -75,6 +75,25 @@ final class LayersTest {
           "Pruner",
           "ClusterFolder");
 
+  @Test
+  void httpRoutes_cannotBypassTheAccountOfMemory() {
+    classes()
+        .that()
+        .implement("io.kvorum.node.runtime.http.HttpRequestHandler")
+        .should()
+        .beAssignableTo("io.kvorum.node.runtime.http.BufferedBody")
+        .orShould()
+        .haveSimpleName("GatewayCall")
+        .check(ALL);
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.kvorum.node.server..", "io.kvorum.node.proxy..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("com.sun.net.httpserver..")
+        .check(ALL);
+  }
+
   /// Every package is a slice of its own, root packages and subpackages included.
   @Test
   void packages_haveNoCycles() {

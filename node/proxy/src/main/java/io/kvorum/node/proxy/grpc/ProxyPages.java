@@ -23,8 +23,10 @@ import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.metrics.MetricsText;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -40,6 +42,9 @@ final class ProxyPages implements HttpPages {
   private final Channel channel;
   private final UpstreamPages members;
   private final MetricsText metrics;
+
+  /// By path. Callers share a page that is on its way, so their number causes no more work.
+  private final Map<String, CompletableFuture<HttpAnswer>> pending = new ConcurrentHashMap<>();
 
   ProxyPages(Upstream upstream, ProxyConfig.Dialling dialling, MetricsText metrics) {
     this.channel = upstream.channel();
@@ -58,10 +63,11 @@ final class ProxyPages implements HttpPages {
     };
   }
 
-  private static CompletableFuture<HttpAnswer> onlyGet(
+  private CompletableFuture<HttpAnswer> onlyGet(
       HttpCall call, Supplier<CompletableFuture<HttpAnswer>> answer) {
     return call.method().equals("GET")
-        ? answer.get()
+        ? pending.compute(
+            call.path(), (_, last) -> last == null || last.isDone() ? answer.get() : last)
         : CompletableFuture.completedFuture(HttpAnswer.methodNotAllowed("GET"));
   }
 

@@ -2,37 +2,44 @@ package io.kvorum.node.proxy.v2;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsExchange;
-import com.sun.net.httpserver.HttpsParameters;
-import com.sun.net.httpserver.HttpsServer;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.runtime.config.V2ProxyConfig;
+import io.kvorum.node.runtime.http.BufferedBody;
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.http.HttpCall;
+import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.http.HttpReply;
+import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.runtime.limits.Upload;
+import io.kvorum.node.runtime.metrics.GrpcMetrics;
+import io.kvorum.node.runtime.port.EventLoops;
 import io.kvorum.node.runtime.port.Listener;
+import io.kvorum.node.runtime.port.Ports;
 import io.kvorum.node.runtime.tls.ServerTls;
-import io.netty.handler.ssl.JdkSslContext;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -41,17 +48,17 @@ import org.slf4j.LoggerFactory;
 
 /// Forwards HTTP requests from the client ports to the members of a cluster, and keeps its member
 /// list up to date.
-public final class V2Proxy implements AutoCloseable {
+public final class V2Proxy implements HttpPages, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(V2Proxy.class);
 
   /// Enough for a v2 value and its form encoding.
   private static final int MAX_BODY_BYTES = 4 << 20;
 
-  /// The limit of concurrent requests, including watches.
-  private static final int MAX_REQUESTS = 4_096;
+  /// The memory of a forwarded request: its thread, and the buffers of its connection to a member.
+  private static final int FORWARDING_BYTES = 64 << 10;
 
-  private static final int BACKLOG = 512;
+  private static final String OWN_PAGE = "/v2/config/local/proxy";
   private static final int BUFFER_BYTES = 8 << 10;
 
   /// Headers that are not forwarded: hop-by-hop headers, and those that the HTTP client sets.
@@ -69,20 +76,25 @@ public final class V2Proxy implements AutoCloseable {
           "transfer-encoding",
           "upgrade");
 
-  private final NodeConfig config;
   private final V2ProxyConfig settings;
   private final ClusterFile file;
   private final V2Endpoints endpoints;
   private final HttpClient http;
   private final V2MemberLookup members;
-  private final Semaphore room = new Semaphore(MAX_REQUESTS);
   private final ExecutorService requests = Executors.newVirtualThreadPerTaskExecutor();
-  private final List<HttpServer> servers = new ArrayList<>();
+  private final EventLoops loops = EventLoops.start("proxy-io");
+  private final Ports ports;
   private final Thread refreshing;
   private volatile List<URI> peerUrls;
 
-  private V2Proxy(NodeConfig config, List<URI> peerUrls, V2MemberLookup.Probe probe) {
-    this.config = config;
+  private V2Proxy(
+      NodeConfig config, List<URI> peerUrls, @Nullable ServerTls tls, V2MemberLookup.Probe probe) {
+    this.ports =
+        new Ports(
+            loops,
+            new GrpcMetrics(new PrometheusRegistry(), false),
+            tls,
+            new Ports.Limits(MAX_BODY_BYTES, config.calls(), false));
     this.settings = config.proxy();
     this.file = ClusterFile.in(config.dataDirectory());
     this.peerUrls = List.copyOf(peerUrls);
@@ -103,47 +115,15 @@ public final class V2Proxy implements AutoCloseable {
   /// @param probe fetches the member list from Kvorum members
   public static V2Proxy start(
       NodeConfig config, List<URI> peerUrls, @Nullable ServerTls tls, V2MemberLookup.Probe probe) {
-    var proxy = new V2Proxy(config, peerUrls, probe);
+    var proxy = new V2Proxy(config, peerUrls, tls, probe);
     proxy.file.write(proxy.peerUrls);
     var urls = new ArrayList<Url>(config.listen().clientUrls());
     urls.addAll(config.listen().clientHttpUrls());
-    urls.forEach(url -> proxy.listen(url, tls));
+    Listener.of(urls)
+        .forEach(each -> proxy.ports.listen(each, new Ports.Content(List.of(), proxy)));
     proxy.refreshing.start();
     LOG.atInfo().addKeyValue("peer-urls", peerUrls).log("proxy: serving clients");
     return proxy;
-  }
-
-  private void listen(Url url, @Nullable ServerTls tls) {
-    try {
-      HttpServer server =
-          url.secure() && tls != null
-              ? secure(url, tls)
-              : HttpServer.create(Listener.networkAddress(url), BACKLOG);
-      server.setExecutor(requests);
-      server.createContext("/", exchange -> handle(exchange, tls));
-      server.start();
-      servers.add(server);
-    } catch (IOException e) {
-      throw StartFailure.cannotListen(url.toString(), e);
-    }
-  }
-
-  private HttpServer secure(Url url, ServerTls tls) throws IOException {
-    if (!(tls.context() instanceof JdkSslContext context)) {
-      throw new IllegalStateException("TLS is the JDK's here");
-    }
-    boolean asks = config.clientTls().requireClientCertificate();
-    HttpsServer server = HttpsServer.create(Listener.networkAddress(url), BACKLOG);
-    server.setHttpsConfigurator(
-        new HttpsConfigurator(context.context()) {
-          @Override
-          public void configure(HttpsParameters parameters) {
-            var wanted = context.context().getDefaultSSLParameters();
-            wanted.setNeedClientAuth(asks);
-            parameters.setSSLParameters(wanted);
-          }
-        });
-    return server;
   }
 
   /// Keeps the member list up to date.
@@ -173,35 +153,21 @@ public final class V2Proxy implements AutoCloseable {
     }
   }
 
-  private void handle(HttpExchange exchange, @Nullable ServerTls tls) throws IOException {
-    try (exchange) {
-      if (tls != null
-          && exchange instanceof HttpsExchange secure
-          && tls.refusal(secure.getSSLSession(), exchange.getRemoteAddress()) != null) {
-        // The client resumed a session whose certificate is no longer valid.
-        return;
-      }
-      if (!room.tryAcquire()) {
-        answer(exchange, 503, "httpproxy: too many requests");
-        return;
-      }
-      try {
-        serve(exchange);
-      } finally {
-        room.release();
-      }
-    }
+  @Override
+  public @Nullable HandlerFactory handlerFactory(HttpCall call) {
+    boolean isAllowed =
+        settings.mode() != V2ProxyConfig.Mode.READONLY || call.method().equals("GET");
+    return isAllowed && call.rawPath().startsWith("/") && !call.path().equals(OWN_PAGE)
+        ? reply -> new Forwarding(call, reply)
+        : null;
   }
 
-  private void serve(HttpExchange exchange) throws IOException {
-    String method = exchange.getRequestMethod();
-    if (exchange.getRequestURI().getPath().equals("/v2/config/local/proxy")) {
-      answer(exchange, method.equals("GET") ? 200 : 405, description());
-    } else if (settings.mode() == V2ProxyConfig.Mode.READONLY && !method.equals("GET")) {
-      answer(exchange, 501, "Not Implemented");
-    } else {
-      forward(exchange);
-    }
+  @Override
+  public CompletableFuture<HttpAnswer> answer(HttpCall call) {
+    return CompletableFuture.completedFuture(
+        call.path().equals(OWN_PAGE)
+            ? HttpAnswer.of(call.method().equals("GET") ? 200 : 405, HttpAnswer.JSON, description())
+            : HttpAnswer.text(501, "Not Implemented"));
   }
 
   private String description() {
@@ -212,37 +178,107 @@ public final class V2Proxy implements AutoCloseable {
     return json + "\n";
   }
 
-  private void forward(HttpExchange exchange) throws IOException {
-    byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
-    if (body.length > MAX_BODY_BYTES) {
-      answer(exchange, 413, "httpproxy: the request is too large");
-      return;
+  /// One request. A virtual thread talks to the members, and replies through the event loop.
+  private final class Forwarding extends BufferedBody {
+    private final HttpCall call;
+    private final Reservation bodyMemory = reply.memory().reservation();
+    private @Nullable Future<?> work;
+
+    Forwarding(HttpCall call, HttpReply reply) {
+      super(reply, call.maxBodyBytes(MAX_BODY_BYTES));
+      this.call = call;
+      read();
     }
-    List<URI> usable = endpoints.usable(System.nanoTime());
-    if (usable.isEmpty()) {
-      answer(exchange, 503, "httpproxy: zero endpoints currently available");
-      return;
+
+    @Override
+    protected void tooLong() {
+      reply.answer(HttpAnswer.text(413, "httpproxy: the request is too large"));
     }
-    for (URI url : usable) {
-      HttpResponse<InputStream> response;
-      try {
-        response =
-            http.send(request(exchange, url, body), HttpResponse.BodyHandlers.ofInputStream());
-      } catch (InterruptedException closed) {
-        Thread.currentThread().interrupt();
-        return;
-      } catch (IOException e) {
-        endpoints.failed(url, System.nanoTime());
-        LOG.warn("proxy: {} does not answer: {}", url, e.toString());
-        if (!mayRepeat(exchange.getRequestMethod(), e)) {
-          break;
-        }
-        continue;
+
+    @Override
+    public boolean outlivesInput() {
+      return !call.parameter("wait").equals("true");
+    }
+
+    @Override
+    protected void whole(byte[] body) {
+      bodyMemory.add(Upload.COPIES * (long) body.length);
+      reply.memory().keep(FORWARDING_BYTES);
+      work = requests.submit(() -> run(body));
+    }
+
+    @Override
+    protected void left() {
+      if (work != null) {
+        work.cancel(true);
+        work = null;
+        bodyMemory.close();
+        reply.memory().keep(-FORWARDING_BYTES);
       }
-      copy(response, exchange);
-      return;
     }
-    answer(exchange, 502, "httpproxy: unable to get response from any endpoint");
+
+    private void run(byte[] body) {
+      try {
+        forward(body);
+      } catch (IllegalArgumentException _) {
+        refuse(400, "httpproxy: invalid URL or header");
+      } catch (IOException | InterruptedException _) {
+        // The member or the client has left.
+      } finally {
+        // This does nothing to a complete response.
+        reply.memory().execute(reply::breakOff);
+        reply.memory().execute(this::left);
+      }
+    }
+
+    private void forward(byte[] body) throws IOException, InterruptedException {
+      List<URI> usable = endpoints.usable(System.nanoTime());
+      if (usable.isEmpty()) {
+        refuse(503, "httpproxy: zero endpoints currently available");
+        return;
+      }
+      for (URI url : usable) {
+        HttpResponse<InputStream> response;
+        try {
+          response = http.send(request(call, url, body), HttpResponse.BodyHandlers.ofInputStream());
+        } catch (IOException e) {
+          endpoints.failed(url, System.nanoTime());
+          LOG.warn("proxy: {} does not answer: {}", url, e.toString());
+          if (!mayRepeat(call.method(), e)) {
+            break;
+          }
+          continue;
+        }
+        copy(response, body.length);
+        return;
+      }
+      refuse(502, "httpproxy: unable to get response from any endpoint");
+    }
+
+    /// Streams a response to the client as it arrives, because watch responses may never end.
+    private void copy(HttpResponse<InputStream> response, long bodyBytes)
+        throws IOException, InterruptedException {
+      // The response refers to its request. A watch must not make others wait for that memory.
+      reply.memory().execute(() -> reply.memory().keep(2 * bodyBytes));
+      bodyMemory.close();
+      try (InputStream in = response.body()) {
+        reply.memory().execute(() -> reply.begin(head(response)));
+        var written = new Semaphore(0);
+        var buffer = new byte[BUFFER_BYTES];
+        for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+          ByteBuf piece = Unpooled.copiedBuffer(buffer, 0, read);
+          reply.memory().execute(() -> reply.write(piece, written::release));
+          written.acquire();
+        }
+        reply.memory().execute(reply::end);
+      } finally {
+        reply.memory().execute(() -> reply.memory().keep(-2 * bodyBytes));
+      }
+    }
+
+    private void refuse(int status, String text) {
+      reply.memory().execute(() -> reply.answer(HttpAnswer.text(status, text)));
+    }
   }
 
   /// Whether a retry is safe. A write that was sent but not answered may have been applied.
@@ -253,78 +289,50 @@ public final class V2Proxy implements AutoCloseable {
         || failure instanceof HttpConnectTimeoutException;
   }
 
-  private HttpRequest request(HttpExchange exchange, URI member, byte[] body) throws IOException {
-    URI asked = exchange.getRequestURI();
-    String query = asked.getRawQuery() == null ? "" : "?" + asked.getRawQuery();
+  private HttpRequest request(HttpCall call, URI member, byte[] body) throws IOException {
+    String query = call.rawQuery().isEmpty() ? "" : "?" + call.rawQuery();
+    // Resolving a path that starts with two slashes would let the client choose the host.
+    URI target = URI.create(member.resolve("/") + call.rawPath().substring(1) + query);
     var request =
-        HttpRequest.newBuilder(Hosts.dialable(member.resolve(asked.getRawPath() + query)))
+        HttpRequest.newBuilder(Hosts.dialable(target))
             .method(
-                exchange.getRequestMethod(),
+                call.method(),
                 body.length == 0
                     ? HttpRequest.BodyPublishers.noBody()
                     : HttpRequest.BodyPublishers.ofByteArray(body));
     if (!settings.readTimeout().isZero()) {
       request.timeout(settings.readTimeout());
     }
-    exchange
-        .getRequestHeaders()
-        .forEach((name, values) -> {
-          if (!OWN.contains(name.toLowerCase(Locale.ROOT))) {
-            values.forEach(value -> request.header(name, value));
+    call.headers()
+        .forEach((name, value) -> {
+          if (!OWN.contains(name) && !name.startsWith(":")) {
+            request.header(name, value);
           }
         });
-    request.header("X-Forwarded-For", exchange.getRemoteAddress().getAddress().getHostAddress());
+    if (call.client().address() instanceof InetSocketAddress client) {
+      request.header("X-Forwarded-For", client.getAddress().getHostAddress());
+    }
     return request.build();
   }
 
-  /// Streams a response to the client as it arrives, because watch responses may never end.
-  private static void copy(HttpResponse<InputStream> response, HttpExchange exchange)
-      throws IOException {
-    response
-        .headers()
-        .map()
-        .forEach((name, values) -> {
-          if (!OWN.contains(name.toLowerCase(Locale.ROOT))) {
-            values.forEach(value -> exchange.getResponseHeaders().add(name, value));
-          }
-        });
-    long length = response.headers().firstValueAsLong("Content-Length").orElse(0);
-    boolean empty =
-        exchange.getRequestMethod().equals("HEAD")
-            || response.statusCode() == 204
-            || response.statusCode() == 304;
-    exchange.sendResponseHeaders(response.statusCode(), empty ? -1 : length);
-    try (InputStream in = response.body()) {
-      if (empty) {
-        return;
-      }
-      try (OutputStream out = exchange.getResponseBody()) {
-        var buffer = new byte[BUFFER_BYTES];
-        for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-          out.write(buffer, 0, read);
-          out.flush();
-        }
-      }
-    }
-  }
-
-  private static void answer(HttpExchange exchange, int status, String text) throws IOException {
-    byte[] body = text.getBytes(StandardCharsets.UTF_8);
-    exchange
-        .getResponseHeaders()
-        .set("Content-Type", text.startsWith("{") ? "application/json" : "text/plain");
-    boolean head = exchange.getRequestMethod().equals("HEAD");
-    exchange.sendResponseHeaders(status, head ? -1 : body.length);
-    if (!head) {
-      exchange.getResponseBody().write(body);
-    }
+  private static HttpAnswer head(HttpResponse<?> response) {
+    return HttpAnswer.empty(response.statusCode())
+        .with(
+            response.headers().map().entrySet().stream()
+                .map(each ->
+                    Map.entry(
+                        each.getKey().toLowerCase(Locale.ROOT), String.join(", ", each.getValue())))
+                .filter(
+                    each -> each.getKey().equals("content-length") || !OWN.contains(each.getKey()))
+                .toList());
   }
 
   @Override
   public void close() {
     refreshing.interrupt();
-    servers.forEach(server -> server.stop(0));
+    ports.close(0);
     requests.shutdownNow();
     http.shutdownNow();
+    loops.close();
   }
 }

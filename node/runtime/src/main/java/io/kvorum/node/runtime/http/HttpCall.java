@@ -19,8 +19,8 @@ import java.util.regex.Pattern;
 public record HttpCall(
     String method,
     String path,
+    String rawPath,
     String rawQuery,
-    Map<String, List<String>> query,
     Map<String, String> headers,
     Client client) {
 
@@ -50,8 +50,8 @@ public record HttpCall(
       return of(method, url.group(2), others, client);
     }
     var decoder = new QueryStringDecoder(escaped(target), StandardCharsets.UTF_8);
-    String query = decoder.rawQuery();
-    return new HttpCall(method, decoder.path(), query, decoded(query), headers, client);
+    return new HttpCall(
+        method, decoder.path(), decoder.rawPath(), decoder.rawQuery(), headers, client);
   }
 
   /// Escapes `#` and the bytes above ASCII, which etcd takes literally. Each character of the
@@ -69,10 +69,11 @@ public record HttpCall(
     return text.toString();
   }
 
-  /// Decodes a query. As in Go, a parameter with an invalid escape is left out.
-  private static Map<String, List<String>> decoded(String query) {
+  /// Decodes the query. As in Go, a parameter with an invalid escape is left out. The result is not
+  /// kept, because it can take fifty times the memory.
+  public Map<String, List<String>> query() {
     var parameters = new LinkedHashMap<String, List<String>>();
-    for (String pair : query.split("&", -1)) {
+    for (String pair : rawQuery.split("&", -1)) {
       if (!INVALID_ESCAPE.matcher(pair).find()) {
         new QueryStringDecoder(pair, StandardCharsets.UTF_8, false)
             .parameters()
@@ -91,11 +92,11 @@ public record HttpCall(
     if (!protocol.isEmpty()) {
       others.put("authorization", protocol.replaceFirst("^Bearer, *", "Bearer "));
     }
-    return new HttpCall("POST", path, rawQuery, query, others, client);
+    return new HttpCall("POST", path, rawPath, rawQuery, others, client);
   }
 
   public HttpCall withPath(String other) {
-    return new HttpCall(method, other, rawQuery, query, headers, client);
+    return new HttpCall(method, other, rawPath, rawQuery, headers, client);
   }
 
   /// The value of a header, or empty.
@@ -105,7 +106,7 @@ public record HttpCall(
 
   /// All values of a query parameter, in their order.
   public List<String> parameters(String name) {
-    return query.getOrDefault(name, List.of());
+    return query().getOrDefault(name, List.of());
   }
 
   /// The first value of a query parameter, or empty.

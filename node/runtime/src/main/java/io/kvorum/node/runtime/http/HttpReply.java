@@ -1,11 +1,8 @@
 package io.kvorum.node.runtime.http;
 
 import io.kvorum.node.runtime.limits.ConnectionMemory;
-import io.kvorum.node.runtime.limits.Reservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /// Sends the response to one request. It is used on the connection's event loop only.
 public interface HttpReply {
@@ -31,27 +28,6 @@ public interface HttpReply {
 
   /// Sends a complete response. Any remaining request body is discarded.
   void answer(HttpAnswer answer);
-
-  /// Sends a page. If there is no memory for it, it waits without the page, and then asks again.
-  ///
-  /// @param room closed by the caller if the client leaves
-  default void answerPage(Supplier<CompletableFuture<HttpAnswer>> source, Reservation room) {
-    var _ =
-        source
-            .get()
-            .whenCompleteAsync(
-                (page, failure) -> {
-                  HttpAnswer answer = failure == null ? page : HttpAnswer.failed();
-                  if (room.isUnused() || room.maybeTake(answer.body().size())) {
-                    try (room) {
-                      answer(answer);
-                    }
-                  } else {
-                    room.await(answer.body().size(), () -> answerPage(source, room), null);
-                  }
-                },
-                loop());
-  }
 
   /// Starts a streamed response. It sends the status and headers at once and ignores the body of
   /// `head`.

@@ -152,8 +152,8 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   }
 
   private static long bytesOf(Http2Headers headers) {
-    // gRPC keeps these two apart from the others.
-    long bytes = length(headers.path()) + length(headers.authority());
+    // gRPC keeps these two apart from the others. An HTTP route keeps decoded copies of the path.
+    long bytes = 3 * length(headers.path()) + length(headers.authority());
     for (var header : headers) {
       bytes += HEADER_BYTES + header.getKey().length() + header.getValue().length();
     }

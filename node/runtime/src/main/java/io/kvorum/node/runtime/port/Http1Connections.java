@@ -32,11 +32,12 @@ final class Http1Connections {
     ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     ChannelPipeline pipeline = ctx.pipeline();
     var deadline = new RequestDeadline(timeouts);
+    var input = new Http1Input(ConnectionMemory.of(ctx.channel()));
     String last = ctx.name();
     for (var next :
         new ChannelHandler[] {
           ConnectionMemory.of(ctx.channel()),
-          new ReadsUntilEof(),
+          input,
           deadline,
           new HttpServerCodec(
               new HttpDecoderConfig()
@@ -46,7 +47,7 @@ final class Http1Connections {
                   .setStrictLineParsing(false)
                   .setHeadersFactory(StrictFraming.FACTORY)),
           new FlowControlHandler(),
-          new Http1Handler(pages, deadline, LoopRounds.ofClients(ctx.executor()))
+          new Http1Handler(pages, input, deadline, LoopRounds.ofClients(ctx.executor()))
         }) {
       pipeline.addAfter(last, null, next);
       last = pipeline.context(next).name();

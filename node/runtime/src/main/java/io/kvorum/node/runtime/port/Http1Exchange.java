@@ -6,7 +6,6 @@ import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
-import io.kvorum.node.runtime.limits.Reservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -50,8 +49,8 @@ final class Http1Exchange implements HttpReply {
 
   private long unwantedBytes;
   private @Nullable HttpRequestHandler bodyHandler;
-  private @Nullable Supplier<CompletableFuture<HttpAnswer>> page;
-  private final Reservation pageMemory;
+  private @Nullable PendingPage page;
+  private ChannelFuture lastWrite;
   private boolean received;
   private boolean reading;
   private boolean continued;
@@ -63,7 +62,7 @@ final class Http1Exchange implements HttpReply {
       Http1Handler handler, ChannelHandlerContext ctx, HttpRequest request, boolean keepAlive) {
     this.handler = handler;
     this.ctx = ctx;
-    this.pageMemory = memory().reservation();
+    this.lastWrite = ctx.newSucceededFuture();
     this.keepAlive = keepAlive;
     this.head = request.method().equals(HttpMethod.HEAD);
     this.version =
@@ -90,7 +89,7 @@ final class Http1Exchange implements HttpReply {
 
   /// Responds with a page once the body has been discarded.
   void page(Supplier<CompletableFuture<HttpAnswer>> source) {
-    page = source;
+    page = new PendingPage(this, source);
     sendContinue();
   }
 
@@ -162,16 +161,9 @@ final class Http1Exchange implements HttpReply {
       }
     } else if (answered) {
       over();
-    } else {
-      answerPage();
+    } else if (page != null) {
+      page.ask();
     }
-  }
-
-  private void answerPage() {
-    if (page == null) {
-      return;
-    }
-    answerPage(page, pageMemory);
   }
 
   void drain() {
@@ -183,7 +175,9 @@ final class Http1Exchange implements HttpReply {
   }
 
   void gone() {
-    pageMemory.close();
+    if (page != null) {
+      page.cancel();
+    }
     if (bodyHandler != null && !answered) {
       bodyHandler.gone();
     }
@@ -248,9 +242,10 @@ final class Http1Exchange implements HttpReply {
     var response = new DefaultHttpResponse(version, HttpResponseStatus.valueOf(answer.status()));
     fill(response, answer);
     others(response, answer);
-    // Before HTTP/1.1, only closing the connection can end a streamed response.
-    boolean chunked = version.equals(HttpVersion.HTTP_1_1);
-    staysOpen = keepAlive && chunked && !handler.isDraining();
+    // Before HTTP/1.1, only closing the connection can end a response of unknown length.
+    boolean hasLength = HttpUtil.isContentLengthSet(response);
+    boolean chunked = !hasLength && version.equals(HttpVersion.HTTP_1_1);
+    staysOpen = keepAlive && (chunked || hasLength) && !handler.isDraining();
     HttpUtil.setTransferEncodingChunked(response, chunked);
     HttpUtil.setKeepAlive(response, staysOpen);
     var _ = ctx.writeAndFlush(response);
@@ -297,6 +292,7 @@ final class Http1Exchange implements HttpReply {
   }
 
   private void finish(ChannelFuture written) {
+    lastWrite = written;
     answered = true;
     if (received) {
       if (staysOpen) {
@@ -327,7 +323,7 @@ final class Http1Exchange implements HttpReply {
 
   private void over() {
     if (staysOpen) {
-      handler.nextRequest(ctx);
+      handler.nextRequest(ctx, lastWrite);
     } else {
       var _ = ctx.close();
     }

@@ -6,6 +6,7 @@ import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -46,6 +47,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   private static final Pattern HOST = Pattern.compile("[\\w!$%&'()*+,.:;=~\\[\\]-]*");
 
   private final HttpPages pages;
+  private final Http1Input input;
   private final RequestDeadline deadline;
   private final LoopRounds rounds;
 
@@ -74,7 +76,8 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   /// Whether a message has arrived and is queued for a later round.
   private boolean queued;
 
-  Http1Handler(HttpPages pages, RequestDeadline deadline, LoopRounds rounds) {
+  Http1Handler(HttpPages pages, Http1Input input, RequestDeadline deadline, LoopRounds rounds) {
+    this.input = input;
     this.rounds = rounds;
     this.pages = pages;
     this.deadline = deadline;
@@ -162,11 +165,13 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   private void dispatch(ChannelHandlerContext ctx, Object message) {
     if (socket != null) {
       try {
+        input.taken(message);
         socket.receive(message);
       } finally {
         ReferenceCountUtil.release(message);
       }
     } else if (lingering) {
+      input.taken(message);
       ReferenceCountUtil.release(message);
       read(ctx);
     } else if (exchange != null && exchange.isReceived()) {
@@ -174,6 +179,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
       waiting = message;
     } else {
       try {
+        input.taken(message);
         take(ctx, message);
       } finally {
         ReferenceCountUtil.release(message);
@@ -288,10 +294,14 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     return draining;
   }
 
-  /// Ends the exchange and moves on to the next request.
-  void nextRequest(ChannelHandlerContext ctx) {
-    exchange = null;
+  /// Moves on to the next request once the socket has taken the response.
+  void nextRequest(ChannelHandlerContext ctx, ChannelFuture response) {
     deadline.answered(ctx);
+    response.addListener(_ -> nextRequest(ctx));
+  }
+
+  private void nextRequest(ChannelHandlerContext ctx) {
+    exchange = null;
     if (draining) {
       var _ = ctx.close();
       return;
@@ -317,6 +327,10 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (event == Http1Input.Shutdown.RECEIVED) {
+      deadline.inputEnded(ctx);
+      return;
+    }
     if (event instanceof ChannelInputShutdownEvent) {
       endInput(ctx);
       return;
@@ -337,7 +351,6 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
 
   private void endInput(ChannelHandlerContext ctx) {
     inputEnded = true;
-    deadline.inputEnded(ctx);
     if (socket != null || (exchange != null && !exchange.outlivesInput())) {
       var _ = ctx.close();
     } else if (awaiting) {

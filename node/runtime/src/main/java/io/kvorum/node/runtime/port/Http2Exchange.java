@@ -7,7 +7,6 @@ import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
-import io.kvorum.node.runtime.limits.Reservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -43,13 +42,12 @@ final class Http2Exchange implements HttpReply {
   private final boolean head;
 
   private @Nullable HttpRequestHandler bodyHandler;
-  private @Nullable Supplier<CompletableFuture<HttpAnswer>> page;
+  private @Nullable PendingPage page;
   private Timers.@Nullable Timer deadline;
 
   /// Data frames that the handler has not read yet. The flow-control window bounds them.
   private final ArrayDeque<byte[]> waiting = new ArrayDeque<>();
 
-  private final Reservation pageMemory;
   private boolean wanted;
   private boolean handing;
   private boolean ended;
@@ -63,7 +61,6 @@ final class Http2Exchange implements HttpReply {
       int streamId,
       boolean head) {
     this.ctx = ctx;
-    this.pageMemory = memory().reservation();
     this.handler = handler;
     this.exchanges = exchanges;
     this.streamId = streamId;
@@ -74,7 +71,7 @@ final class Http2Exchange implements HttpReply {
 
   /// Responds with a page once the body has been discarded.
   void page(Supplier<CompletableFuture<HttpAnswer>> source) {
-    page = source;
+    page = new PendingPage(this, source);
   }
 
   void handleWith(HttpPages.HandlerFactory handlerFactory) {
@@ -113,17 +110,10 @@ final class Http2Exchange implements HttpReply {
     if (answered) {
       cancelDeadline();
     }
-    Supplier<CompletableFuture<HttpAnswer>> source = page;
-    if (source != null) {
-      LoopRounds.ofClients(loop()).take(memory().share(), () -> answerPage(source));
+    if (page != null) {
+      LoopRounds.ofClients(loop()).take(memory().share(), page::ask);
     } else {
       handOnInTurn();
-    }
-  }
-
-  private void answerPage(Supplier<CompletableFuture<HttpAnswer>> source) {
-    if (stream() != null) {
-      answerPage(source, pageMemory);
     }
   }
 
@@ -187,7 +177,9 @@ final class Http2Exchange implements HttpReply {
 
   /// The stream is closed.
   void gone() {
-    pageMemory.close();
+    if (page != null) {
+      page.cancel();
+    }
     exchanges.remove(this);
     while (!waiting.isEmpty()) {
       var _ = nextPiece();

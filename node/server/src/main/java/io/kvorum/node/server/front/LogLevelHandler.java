@@ -1,11 +1,10 @@
 package io.kvorum.node.server.front;
 
 import io.kvorum.node.runtime.config.NodeConfig.Logging.Level;
+import io.kvorum.node.runtime.http.BufferedBody;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
-import io.kvorum.node.runtime.http.HttpRequestHandler;
 import io.kvorum.node.runtime.logging.Logs;
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
@@ -13,35 +12,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /// Handles a request that changes the log level: `{"Level":"DEBUG"}`.
-final class LogLevelHandler implements HttpRequestHandler {
+final class LogLevelHandler extends BufferedBody {
 
   private static final int MAX_BYTES = 1_024;
-  private static final long BODY_MILLIS = 5_000;
   private static final Pattern WANTED =
       Pattern.compile("\\s*\\{\\s*\"(?i:level)\"\\s*:\\s*\"([^\"\\\\]*)\"\\s*}\\s*");
 
-  private final HttpReply reply;
-  private final ByteArrayOutputStream body = new ByteArrayOutputStream();
-
   LogLevelHandler(HttpReply reply) {
-    this.reply = reply;
-    reply.bodyWithin(BODY_MILLIS);
-    reply.readMore();
+    super(reply, MAX_BYTES);
+    read();
   }
 
   @Override
-  public void piece(byte[] bytes) {
-    body.writeBytes(bytes);
-    if (body.size() > MAX_BYTES) {
-      reply.answer(refusal("Invalid json body"));
-    } else {
-      reply.readMore();
-    }
+  protected void tooLong() {
+    reply.answer(refusal("Invalid json body"));
   }
 
   @Override
-  public void bodyEnded() {
-    Matcher wanted = WANTED.matcher(body.toString(StandardCharsets.UTF_8));
+  protected void whole(byte[] body) {
+    Matcher wanted = WANTED.matcher(new String(body, StandardCharsets.UTF_8));
     if (!wanted.matches()) {
       reply.answer(refusal("Invalid json body"));
       return;
@@ -69,15 +58,5 @@ final class LogLevelHandler implements HttpRequestHandler {
   private static HttpAnswer refusal(String why) {
     return HttpAnswer.of(
         400, HttpAnswer.JSON, "{\"message\":\"" + why.replaceAll("[^\\p{Alnum} ]", "?") + "\"}");
-  }
-
-  @Override
-  public void gone() {
-    // There is nothing to cancel.
-  }
-
-  @Override
-  public void drain() {
-    // The request ends within seconds anyway.
   }
 }

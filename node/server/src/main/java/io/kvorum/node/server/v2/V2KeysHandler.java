@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.runtime.http.BufferedBody;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpReply;
@@ -73,6 +74,11 @@ final class V2KeysHandler extends BufferedBody {
     this.parts = parts;
     this.call = call;
     this.path = path;
+  }
+
+  @Override
+  protected HttpAnswer busy() {
+    return V2Error.internal(ApiError.TOO_MANY_REQUESTS.text()).answer();
   }
 
   @Override

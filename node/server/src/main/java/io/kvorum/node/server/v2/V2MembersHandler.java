@@ -12,6 +12,7 @@ import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberAddResponse;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.proto.etcd.MemberUpdateRequest;
+import io.kvorum.node.runtime.http.BufferedBody;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpReply;
@@ -48,6 +49,11 @@ final class V2MembersHandler extends BufferedBody {
     this.members = members;
     this.call = call;
     this.id = id;
+  }
+
+  @Override
+  protected HttpAnswer busy() {
+    return V2Error.internal(ApiError.TOO_MANY_REQUESTS.text()).answer();
   }
 
   @Override

@@ -1,8 +1,7 @@
-package io.kvorum.node.server.v2;
+package io.kvorum.node.runtime.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.netty.channel.embedded.EmbeddedChannel;

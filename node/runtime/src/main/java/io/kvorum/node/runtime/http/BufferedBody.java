@@ -1,15 +1,12 @@
-package io.kvorum.node.server.v2;
+package io.kvorum.node.runtime.http;
 
-import io.kvorum.node.runtime.http.HttpReply;
-import io.kvorum.node.runtime.http.HttpRequestHandler;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.limits.Upload;
-import io.kvorum.node.runtime.rpc.ApiError;
 import java.io.ByteArrayOutputStream;
 
 /// A request whose body is read completely before it is handled. A large body first waits for
 /// memory.
-abstract class BufferedBody implements HttpRequestHandler {
+public abstract class BufferedBody implements HttpRequestHandler {
 
   /// The timeout for reading a body.
   private static final long BODY_MILLIS = 60_000;
@@ -28,7 +25,7 @@ abstract class BufferedBody implements HttpRequestHandler {
   }
 
   /// Starts reading. Call it after construction.
-  void read() {
+  public final void read() {
     reply.bodyWithin(BODY_MILLIS);
     reply.readMore();
   }
@@ -39,6 +36,11 @@ abstract class BufferedBody implements HttpRequestHandler {
   /// Called if the body exceeds the size limit.
   protected abstract void tooLong();
 
+  /// The response if the body has waited too long for memory.
+  protected HttpAnswer busy() {
+    return HttpAnswer.text(503, "too many requests\n");
+  }
+
   /// Called if the client disconnects before the response.
   protected void left() {}
 
@@ -48,7 +50,7 @@ abstract class BufferedBody implements HttpRequestHandler {
   }
 
   @Override
-  public void piece(byte[] piece) {
+  public final void piece(byte[] piece) {
     if (over) {
       return;
     }
@@ -89,7 +91,7 @@ abstract class BufferedBody implements HttpRequestHandler {
 
   private void giveUp() {
     end();
-    reply.answer(V2Error.internal(ApiError.TOO_MANY_REQUESTS.text()).answer());
+    reply.answer(busy());
   }
 
   private void end() {
