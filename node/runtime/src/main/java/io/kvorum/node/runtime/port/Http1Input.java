@@ -66,7 +66,8 @@ final class Http1Input extends ChannelDuplexHandler {
     }
     if (!unread.isEmpty()) {
       isFeeding = true;
-      ctx.executor().execute(() -> feed(ctx));
+      LoopRounds rounds = LoopRounds.ofClients(ctx.executor());
+      ctx.executor().execute(() -> rounds.take(memory.share(), () -> feed(ctx)));
     } else if (!ended) {
       // Netty's epoll transport throws on a read after the end.
       ctx.read();

@@ -75,11 +75,13 @@ public final class LoopRounds {
 
   /// Runs a turn now and counts its length.
   void runCharged(Runnable turn) {
+    long before = spentNanos;
     long began = System.nanoTime();
     try {
       turn.run();
     } finally {
-      charge(System.nanoTime() - began);
+      // A turn within this one has been counted already.
+      spentNanos = Math.max(spentNanos, before + System.nanoTime() - began);
     }
   }
 

@@ -56,7 +56,7 @@ final class HttpMemoryTest {
               return page;
             });
     channel.writeInbound(Unpooled.wrappedBuffer(text.getBytes(StandardCharsets.US_ASCII)));
-    for (int round = 0; round < 100; round++) {
+    for (int round = 0; round < 1_000; round++) {
       channel.runPendingTasks();
     }
   }
