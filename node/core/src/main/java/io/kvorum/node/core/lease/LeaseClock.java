@@ -10,6 +10,10 @@ import java.util.List;
 public final class LeaseClock {
   private final long id;
   private final long ttlSeconds;
+
+  /// The hash of its tenant's prefix, which may be long. Equal hashes only share their turns.
+  final int tenantHash;
+
   private long remainingSeconds;
 
   /// The number of checkpoints that were proposed but not applied. Some may be lost.
@@ -40,6 +44,7 @@ public final class LeaseClock {
 
   LeaseClock(Lease lease) {
     this.id = lease.id();
+    this.tenantHash = lease.tenant().hashCode();
     this.ttlSeconds = lease.ttlSeconds();
     this.remainingSeconds = lease.remainingSeconds();
   }

@@ -9,6 +9,7 @@ import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -68,8 +69,8 @@ public final class Lessor {
   /// Slot → clocks to check. The monitor guards this field and the next two.
   private final TreeMap<Long, List<LeaseClock>> wheel = new TreeMap<>();
 
-  /// Expired leases that await revocation, each with the time of its next proposal.
-  private final TreeMap<Long, Long> revoking = new TreeMap<>();
+  /// Expired leases that await revocation, oldest first, each with the time of its next proposal.
+  private final Map<LeaseClock, Long> revoking = new LinkedHashMap<>();
 
   private long lastTick;
   private volatile boolean unsure;
@@ -335,7 +336,7 @@ public final class Lessor {
       clock.checkpointAt(Long.MAX_VALUE);
     }
     if (clock.maybeExpire(now)) {
-      revoking.putIfAbsent(clock.id(), now);
+      revoking.putIfAbsent(clock, now);
       return;
     }
     if (clock.nextCheckpointNanos() <= now) {
@@ -351,20 +352,26 @@ public final class Lessor {
       int until = Math.min(from + MAX_CHECKPOINTS_PER_COMMAND, checkpoints.size());
       commands.add(new Command.LeaseCheckpoint(checkpoints.subList(from, until)));
     }
-    // A running clock belongs to a new lease with the same ID.
-    revoking
-        .keySet()
-        .removeIf(
-            id -> Optional.ofNullable(clocks.get(id)).map(LeaseClock::isRunning).orElse(true));
-    int revokes = 0;
-    for (Map.Entry<Long, Long> expired : revoking.entrySet()) {
-      if (expired.getValue() <= now && revokes < MAX_REVOKES_PER_TICK) {
-        commands.add(new Command.LeaseRevoke(expired.getKey()));
-        expired.setValue(now + RETRY_NANOS);
-        revokes++;
-      }
+    revoking.keySet().removeIf(clock -> !isCurrent(clock));
+    for (LeaseClock clock : nextToRevoke(now)) {
+      commands.add(new Command.LeaseRevoke(clock.id()));
+      revoking.put(clock, now + RETRY_NANOS);
     }
     return commands;
+  }
+
+  /// Tenants take turns, because one of them can let leases expire faster than they are revoked.
+  private List<LeaseClock> nextToRevoke(long now) {
+    record Turn(int round, LeaseClock clock) {}
+    var rounds = new TreeMap<Integer, Integer>();
+    var turns = new ArrayList<Turn>();
+    revoking.forEach((clock, due) -> {
+      if (due <= now && rounds.getOrDefault(clock.tenantHash, 0) < MAX_REVOKES_PER_TICK) {
+        turns.add(new Turn(rounds.merge(clock.tenantHash, 1, Integer::sum), clock));
+      }
+    });
+    turns.sort(Comparator.comparingInt(Turn::round));
+    return turns.stream().limit(MAX_REVOKES_PER_TICK).map(Turn::clock).toList();
   }
 
   private long secondsLeft(LeaseClock clock, long now) {

@@ -6,8 +6,12 @@ import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.apply.WriteCounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.util.List;
 import java.util.Random;
@@ -98,6 +102,31 @@ class LessorTest {
           assertThat(left.grantedSeconds()).isEqualTo(3_600);
           assertThat(left.leftSeconds()).isGreaterThan(3_500);
         });
+  }
+
+  @Test
+  void expiredLease_waitsNeitherForLaterOnes_norForAnotherTenant() {
+    Lessor lessor = leaderOfMany(200, 200);
+    grant(lessor, "a", 20_000, 501);
+    now.addAndGet(TimeUnit.SECONDS.toNanos(2));
+    assertThat(due(lessor)).hasSize(500);
+
+    grant(lessor, "a", 10_000, 1_000);
+    grant(lessor, "b", 30_000, 1);
+    now.addAndGet(TimeUnit.SECONDS.toNanos(2));
+
+    assertThat(due(lessor))
+        .hasSize(500)
+        .contains(new Command.LeaseRevoke(20_500), new Command.LeaseRevoke(30_000));
+  }
+
+  private void grant(Lessor lessor, String tenant, long firstId, int count) {
+    try (ReadView view = kv.view()) {
+      for (long id = firstId; id < firstId + count; id++) {
+        var granted = new Outcome.LeaseGranted(1, new Lease(id, 2, 0, Bytes.utf8(tenant)));
+        lessor.applied(new Applied(List.of(granted), null, view, new WriteCounts()), now.get());
+      }
+    }
   }
 
   /// A new leader with 3,000 leases. Only the last one has a TTL of its own.
