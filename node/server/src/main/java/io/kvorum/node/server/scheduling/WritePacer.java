@@ -88,9 +88,10 @@ final class WritePacer {
     unsettledBytes -= cost.storedBytes();
     settledBytes += storedBytes;
     long excess = storedBytes - cost.storedBytes();
-    if (cost.storedBytes() == 0) {
+    // Without copies, a large excess comes from deletions, also in a transaction that puts.
+    if (excess > 0 && cost.copies() == 0) {
       double room = Math.max(0, MAX_DELETION_TICKS * allowance.pacedBytes() - bucket.owedBytes);
-      var _ = spend(bucket, Math.min(excess, (long) (burstBytes + room)));
+      var _ = spend(bucket, Math.min(excess, (long) (room + burstBytes + cost.storedBytes())));
     } else if (excess > 0) {
       var _ = spend(bucket, excess);
     } else {

@@ -236,6 +236,16 @@ final class WriteSchedulerTest {
   }
 
   @Test
+  void hugeDeletion_inATransactionThatAlsoPuts_delaysLaterPutsForASecond() {
+    ticks(1, PACED);
+    scheduler.finish(offer("replacement", SMALL, Offer.STARTS), 100 * RATE, 0);
+    scheduler.tick(PACED, 100 * RATE, true);
+    offer("small", SMALL, Offer.WAITS_FOR_SPACE);
+
+    assertThat(ticks(10, PACED)).containsExactly("small");
+  }
+
+  @Test
   void flood_leavesRoomInTheQueue_forANeighboursBacklog() {
     ticks(1, new Allowance(0, 0, 0, 1));
     flood(put(10_000));
