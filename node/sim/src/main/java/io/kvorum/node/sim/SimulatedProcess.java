@@ -332,7 +332,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private Readings readings(long due) {
     long late = simulation.schedule.now() - due;
     cpuMillis += (tickUnits + late) * machine.millicores / 1_000;
-    return new Readings(uptimeMillis(), late, cpuMillis, logStage.syncs(), logStage.syncMillis());
+    return new Readings(
+        uptimeMillis(), late, cpuMillis, logStage.syncs(), logStage.syncMillis(), 0);
   }
 
   private long uptimeMillis() {

@@ -59,6 +59,10 @@ public final class Health {
   /// TCP's shortest retransmission timeout. It doubles with each loss, so gaps can last seconds.
   private static final long RESEND_MILLIS = 200;
 
+  /// This much traffic may fill the member's share of the network. Its messages then queue or get
+  /// lost, as those of any member with these clients would.
+  private static final long BUSY_BYTES_PER_SECOND = 1_000_000;
+
   private static final long CORE_MILLICORES = 1_000;
   private static final long NEVER = Long.MIN_VALUE / 2;
   private static final List<Symptom> SLOWDOWNS =
@@ -318,6 +322,8 @@ public final class Health {
     Report leaders = leadersReport();
     return (inherited.contains(symptom) && own < STALL_MILLIS)
         || (symptom != Symptom.STARVED_CPU && own < LATENESS_RATIO * vitals.lateness.median())
+        || (symptom == Symptom.LOSSY_LINK
+            && vitals.bytesPerSecond.upperQuartile() >= BUSY_BYTES_PER_SECOND)
         || (symptom == Symptom.LOSSY_LINK
             && !leader.equals(self)
             && (leaders == null || !isBetter(leaders, symptom, own, STEP_RATIO)));

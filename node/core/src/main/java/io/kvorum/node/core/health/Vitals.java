@@ -6,9 +6,10 @@ final class Vitals {
   final Window syncs = new Window();
   final Window applyStalls = new Window();
   final Window millicores = new Window();
+  final Window bytesPerSecond = new Window();
 
   /// The first period is the start of the process, which takes all the CPU that it can get.
-  private Readings start = new Readings(0, 0, 0, 0, 0);
+  private Readings start = new Readings(0, 0, 0, 0, 0, 0);
 
   private long peakMillicores;
   private int ticks;
@@ -28,8 +29,9 @@ final class Vitals {
   }
 
   void endPeriod(Readings end) {
-    long used =
-        1_000 * (end.cpuMillis() - start.cpuMillis()) / (end.nowMillis() - start.nowMillis());
+    long millis = end.nowMillis() - start.nowMillis();
+    bytesPerSecond.add(1_000 * (end.trafficBytes() - start.trafficBytes()) / millis);
+    long used = 1_000 * (end.cpuMillis() - start.cpuMillis()) / millis;
     peakMillicores = Math.max(peakMillicores, used);
     millicores.add(used);
     lateness.add(worstLateMillis);

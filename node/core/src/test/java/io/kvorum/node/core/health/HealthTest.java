@@ -7,7 +7,9 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /// Stories with more than one event. The simulator has those with a single fault.
@@ -19,6 +21,7 @@ final class HealthTest {
   private final Member third = new Member(3);
   private final List<Member> running = new ArrayList<>(List.of(leader, second, third));
   private Membership membership = Membership.of(List.of(leader.id, second.id, third.id), List.of());
+  private final Map<Long, List<Runnable>> deliveries = new TreeMap<>();
   private long now;
 
   private static final class Member {
@@ -30,6 +33,9 @@ final class HealthTest {
     long lateMillis;
     long millicores = 100;
     long cpuMillis;
+    long bytesPerTick;
+    long bytes;
+    long queueMillis;
 
     Member(long id) {
       this.id = new MemberId(id);
@@ -96,6 +102,17 @@ final class HealthTest {
     second.millicores = 1_000;
     assertThat(secondsUntil(third, Step.SEND_AWAY)).isLessThan(30);
     assertThat(third.verdict.evidence().map(Evidence::symptom)).contains(Symptom.STARVED_CPU);
+  }
+
+  @Test
+  void linkThatItsOwnTrafficFills_isNotLossy() {
+    assertStaysHealthy(third);
+    third.queueMillis = 200;
+    third.bytesPerTick = 500_000;
+    assertStaysHealthy(third);
+
+    third.bytesPerTick = 10_000;
+    assertThat(secondsUntil(third, Step.SEND_AWAY)).isLessThan(30);
   }
 
   @Test
@@ -214,17 +231,22 @@ final class HealthTest {
 
   private void tick(Member member) {
     member.cpuMillis += member.millicores * TICK_MILLIS / 1_000;
+    member.bytes += member.bytesPerTick;
     Health.Outcome outcome =
         member.health.tick(
-            new Readings(now, member.lateMillis, member.cpuMillis, now, member.syncMillis),
+            new Readings(
+                now, member.lateMillis, member.cpuMillis, now, member.syncMillis, member.bytes),
             new Health.Situation(
                 membership, leader.id, member.started, running.contains(leader), 0));
     member.verdict = outcome.verdict();
     for (Member peer : running) {
       Report report = outcome.reports().get(peer.id);
       if (report != null) {
-        peer.health.receive(member.id, report, now);
+        deliveries
+            .computeIfAbsent(now + member.queueMillis, _ -> new ArrayList<>())
+            .add(() -> peer.health.receive(member.id, report, now));
       }
     }
+    Optional.ofNullable(deliveries.remove(now)).ifPresent(due -> due.forEach(Runnable::run));
   }
 }

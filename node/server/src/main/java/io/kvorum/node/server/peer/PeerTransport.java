@@ -10,6 +10,7 @@ import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.runtime.limits.Traffic;
 import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.stage.RaftStage;
@@ -250,6 +251,7 @@ public final class PeerTransport implements PeerSender {
     @Override
     public void sent(MemberId peer, long bytes) {
       counters.peer(peer.value()).bytesSent.add(bytes);
+      Traffic.OF_PROCESS.add(bytes);
     }
 
     @Override

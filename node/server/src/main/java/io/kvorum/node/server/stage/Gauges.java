@@ -2,6 +2,7 @@ package io.kvorum.node.server.stage;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.kvorum.node.core.health.Readings;
+import io.kvorum.node.runtime.limits.Traffic;
 import java.lang.management.ManagementFactory;
 
 /// Measures what a member's health is judged by. The log stage times its own syncs, so a busy Raft
@@ -59,7 +60,8 @@ public final class Gauges {
           Math.max(0, now - dueMillis),
           cpuMillis,
           syncs,
-          Math.max(lastSyncMillis, runningMillis()));
+          Math.max(lastSyncMillis, runningMillis()),
+          Traffic.OF_PROCESS.bytes());
     }
   }
 }
