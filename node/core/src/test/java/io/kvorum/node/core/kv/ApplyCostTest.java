@@ -14,9 +14,13 @@ import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.Rows;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -68,6 +72,38 @@ final class ApplyCostTest {
     assertThat(apply(new Command.Txn(List.of(), puts, List.of())).events())
         .as("an entry in parts has no events")
         .hasSize(10);
+  }
+
+  @Test
+  void smallResponse_needsNoneOfTheBatchsMemory() {
+    var swap = new Command.Put(KEY, LARGE, 0, true, false, false);
+    apply(Command.Put.of(KEY, KEY));
+
+    assertThat(apply(swap).outcomes().getFirst()).isInstanceOf(Outcome.PutDone.class);
+    assertThat(apply(swap).outcomes().getFirst()).isInstanceOf(Outcome.AnswerLeftOut.class);
+  }
+
+  @Test
+  void keysOfALease_areCheckedRangeByRange() {
+    apply(new Command.LeaseGrant(1, 60));
+    apply(new Command.LeaseGrant(2, 60));
+    for (String key : List.of("a", "a1", "b", "d1", "z")) {
+      apply(new Command.Put(Bytes.utf8(key), KEY, key.equals("z") ? 2 : 1, false, false, false));
+    }
+
+    assertThat(isWithin("a", "b", "d")).isTrue();
+    assertThat(isWithin("")).isTrue();
+    assertThat(isWithin("a", "d")).isFalse();
+    assertThat(isWithin("a", "b", "c")).isFalse();
+    assertThat(isWithin()).isFalse();
+  }
+
+  private boolean isWithin(String... prefixes) {
+    var ranges = new TreeMap<Bytes, KeyRange>();
+    Stream.of(prefixes)
+        .map(Bytes::utf8)
+        .forEach(prefix -> ranges.put(prefix, new Tenant(prefix, 0).range()));
+    return MetaRows.allWithin(store.latest(), 1, ranges);
   }
 
   private Applied apply(Command command) {

@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -23,14 +24,15 @@ import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.TenantUsage;
 import io.kvorum.node.core.kv.v2.V2Store;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the entries of one batch to a [Workspace], in order. A command's effect depends only on
@@ -38,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 final class CommandApplier implements Access.Leases {
   /// A client may name any member in an alarm. More alarms of a type would have no further effect.
   private static final int MAX_ALARMS_PER_TYPE = 64;
+
+  private static final int SMALL_ENTRY_BYTES = 8 << 10;
 
   private final Workspace workspace;
   private final ArchiveChanges archive;
@@ -235,9 +239,9 @@ final class CommandApplier implements Access.Leases {
   }
 
   @Override
-  public boolean allAttached(long lease, Predicate<Bytes> predicate) {
+  public boolean allWithin(long lease, NavigableMap<Bytes, KeyRange> ranges) {
     workspace.commitAttachments(state);
-    return workspace.allAttached(lease, predicate);
+    return MetaRows.allWithin(workspace.stored(), lease, ranges);
   }
 
   private Outcome update(StandbyCommand command, Committed.CommandEntry entry, int written) {
@@ -325,8 +329,13 @@ final class CommandApplier implements Access.Leases {
     return done(write, write.txn(txn));
   }
 
+  /// A response of about a small entry's size always fits, whatever the batch's others have taken.
   private TxnWrite write(Committed.CommandEntry entry) {
-    return new TxnWrite(workspace, state, entry, room, null);
+    long[] own = {
+      Math.min(entry.data().length, SMALL_ENTRY_BYTES) + 2L * ResponseBudget.OVERHEAD_BYTES
+    };
+    return new TxnWrite(
+        workspace, state, entry, bytes -> room.maybeTake(bytes) || (own[0] -= bytes) >= 0, null);
   }
 
   private boolean maybeReserveQuota(long bytes) {

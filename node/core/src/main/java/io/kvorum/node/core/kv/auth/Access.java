@@ -15,11 +15,14 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.model.V2Command;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.LongFunction;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Checks one identity's permissions. Each method returns the reason for a refusal, or null.
@@ -132,8 +135,8 @@ public final class Access {
   public interface Leases {
     Optional<Lease> lease(long id);
 
-    /// Whether all keys of a lease match the predicate.
-    boolean allAttached(long lease, Predicate<Bytes> predicate);
+    /// Whether all keys of a lease are in these disjoint ranges, which are mapped by their starts.
+    boolean allWithin(long lease, NavigableMap<Bytes, KeyRange> ranges);
   }
 
   /// Keeps tenants apart. A lease without an owner belongs to the tenant that has its keys.
@@ -149,26 +152,25 @@ public final class Access {
       return keys(tenant.contains(lease.tenant()));
     }
     return keys(
-        leases.allAttached(id, _ -> false)
+        leases.allWithin(id, Collections.emptyNavigableMap())
             ? lease.mayBeOf(tenant)
-            : leases.allAttached(id, tenant::contains));
+            : leases.allWithin(id, new TreeMap<>(Map.of(tenant.prefix(), tenant.range()))));
   }
 
   /// Requires read permission on every key of a lease.
   public @Nullable AuthRefusal readAll(long lease, Leases leases) {
-    return all(lease, leases, grants::mayRead);
+    return all(lease, leases, grants.readable);
   }
 
   /// Requires write permission on every key of a lease.
   public @Nullable AuthRefusal writeAll(long lease, Leases leases) {
-    return all(lease, leases, grants::mayWrite);
+    return all(lease, leases, grants.writable);
   }
 
-  private @Nullable AuthRefusal all(long lease, Leases leases, Predicate<KeyRange> may) {
+  private @Nullable AuthRefusal all(
+      long lease, Leases leases, NavigableMap<Bytes, KeyRange> granted) {
     AuthRefusal refusal = use(lease, leases);
-    return refusal != null || isRoot
-        ? refusal
-        : keys(leases.allAttached(lease, key -> may.test(KeyRange.single(key))));
+    return refusal != null || isRoot ? refusal : keys(leases.allWithin(lease, granted));
   }
 
   public @Nullable AuthRefusal command(Command command, Leases leases) {

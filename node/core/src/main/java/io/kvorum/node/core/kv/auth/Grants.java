@@ -15,8 +15,8 @@ final class Grants {
 
   static final Grants NONE = new Grants(List.of());
 
-  private final NavigableMap<Bytes, KeyRange> readable;
-  private final NavigableMap<Bytes, KeyRange> writable;
+  final NavigableMap<Bytes, KeyRange> readable;
+  final NavigableMap<Bytes, KeyRange> writable;
 
   Grants(List<Permission> permissions) {
     readable = union(permissions, Permission.Type.READ);

@@ -16,6 +16,17 @@ public record Tenant(Bytes prefix, long quotaBytes) {
         && Arrays.equals(prefix.array(), 0, length, key.array(), 0, length);
   }
 
+  public KeyRange range() {
+    for (int last = prefix.length() - 1; last >= 0; last--) {
+      if (prefix.array()[last] != (byte) 0xff) {
+        byte[] end = Arrays.copyOf(prefix.array(), last + 1);
+        end[last]++;
+        return new KeyRange(prefix, Bytes.wrap(end));
+      }
+    }
+    return new KeyRange(prefix, null);
+  }
+
   public boolean overlaps(Tenant other) {
     return contains(other.prefix) || other.contains(prefix);
   }

@@ -32,6 +32,7 @@ import io.kvorum.node.core.kv.v2.V2Store;
 import io.kvorum.node.core.kv.v2.V2View;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
@@ -373,8 +374,12 @@ public final class ReadView implements AutoCloseable, Access.Leases {
     return count[0];
   }
 
-  /// Whether all keys attached to a lease match the predicate.
   @Override
+  public boolean allWithin(long lease, NavigableMap<Bytes, KeyRange> ranges) {
+    return MetaRows.allWithin(snapshot, lease, ranges);
+  }
+
+  /// Whether all keys attached to a lease match the predicate.
   public boolean allAttached(long lease, Predicate<Bytes> predicate) {
     return MetaRows.allAttached(snapshot, lease, Bytes.EMPTY, predicate);
   }

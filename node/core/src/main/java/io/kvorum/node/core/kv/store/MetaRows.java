@@ -4,11 +4,13 @@ import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -61,8 +63,7 @@ public final class MetaRows {
   /// Tests the keys of a lease in order, starting at `from`, until one fails.
   public static boolean allAttached(
       KvStore.Reader reader, long id, Bytes from, Predicate<Bytes> predicate) {
-    byte[] to = id == -1 ? null : Rows.leaseKey(id + 1);
-    try (KvStore.Cursor cursor = reader.cursor(Space.LEASE_KEYS, Rows.attachment(id, from), to)) {
+    try (KvStore.Cursor cursor = attachments(reader, id, from)) {
       while (cursor.next()) {
         if (!predicate.test(Rows.attachedKey(cursor.key()))) {
           return false;
@@ -70,5 +71,27 @@ public final class MetaRows {
       }
     }
     return true;
+  }
+
+  /// Whether all keys of a lease are in the disjoint ranges. It reads one key of each range.
+  public static boolean allWithin(
+      KvStore.Reader reader, long id, NavigableMap<Bytes, KeyRange> ranges) {
+    try (KvStore.Cursor cursor = attachments(reader, id, Bytes.EMPTY)) {
+      for (boolean found = cursor.next(); found; ) {
+        Bytes key = Rows.attachedKey(cursor.key());
+        var below = ranges.floorEntry(key);
+        if (below == null || !below.getValue().wants(key)) {
+          return false;
+        }
+        Bytes end = below.getValue().end();
+        found = end != null && cursor.seek(Rows.attachment(id, end));
+      }
+    }
+    return true;
+  }
+
+  private static KvStore.Cursor attachments(KvStore.Reader reader, long id, Bytes from) {
+    byte[] to = id == -1 ? null : Rows.leaseKey(id + 1);
+    return reader.cursor(Space.LEASE_KEYS, Rows.attachment(id, from), to);
   }
 }
