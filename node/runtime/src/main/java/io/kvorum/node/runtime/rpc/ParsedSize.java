@@ -18,22 +18,31 @@ public final class ParsedSize {
   /// Protobuf's own limit.
   private static final int MAX_DEPTH = 100;
 
+  /// Their bytes, without keys and values.
+  long objectBytes;
+
+  /// The length of the unknown fields.
+  long unknownBytes;
+
   private ParsedSize() {}
 
-  /// Returns their bytes, without keys and values. It resets the stream, which must be in memory.
-  static long of(Descriptor type, InputStream request) throws IOException {
+  /// Measures a request. It resets the stream, which must be in memory.
+  static ParsedSize of(Descriptor type, InputStream request) throws IOException {
     int length = request.available();
     request.mark(length);
+    var size = new ParsedSize();
     try {
-      return ofFields(type, CodedInputStream.newInstance(request, BUFFER_BYTES), 0);
+      size.objectBytes =
+          size.ofFields(type, CodedInputStream.newInstance(request, BUFFER_BYTES), 0);
     } catch (IOException _) {
-      return (long) length * UNKNOWN_FIELD_BYTES;
+      size.objectBytes = (long) length * UNKNOWN_FIELD_BYTES;
     } finally {
       request.reset();
     }
+    return size;
   }
 
-  private static long ofFields(Descriptor type, CodedInputStream in, int depth) throws IOException {
+  private long ofFields(Descriptor type, CodedInputStream in, int depth) throws IOException {
     long bytes = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       int wireType = WireFormat.getTagWireType(tag);
@@ -59,7 +68,9 @@ public final class ParsedSize {
             field == null || !isKnown
                 ? UNKNOWN_FIELD_BYTES
                 : field.isRepeated() ? MESSAGE_BYTES : 0;
+        int start = in.getTotalBytesRead();
         boolean _ = in.skipField(tag);
+        unknownBytes += isKnown ? 0 : in.getTotalBytesRead() - start;
       }
     }
     return bytes;

@@ -38,6 +38,9 @@ public final class RequestDecoding {
   /// repeat it for ever, so this does not follow the heap.
   private static final long BATCH_OBJECT_BYTES = 16 << 20;
 
+  /// Enough for the options of a newer client.
+  private static final int MAX_UNKNOWN_BYTES = 256;
+
   private RequestDecoding() {}
 
   public static ServerServiceDefinition of(ServerServiceDefinition service) {
@@ -107,11 +110,12 @@ public final class RequestDecoding {
         }
         InputStream plain =
             bytes.markSupported() ? bytes : new ByteArrayInputStream(bytes.readAllBytes());
-        long objectBytes = ParsedSize.of(type, plain);
-        return objectBytes > maxObjectBytes
+        ParsedSize size = ParsedSize.of(type, plain);
+        boolean isBulky =
+            size.objectBytes > Reservation.SMALL_BYTES || size.unknownBytes > MAX_UNKNOWN_BYTES;
+        return size.objectBytes > maxObjectBytes
             ? new Read.TooLarge<>()
-            : new Read.Message<>(
-                objectBytes > Reservation.SMALL_BYTES ? parseKnownFields(plain) : own.parse(plain));
+            : new Read.Message<>(isBulky ? parseKnownFields(plain) : own.parse(plain));
       } catch (IOException | RuntimeException unreadable) {
         Throwable cause = unreadable.getCause() == null ? unreadable : unreadable.getCause();
         return new Read.Unreadable<>(String.valueOf(cause.getMessage()));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.BindableService;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.proto.peer.Entry;
@@ -13,6 +14,7 @@ import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import java.util.Collections;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -46,13 +48,28 @@ final class RequestDecodingTest {
     assertThat(read(STANDBY, "Update", update)).isEqualTo(expected);
   }
 
+  @Test
+  void longUnknownField_isNotKept() {
+    var field =
+        UnknownFieldSet.Field.newBuilder()
+            .addLengthDelimited(ByteString.copyFromUtf8("z".repeat(300)));
+    var request =
+        RenewLeaseRequest.newBuilder()
+            .setId(7)
+            .setUnknownFields(UnknownFieldSet.newBuilder().addField(99, field.build()).build());
+
+    assertThat(parse(PEER, "RenewLease", request).toString()).contains("id: 7").doesNotContain("z");
+  }
+
   private static String read(BindableService service, String method, Message.Builder request) {
+    return parse(service, method, request).getClass().getSimpleName();
+  }
+
+  private static Object parse(BindableService service, String method, Message.Builder request) {
     var served = RequestDecoding.of(service.bindService());
-    Object read =
-        served
-            .getMethod(served.getServiceDescriptor().getName() + "/" + method)
-            .getMethodDescriptor()
-            .parseRequest(request.build().toByteString().newInput());
-    return read.getClass().getSimpleName();
+    return served
+        .getMethod(served.getServiceDescriptor().getName() + "/" + method)
+        .getMethodDescriptor()
+        .parseRequest(request.build().toByteString().newInput());
   }
 }

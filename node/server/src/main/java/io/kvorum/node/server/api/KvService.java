@@ -9,6 +9,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.CommandCheck;
@@ -33,6 +34,7 @@ import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The KV service: range, put, delete, transactions and compaction.
@@ -193,31 +195,33 @@ public final class KvService implements BindableService {
       client.onError(ApiErrors.of(refusal.get()).exception());
       return;
     }
+    int bytes = TxnWork.of(txn).bytes();
+    Supplier<Command.Txn> kept = bytes > Reservation.SMALL_BYTES ? encoded(txn) : () -> txn;
     var read =
         new ViewRead<>(backend, client) {
           @Override
           protected long maxRows(ReadView view) {
-            return view.maxRowsOf(txn);
+            return view.maxRowsOf(kept.get());
           }
 
           @Override
           protected int requestBytes() {
-            return TxnWork.of(txn).bytes();
+            return bytes;
           }
 
           @Override
           protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
-            return access.readOnly(txn);
+            return access.readOnly(kept.get());
           }
 
           @Override
           protected Outcome read(ReadView view, ResponseBudget room) {
-            return view.txn(txn, backend.pageCounts(), room);
+            return view.txn(kept.get(), backend.pageCounts(), room);
           }
 
           @Override
           Outcome measure(ReadView view, ResponseScan scan) {
-            return view.txn(txn, scan::measure);
+            return view.txn(kept.get(), scan::measure);
           }
 
           @Override
@@ -232,6 +236,12 @@ public final class KvService implements BindableService {
           }
         };
     read.start(serializable);
+  }
+
+  /// A waiting request counts with its length. Parsed, it can be thirty times as large.
+  private static Supplier<Command.Txn> encoded(Command.Txn txn) {
+    byte[] encoding = CommandCodec.encode(0, txn);
+    return () -> (Command.Txn) CommandCodec.decode(encoding);
   }
 
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> client) {
@@ -279,6 +289,29 @@ public final class KvService implements BindableService {
           client instanceof ServerCallStreamObserver && LateResponse.returnsKeys(write)
               ? new LateResponse<>(backend, write, client, this::response)
               : null;
+      if (late != null) {
+        ((ServerCallStreamObserver<T>) client).setOnCancelHandler(this::end);
+      }
+    }
+
+    private void end() {
+      memory.close();
+      if (late != null) {
+        late.cancelled();
+      }
+    }
+
+    @Override
+    void applied() {
+      if (late != null) {
+        late.keepView();
+      }
+    }
+
+    @Override
+    public void fail(ApiError error) {
+      end();
+      super.fail(error);
     }
 
     @Override
@@ -318,6 +351,9 @@ public final class KvService implements BindableService {
     @Override
     protected void succeeded(Answer answer) {
       if (answer instanceof Answer.Applied(Outcome.Success success)) {
+        if (late != null) {
+          late.releaseView();
+        }
         respond(response(success));
         backend.counters().writesAnswered.took(System.nanoTime() - beganNanos);
       } else {

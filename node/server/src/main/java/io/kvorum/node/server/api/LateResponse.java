@@ -31,6 +31,9 @@ final class LateResponse<T> extends ViewRead<T> {
   /// The write waits in this form. Parsed, it can be many times as large.
   private byte[] entry = {};
 
+  /// The view of the write's batch. A later one may have compacted what the write has seen.
+  private @Nullable ReadView kept;
+
   LateResponse(
       Backend backend,
       Operation write,
@@ -59,6 +62,34 @@ final class LateResponse<T> extends ViewRead<T> {
       }
     }
     return false;
+  }
+
+  synchronized void keepView() {
+    releaseView();
+    kept = isOpen() ? backend.retainView() : null;
+  }
+
+  synchronized void releaseView() {
+    if (kept != null) {
+      kept.close();
+      kept = null;
+    }
+  }
+
+  @Override
+  synchronized ReadView retainView() {
+    return kept != null && kept.maybeRetain() ? kept : super.retainView();
+  }
+
+  @Override
+  void served() {
+    releaseView();
+  }
+
+  @Override
+  void cancelled() {
+    super.cancelled();
+    releaseView();
   }
 
   /// Takes over the call, unless the history cannot tell its response.
@@ -147,6 +178,7 @@ final class LateResponse<T> extends ViewRead<T> {
   /// Any other error would tell the client that nothing was written.
   @Override
   public void fail(ApiError error) {
+    releaseView();
     super.fail(ApiError.ANSWER_LEFT_OUT);
   }
 }

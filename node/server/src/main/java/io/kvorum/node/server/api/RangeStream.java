@@ -116,7 +116,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   }
 
   private void queueRead() {
-    maybeQueue(backend.slowReaders(), 0, this::read);
+    maybeQueue(backend.slowReaders(), requestBytes(), this::read);
   }
 
   /// Sends chunks while the connection has room.

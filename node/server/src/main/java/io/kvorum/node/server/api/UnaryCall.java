@@ -97,6 +97,9 @@ public abstract class UnaryCall<T> extends PendingCall {
     return readDeadlineNanos != 0 && isOpen() && System.nanoTime() - readDeadlineNanos < 0;
   }
 
+  /// Tells a write that the newest view is that of its batch. It runs on the apply stage.
+  void applied() {}
+
   /// Tells a write its log entry, just before its answer.
   void proposedAs(byte[] entry) {}
 

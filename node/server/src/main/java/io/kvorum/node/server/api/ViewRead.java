@@ -1,5 +1,6 @@
 package io.kvorum.node.server.api;
 
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
@@ -44,6 +45,9 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   /// Confined to the event loop.
   private @Nullable PacedResponse paced;
 
+  /// A caller in this process cancels a read through its context.
+  private volatile boolean isCancelled;
+
   private final ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
 
   /// Null if auth was disabled when the request arrived.
@@ -62,11 +66,19 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
     if (client instanceof ServerCallStreamObserver<T> call) {
       call.setOnCancelHandler(this::cancelled);
+    } else {
+      Context.current().addListener(_ -> cancelled(), Runnable::run);
     }
     caller = backend.accounts().enabled() ? credentials.caller() : null;
   }
 
-  private void cancelled() {
+  @Override
+  public boolean isOpen() {
+    return !isCancelled && super.isOpen();
+  }
+
+  void cancelled() {
+    isCancelled = true;
     memory.close();
     if (paced != null) {
       paced.end();
@@ -136,7 +148,11 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   }
 
   private void serve() {
-    serveSmall(backend.retainView(), true);
+    serveSmall(retainView(), true);
+  }
+
+  ReadView retainView() {
+    return backend.retainView();
   }
 
   /// Takes ownership of the view.

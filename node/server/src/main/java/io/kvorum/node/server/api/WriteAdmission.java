@@ -350,6 +350,7 @@ public final class WriteAdmission implements StateObserver {
     @Override
     protected void stored(long bytes) {
       storedBytes = bytes;
+      call.applied();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.lease;
 
+import io.grpc.Context;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
 import io.kvorum.node.core.lease.LeaseClock;
@@ -16,6 +17,7 @@ import io.kvorum.node.server.stage.RaftStage;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
@@ -52,31 +54,35 @@ public final class LeaseRequests {
 
   /// Renews a lease for a client of this member. Returns the new TTL in seconds, or 0 if the lease
   /// does not exist.
-  CompletableFuture<Long> renew(long id) {
+  CompletableFuture<Long> renew(long id, Context caller) {
     // The source does not learn of it, and would give the client's lock to another.
     if (lessor.isStandby()) {
       return CompletableFuture.failedFuture(new CallFailedException(ApiError.STANDBY));
     }
-    return onLeader(() -> renewAsLeader(id), _ -> batches.renew(id));
+    return onLeader(() -> renewAsLeader(id), _ -> batches.renew(id), caller);
   }
 
-  CompletableFuture<TimeToLive> timeToLive(long id) {
-    return onLeader(() -> timeToLiveAsLeader(id), leader -> leaderCalls.timeToLive(leader, id));
+  CompletableFuture<TimeToLive> timeToLive(long id, Context caller) {
+    return onLeader(
+        () -> timeToLiveAsLeader(id), leader -> leaderCalls.timeToLive(leader, id), caller);
   }
 
-  /// Runs a call on the leader. Retries until the deadline, because the leader may be changing.
+  /// Runs a call on the leader. The leader may be changing, so it retries until the deadline, or
+  /// until the caller leaves.
   private <T> CompletableFuture<T> onLeader(
-      Supplier<CompletableFuture<T>> here, LongFunction<CompletableFuture<T>> there) {
+      Supplier<CompletableFuture<T>> here,
+      LongFunction<CompletableFuture<T>> there,
+      Context caller) {
     var result = new CompletableFuture<T>();
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    attempt(here, there, deadline, result);
+    attempt(here, there, () -> caller.isCancelled() || System.nanoTime() - deadline >= 0, result);
     return result;
   }
 
   private <T> void attempt(
       Supplier<CompletableFuture<T>> here,
       LongFunction<CompletableFuture<T>> there,
-      long deadline,
+      BooleanSupplier isOver,
       CompletableFuture<T> result) {
     long leader = backend.leader().memberId();
     CompletableFuture<T> attempt;
@@ -91,7 +97,7 @@ public final class LeaseRequests {
         attempt.whenComplete((value, failure) -> {
           if (failure == null) {
             result.complete(value);
-          } else if (System.nanoTime() - deadline >= 0) {
+          } else if (isOver.getAsBoolean()) {
             boolean leaderless = backend.leader().memberId() == 0;
             result.completeExceptionally(
                 new CallFailedException(leaderless ? ApiError.NO_LEADER : ApiError.TIMED_OUT));
@@ -102,7 +108,7 @@ public final class LeaseRequests {
                 raftStage.loop(),
                 RETRY_MILLIS,
                 TimeUnit.MILLISECONDS,
-                () -> attempt(here, there, deadline, result));
+                () -> attempt(here, there, isOver, result));
           }
         });
   }

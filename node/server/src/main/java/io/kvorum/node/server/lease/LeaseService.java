@@ -1,5 +1,6 @@
 package io.kvorum.node.server.lease;
 
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
@@ -143,7 +144,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     var read = new TimeToLiveRead(request, client);
     var _ =
         leaseRequests
-            .timeToLive(request.getID())
+            .timeToLive(request.getID(), Context.current())
             .whenCompleteAsync(
                 (found, failure) -> {
                   if (failure != null) {
@@ -310,10 +311,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       StreamObserver<LeaseKeepAliveResponse> client) {
     ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
     Share share = backend.memory().currentShare();
+    Context context = Context.current();
     var stream =
         new KeepAlives(
             (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
-            id -> renew(id, credentials),
+            id -> renew(id, credentials, context),
             share,
             home() instanceof EventLoop loop
                 ? turn -> loop.execute(() -> LoopRounds.ofResponses(loop).take(share, turn))
@@ -326,13 +328,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   /// Renewing a lease keeps its keys alive, so it requires write permission for them.
   private CompletableFuture<LeaseKeepAliveResponse> renew(
-      long id, ClientIdentity.Credentials credentials) {
+      long id, ClientIdentity.Credentials credentials, Context context) {
     ApiError refusal = refusal(credentials, (access, view) -> access.writeAll(id, view));
     if (refusal != null) {
       return CompletableFuture.failedFuture(new CallFailedException(refusal));
     }
     var response =
         LeaseKeepAliveResponse.newBuilder().setHeader(ResponseHeaders.now(backend)).setID(id);
-    return leaseRequests.renew(id).thenApply(seconds -> response.setTTL(seconds).build());
+    return leaseRequests.renew(id, context).thenApply(seconds -> response.setTTL(seconds).build());
   }
 }

@@ -36,7 +36,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> client) {
     var store = new LocalKvClient(parts);
-    calls.answer(client, () -> campaign(store, request));
+    calls.answer(request, client, () -> campaign(store, request));
   }
 
   private static CampaignResponse campaign(LocalKvClient store, CampaignRequest request)
@@ -62,10 +62,11 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     return CampaignResponse.newBuilder().setHeader(entered.getHeader()).setLeader(place).build();
   }
 
-  private static boolean hasValue(LocalKvClient store, ByteString key, ByteString value) {
+  private static boolean hasValue(LocalKvClient store, ByteString key, ByteString value)
+      throws InterruptedException {
     var same =
         Compare.newBuilder().setKey(key).setTarget(Compare.CompareTarget.VALUE).setValue(value);
-    return store.txn(TxnRequest.newBuilder().addCompare(same).build()).getSucceeded();
+    return store.holds(same.build());
   }
 
   @Override
@@ -76,6 +77,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
     var store = new LocalKvClient(parts);
     calls.answer(
+        request,
         client,
         () ->
             ProclaimResponse.newBuilder()
@@ -108,6 +110,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     var store = new LocalKvClient(parts);
     LeaderKey place = request.getLeader();
     calls.answer(
+        request,
         client,
         () ->
             ResignResponse.newBuilder()
@@ -119,6 +122,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> client) {
     var store = new LocalKvClient(parts);
     calls.run(
+        request,
         client,
         () ->
             store.range(
@@ -141,6 +145,6 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
             store,
             new WaitQueue(store, request.getName()),
             new PacedStream<>((ServerCallStreamObserver<LeaderResponse>) client));
-    calls.run(client, observer::run);
+    calls.run(request, client, observer::run);
   }
 }

@@ -9,6 +9,7 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
@@ -85,20 +86,32 @@ final class LocalKvClient {
     return range(WaitQueue.keysOf(request), found -> found);
   }
 
-  /// Reads a range. Reads have no side effects, so this one is interruptible.
   <R> R range(RangeRequest request, LocalWatch.Use<RangeResponse, R> use)
       throws InterruptedException {
     Reservation memory = connection.reservation();
     try {
       return use.apply(
-          this.<EncodedRange>begin(
+          this.<EncodedRange>read(
                   client -> parts.keys().range(request, client), found -> memory.add(found.size()))
-              .get()
               .decode());
-    } catch (ExecutionException failed) {
-      throw failure(failed);
     } finally {
       connection.execute(memory::close);
+    }
+  }
+
+  boolean holds(Compare compare) throws InterruptedException {
+    var request = TxnRequest.newBuilder().addCompare(compare).build();
+    return this.<TxnResponse>read(client -> parts.keys().txn(request, client), _ -> {})
+        .getSucceeded();
+  }
+
+  /// A read has no side effects, so it is interruptible, and ends with its caller.
+  private <T> T read(Consumer<StreamObserver<T>> call, Consumer<T> count)
+      throws InterruptedException {
+    try (Context.CancellableContext reading = context.withCancellation()) {
+      return this.<T>begin(client -> reading.run(() -> call.accept(client)), count).get();
+    } catch (ExecutionException failed) {
+      throw failure(failed);
     }
   }
 

@@ -27,7 +27,7 @@ final class LockService extends LockGrpc.LockImplBase {
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> client) {
     var store = new LocalKvClient(parts);
-    calls.answer(client, () -> lock(store, request));
+    calls.answer(request, client, () -> lock(store, request));
   }
 
   private static LockResponse lock(LocalKvClient store, LockRequest request)
@@ -67,6 +67,7 @@ final class LockService extends LockGrpc.LockImplBase {
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> client) {
     var store = new LocalKvClient(parts);
     calls.answer(
+        request,
         client,
         () ->
             UnlockResponse.newBuilder()

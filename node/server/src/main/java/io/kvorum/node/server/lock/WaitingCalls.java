@@ -1,12 +1,15 @@
 package io.kvorum.node.server.lock;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.runtime.limits.Amounts;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.runtime.limits.Upload;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.OpenStreams;
 import java.util.Objects;
@@ -17,14 +20,22 @@ final class WaitingCalls {
   /// A call that waits holds a stack, a watch and its request: a few kilobytes.
   private static final int MAX_CALLS = 10_000;
 
+  private static final long CALL_BYTES = 6 << 10;
+
   /// A tenant leaves a place to the others for this many that it takes.
   private static final int USED_PER_FREE = 15;
 
   private final Amounts open = new Amounts();
-  private final OpenStreams streams;
 
-  WaitingCalls(OpenStreams streams) {
+  /// The memory of cancelled calls that wait for a write. No connection counts it any more.
+  private final Amounts abandoned = new Amounts();
+
+  private final OpenStreams streams;
+  private final ClientMemory memory;
+
+  WaitingCalls(OpenStreams streams, ClientMemory memory) {
     this.streams = streams;
+    this.memory = memory;
   }
 
   /// The body of a call. A [StatusRuntimeException] becomes its status.
@@ -39,8 +50,8 @@ final class WaitingCalls {
     T get() throws InterruptedException;
   }
 
-  <T> void answer(StreamObserver<T> client, Answer<T> answer) {
-    run(client, () -> maybeRespond(client, answer.get()));
+  <T> void answer(MessageLite request, StreamObserver<T> client, Answer<T> answer) {
+    run(request, client, () -> maybeRespond(client, answer.get()));
   }
 
   /// Returns false if the client has left.
@@ -53,19 +64,30 @@ final class WaitingCalls {
     return open;
   }
 
-  void run(StreamObserver<?> client, Work work) {
-    new Running(client, work).start();
+  void run(MessageLite request, StreamObserver<?> client, Work work) {
+    new Running(client, work, CALL_BYTES + (long) Upload.COPIES * request.getSerializedSize())
+        .start();
   }
 
   private synchronized boolean maybeEnter(Share share) {
     long left = share.isProven() ? open.of(share.group()) / USED_PER_FREE : 0;
-    boolean hasRoom = open.total() + left < MAX_CALLS;
+    boolean hasRoom =
+        open.total() + left < MAX_CALLS
+            && (abandoned.total() < memory.capacity() / 2 || abandoned.of(share.group()) == 0);
     open.add(share.group(), hasRoom ? 1 : 0);
     return hasRoom;
   }
 
-  private synchronized void leave(Share share) {
-    open.add(share.group(), -1);
+  private synchronized void abandon(Running call) {
+    call.abandonedBytes = call.bytes;
+    abandoned.add(call.share.group(), call.abandonedBytes);
+    call.thread.interrupt();
+  }
+
+  private synchronized void leave(Running call) {
+    open.add(call.share.group(), -1);
+    abandoned.add(call.share.group(), -call.abandonedBytes);
+    call.bytes = 0;
   }
 
   /// One call, which can be ended from outside.
@@ -79,7 +101,13 @@ final class WaitingCalls {
     /// The status that the client gets if the call is ended from outside.
     private volatile Status end = Status.CANCELLED;
 
-    Running(StreamObserver<?> client, Work work) {
+    /// What it holds, and how much of that counts as abandoned. Guarded by the outer lock.
+    private long bytes;
+
+    private long abandonedBytes;
+
+    Running(StreamObserver<?> client, Work work, long bytes) {
+      this.bytes = bytes;
       this.client = client;
       this.work = work;
       this.thread =
@@ -90,7 +118,7 @@ final class WaitingCalls {
       if (maybeEnter(share)) {
         unregister = streams.register(this::end);
         thread.start();
-        Context.current().addListener(_ -> thread.interrupt(), Runnable::run);
+        Context.current().addListener(_ -> abandon(this), Runnable::run);
       } else {
         client.onError(ApiError.TOO_MANY_REQUESTS.exception());
       }
@@ -110,7 +138,7 @@ final class WaitingCalls {
         fail(client, end.asRuntimeException());
       } finally {
         unregister.run();
-        leave(share);
+        leave(this);
       }
     }
   }

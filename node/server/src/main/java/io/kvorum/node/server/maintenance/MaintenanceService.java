@@ -95,6 +95,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         new Request.Read(
             new UnaryCall<>(backend, client) {
               @Override
+              protected int requestBytes() {
+                return Character.BYTES * request.getSerializedSize();
+              }
+
+              @Override
               protected void succeeded(Answer answer) {
                 switch (decision(request)) {
                   case DowngradeJob.Decision.Refused(ApiError error) -> fail(error);

@@ -54,7 +54,7 @@ final class WriteAdmissionTest {
 
   private boolean hasClientLeft;
 
-  private static final class AmpleSpace implements WriteAdmission.Space {
+  static final class AmpleSpace implements WriteAdmission.Space {
     @Override
     public @Nullable ApiError refusal(Command command) {
       return null;
