@@ -298,6 +298,7 @@ public final class KvService implements BindableService {
       memory.close();
       if (late != null) {
         late.cancelled();
+        late.releaseView();
       }
     }
 

@@ -86,12 +86,6 @@ final class LateResponse<T> extends ViewRead<T> {
     releaseView();
   }
 
-  @Override
-  void cancelled() {
-    super.cancelled();
-    releaseView();
-  }
-
   /// Takes over the call, unless the history cannot tell its response.
   boolean maybeSend(Outcome.AnswerLeftOut leftOut) {
     if (!PastWrite.isReadable(write())) {
