@@ -136,7 +136,7 @@ public final class RepairRules {
       return Optional.of(
           s.begin(ChangeType.UPDATE_MEMBER, member.name(), "it fails with the old Pod spec"));
     }
-    if (isCutOffByItsPod(s, member) && retries) {
+    if (isCutOffByItsPod(s, member) && retries && !s.outlook(member).keepsPod()) {
       return delete(member, pod, "it has no leader; retrying with the current Pod spec");
     }
     ListedMember listed = s.listingOf(member);

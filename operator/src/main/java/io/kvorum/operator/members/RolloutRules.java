@@ -138,6 +138,9 @@ public final class RolloutRules {
       return new Step.Wait(
           "restarting " + listed.name() + " would leave too few healthy voters for a quorum");
     }
+    if (listed.member() != null && s.outlook(listed.member()).keepsPod()) {
+      return new Step.Wait(listed.name() + " is unhealthy: " + s.diagnose(listed).why());
+    }
     Optional<ListedMember> unready =
         s.ownVoters().stream().filter(other -> !canServe(s, other)).findFirst();
     if (canServe(s, listed) && unready.isPresent()) {

@@ -88,8 +88,12 @@ public final class FailureDetector {
             "it catches up by itself");
   }
 
+  /// A sick member has served with its settings. Its successor shows whether they are the cause.
   private MemberDiagnosis ofSickness(String why) {
-    String advice = "check its node, its volume and its network";
+    String advice =
+        "check "
+            + (s.mayBeSickFromEdit(member) ? "the last spec change, " : "")
+            + "its node, its volume and its network";
     // A voter without a leader cannot be left: no member joins while it is there.
     if (member.seesLeader() && hasRelapsed()) {
       return needsOwner(
@@ -100,9 +104,7 @@ public final class FailureDetector {
               + ", or run "
               + kubectl("kvorum replace"));
     }
-    return s.mayBeSickFromEdit(member)
-        ? needsOwner(Reason.SICK, why, REVERT + "; " + advice)
-        : new MemberDiagnosis(Reason.SICK, why, Remedy.REPLACE_LATER, advice);
+    return new MemberDiagnosis(Reason.SICK, why, Remedy.REPLACE_LATER, advice);
   }
 
   private boolean hasRelapsed() {

@@ -20,18 +20,22 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
   /// The time between a move that was given up and the next attempt.
   private static final Duration RETRY_INTERVAL = Duration.ofHours(1);
 
-  /// The move that is due. Failures and rolling restarts go first.
+  /// The move that is due. Failures go first. So do rolling restarts, except that they may be
+  /// waiting for a sick voter.
   static Optional<Move> of(Situation s) {
     if (s.desired().replicas() == 0
         || s.healthyVoters() < s.voters().size()
-        || !s.observed().refused().acceptsPod()
-        || awaitsRestart(s)) {
+        || !s.observed().refused().acceptsPod()) {
       return Optional.empty();
     }
     List<ListedMember> own = s.ownVoters().stream().sorted(Comparator.comparing(s::leads)).toList();
+    boolean mayTry = s.desired().failurePolicy().replaceAutomatically() && nextAttempt(s).isEmpty();
+    if (awaitsRestart(s)) {
+      return mayTry ? ofSick(s, own) : Optional.empty();
+    }
     return ofVolume(s, own)
         .or(() ->
-            s.desired().failurePolicy().replaceAutomatically() && nextAttempt(s).isEmpty()
+            mayTry
                 ? ofSick(s, own).or(() -> ofUnready(s, own)).or(() -> ofCrowded(s, own))
                 : Optional.empty());
   }

@@ -63,6 +63,24 @@ public record Outlook(Situation s, ObservedMember member, MemberDiagnosis diagno
         && s.hasQuorum();
   }
 
+  /// Whether a voter without a leader keeps its Pod until it is replaced. With new settings it
+  /// could not catch up either, and they would get the blame.
+  public boolean keepsPod() {
+    return member.answers()
+        && !member.seesLeader()
+        && mayBeReplaced()
+        && (member.isSick() || s.ownVoters().stream().anyMatch(this::worksWithSamePod));
+  }
+
+  private boolean worksWithSamePod(ListedMember other) {
+    return other.healthy()
+        && other.member() != null
+        && other.member().pod() instanceof PodState.Present theirs
+        && member.pod() instanceof PodState.Present own
+        && theirs.template().equals(own.template())
+        && s.schemeOf(other.member()) == s.schemeOf(member);
+  }
+
   /// Whether only the failure policy keeps the operator from replacing the member.
   public boolean isLeftToOwner() {
     return !s.desired().failurePolicy().replaceAutomatically()

@@ -439,6 +439,7 @@ public final class ClusterSimulation {
     }
     pod.running = true;
     pod.runningSince = now;
+    pod.startedCutOff = volume.cutOff;
     pod.readyAt = now;
   }
 
@@ -567,10 +568,11 @@ public final class ClusterSimulation {
     return volume != null && volume.slow;
   }
 
-  /// A member finds itself sick only beside a healthy majority.
+  /// A member finds itself sick only beside a healthy majority, and after it has caught up once.
   private boolean isSick(String name) {
     return (isSlow(name) || (hasWitness && isCutOff(name)))
         && runsAsVoter(name, Duration.ZERO)
+        && !(isCutOff(name) && Objects.requireNonNull(kubernetes.pods.get(name)).startedCutOff)
         && runningVoters(Duration.ZERO).stream().filter(id -> !isSlow(nameOf(id))).count()
             >= Situation.quorum(store.voters().size());
   }

@@ -63,6 +63,7 @@ final class FakeKubernetes {
     boolean mounted;
     Instant next;
     boolean running;
+    boolean startedCutOff;
     Instant runningSince;
     Instant readyAt = Instant.EPOCH;
     int restarts;

@@ -668,7 +668,7 @@ final class FaultScenario {
         : Optional.of(values.get(random.nextInt(values.size())));
   }
 
-  private void renew() {
+  void renew() {
     newTemplate(random.nextInt(3) == 0 ? Scheme.HTTPS : world.desired.peerScheme());
   }
 

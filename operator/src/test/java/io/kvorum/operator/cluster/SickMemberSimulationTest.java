@@ -12,6 +12,7 @@ import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -72,6 +73,18 @@ final class SickMemberSimulationTest {
     scenario.status.requireReason(ConditionType.DEGRADED, Reason.SICK);
     runMinutes(3);
     assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
+  }
+
+  @Test
+  void editBesideACutOffVoter_doesNotDelayItsReplacement() {
+    volume("demo-2").cutOff = true;
+    runMinutes(1);
+
+    edit();
+    runMinutes(3);
+
+    assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
+    assertThat(world.kubernetes.pods.values()).allMatch(pod -> pod.template.equals("new"));
   }
 
   @Test
@@ -165,7 +178,7 @@ final class SickMemberSimulationTest {
   }
 
   @Test
-  void editThatMakesAMemberSick_goesNoFurther() {
+  void editThatMakesAMemberSick_goesNoFurtherThanItsSuccessor() {
     world.afterTick =
         () ->
             world.kubernetes.pods.forEach(
@@ -175,7 +188,8 @@ final class SickMemberSimulationTest {
     assertThat(world.kubernetes.pods.values())
         .filteredOn(pod -> pod.template.equals("new"))
         .hasSize(1);
-    assertThat(scenario.status.callsFor("demo-3")).isTrue();
+    assertThat(world.nextName()).isEqualTo("demo-5");
+    assertThat(scenario.status.callsFor("demo-4")).isTrue();
   }
 
   @Test
@@ -212,6 +226,57 @@ final class SickMemberSimulationTest {
           volumes.forEach(volume -> volume.slow = false);
           faults.calmDown();
         });
+  }
+
+  /// The fault never ends, and no owner helps. A new version is a new template like any other.
+  @Test
+  @Tag("slow")
+  void sicknessAmongEditsAndScaling_endsWithoutAPerson() {
+    Seeds.forEach(
+        40,
+        random -> {
+          FaultScenario faults = scenario(random);
+          ClusterSimulation world = faults.world;
+          faults.discardsDamage = false;
+          world.hasWitness = random.nextInt(4) > 0;
+          world.kubernetes.nodes = 7;
+          world.scale(random.nextInt(3, 6));
+          faults.calmDown();
+          faults.idle = Duration.ofSeconds(5);
+
+          changeAtRandom(faults, random);
+          List<String> serving = world.members().stream().filter(world::serves).toList();
+          String victim = serving.get(random.nextInt(serving.size()));
+          var volume = Objects.requireNonNull(world.kubernetes.volumes.get(victim));
+          volume.cutOff = random.nextBoolean();
+          volume.slow = !volume.cutOff;
+          world.tick(Duration.ofMillis(100));
+          Instant limit = world.now.plus(Duration.ofMinutes(world.hasWitness ? 6 : 16));
+          world.afterTick =
+              () ->
+                  assertThat(world.now.isBefore(limit) || !world.members().contains(victim))
+                      .as("%s is replaced in time: %s", victim, faults.status.saved())
+                      .isTrue();
+          changeAtRandom(faults, random);
+
+          faults.awaitHealthyVoters(_ -> !world.members().contains(victim));
+          faults.calmDown();
+          assertThat(world.kubernetes.pods.values())
+              .allMatch(pod ->
+                  pod.template.equals(world.desired.templates().of(world.desired.peerScheme())));
+        });
+  }
+
+  private static void changeAtRandom(FaultScenario faults, RandomGenerator random) {
+    for (int left = random.nextInt(4); left > 0; left--) {
+      if (random.nextInt(3) == 0) {
+        faults.world.scale(random.nextInt(3, 6));
+      } else {
+        faults.renew();
+      }
+      int meanPasses = random.nextInt(1, 25);
+      faults.awaitHealthyVoters(_ -> random.nextInt(meanPasses) == 0);
+    }
   }
 
   private void edit() {
