@@ -3,6 +3,8 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.charts.Chart;
+import io.kvorum.suite.members.StoreContents;
+import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,21 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
 final class CpuLimitIT {
 
   private static final List<String> CLUSTERS = List.of("plain", "secure");
+  private static final String LIMITS = "resources: {limits: {cpu: 100m, memory: 1Gi}}";
 
   private final long beganNanos = System.nanoTime();
 
   @Test
   @Timeout(2_400)
   void clusters_form_restart_andAreBackedUp(@TempDir Path directory) throws Exception {
-    if (!"root".equals(System.getProperty("user.name"))) {
-      Program.skipTest("creating a cgroup needs root");
-    }
-    try (var kubernetes =
-        LocalKubernetes.start(
-            directory.resolve("state"), up -> up.with("--no-operator", "--warm-up").asShipped())) {
-      tell("Kubernetes runs");
-      Chart.OPERATOR.install(kubernetes.kubeconfig(), "resources: {limits: {cpu: 100m}}", "--wait");
-      tell("the operator runs");
+    try (var kubernetes = start(directory)) {
+      installOperator(kubernetes);
       CLUSTERS.forEach(name -> kubernetes.apply(manifest(name)));
       new BackupTrial(kubernetes)
           .await(
@@ -52,6 +48,59 @@ final class CpuLimitIT {
     }
   }
 
+  @Test
+  @Timeout(2_400)
+  void etcd_isImported_backedUp_andRestored(@TempDir Path directory) throws Exception {
+    Program.needs("etcd");
+    try (var kubernetes = start(directory);
+        var etcd = new EtcdServer(directory);
+        var source = new StoreContents(etcd.endpoint())) {
+      installOperator(kubernetes);
+      var trial = new BackupTrial(kubernetes);
+      long last = source.fill().getLast();
+      var written = source.keys(last);
+
+      trial.applyCluster(
+          "new",
+          LIMITS,
+          "bootstrap: {importFrom: {endpoints: ['http://%s']}}".formatted(etcd.endpoint()));
+      trial.await(
+          "storeclusters/new",
+          "it has caught up",
+          cluster -> Kubernetes.condition(cluster, "Ready").path("status").asText().equals("True"));
+      tell("the standby has caught up");
+      String end =
+          trial.operate(
+              "move",
+              "clusterRef: {name: new}, type: CutOver, cutOver: {accept: [SingleNode], fence: Alarm}");
+      tell(end);
+      assertThat(end).startsWith("Succeeded");
+
+      backUp(kubernetes, "new");
+      tell("it is backed up");
+      trial.applyCluster("copy", LIMITS, "bootstrap: {restore: {backupRef: {name: new}}}");
+      try (var copy = new StoreContents(trial.awaitEndpoint("copy"))) {
+        tell("it is restored");
+        assertThat(copy.keys(last)).isEqualTo(written);
+      }
+      assertThat(kubernetes.get("/api/v1/pods").findValuesAsText("restartCount")).containsOnly("0");
+    }
+  }
+
+  private static LocalKubernetes start(Path directory) throws Exception {
+    if (!"root".equals(System.getProperty("user.name"))) {
+      Program.skipTest("creating a cgroup needs root");
+    }
+    return LocalKubernetes.start(
+        directory.resolve("state"), up -> up.with("--no-operator", "--warm-up").asShipped());
+  }
+
+  private void installOperator(LocalKubernetes kubernetes) throws Exception {
+    tell("Kubernetes runs");
+    Chart.OPERATOR.install(kubernetes.kubeconfig(), "resources: {limits: {cpu: 100m}}", "--wait");
+    tell("the operator runs");
+  }
+
   private static String manifest(String name) {
     return """
     apiVersion: kvorum.io/v1beta1
@@ -60,11 +109,12 @@ final class CpuLimitIT {
     spec:
       replicas: 3
       storage: {size: 1Gi}
-      resources: {limits: {cpu: 100m, memory: 1Gi}}
+      %s
       %s
     """
         .formatted(
             name,
+            LIMITS,
             name.equals("plain")
                 ? "tls: {peer: {source: None}}"
                 : "tls: {client: {source: Operator}}\n  auth: {}");
