@@ -33,7 +33,7 @@ final class LayersTest {
               "io\\.fabric8\\.kubernetes\\.client\\..*#(create|update|patch|replace|edit|accept|delete|evict|scale|restart|undo|pause|resume|exec|upload|serverSideApply|raw|sendAsync|consumeBytes).*",
               "io\\.javaoperatorsdk\\..*(UpdateControl#patch|CacheUtils#).*",
               "io\\.grpc\\.stub\\.ClientCalls#.*|.*Grpc#new.*Stub",
-              ".*\\.AdminClient#(?!(<init>|statuses|members|read|dataHash|memory|keepOnly|logInWith|logOut|takeAccessDenied|close)$).*",
+              ".*\\.AdminClient#(?!(<init>|statuses|members|read|dataHash|memory|keepOnly|watchLeader|onLeaderLoss|logInWith|logOut|takeAccessDenied|close)$).*",
               ".*\\.(StoreStates#write|SavedStatus#(write|expire)|Jobs#(create|delete))",
               ".*\\.(Destination|ClusterFolder)#(delete|abortUploads)"));
 

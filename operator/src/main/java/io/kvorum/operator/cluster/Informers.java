@@ -11,7 +11,9 @@ import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
+import io.javaoperatorsdk.operator.processing.event.Event;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.javaoperatorsdk.operator.processing.event.source.AbstractEventSource;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.kvorum.crds.Api;
@@ -26,6 +28,7 @@ import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
 import io.kvorum.operator.users.UserReconciler;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +58,7 @@ public final class Informers implements ObjectCache, RecentWrites {
   private final Map<Class<?>, InformerEventSource<? extends HasMetadata, StoreCluster>> sources =
       new LinkedHashMap<>();
 
+  private final WakeUps wakeUps = new WakeUps();
   private final KubernetesClient client;
   private final boolean watchesNodes;
 
@@ -78,7 +82,31 @@ public final class Informers implements ObjectCache, RecentWrites {
     if (watchesNodes) {
       sources.put(Node.class, nodes(context));
     }
-    return List.copyOf(sources.values());
+    var all = new ArrayList<EventSource<?, StoreCluster>>(sources.values());
+    all.add(wakeUps);
+    return all;
+  }
+
+  /// Triggers a reconciliation for something that Kubernetes does not see.
+  void wake(ResourceID cluster) {
+    wakeUps.send(cluster);
+  }
+
+  private static final class WakeUps extends AbstractEventSource<Void, StoreCluster> {
+    WakeUps() {
+      super(Void.class, "wake-ups");
+    }
+
+    void send(ResourceID cluster) {
+      if (isRunning()) {
+        getEventHandler().handleEvent(new Event(cluster));
+      }
+    }
+
+    @Override
+    public Set<Void> getSecondaryResources(StoreCluster cluster) {
+      return Set.of();
+    }
   }
 
   private static <T extends HasMetadata> InformerEventSource<T, StoreCluster> ofCluster(

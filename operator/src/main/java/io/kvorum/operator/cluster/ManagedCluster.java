@@ -126,6 +126,7 @@ final class ManagedCluster implements AutoCloseable {
             () -> shared.informers().users(id));
     this.users = shared.users().attach(cluster, shared.stores().get(), certificates);
     stores.logInWith(() -> users.logins(settings));
+    stores.onLeaderLoss(() -> shared.informers().wake(id));
   }
 
   boolean manages(StoreCluster cluster) {

@@ -86,8 +86,11 @@ public final class MemberCalls implements MemberStatusSource {
     if (list instanceof ReadResult.Known<?> && clusterId != null && !settings.runsEtcd()) {
       // A member that hears no peer cannot know that its clients would be served elsewhere.
       replies.forEach((name, reply) -> {
+        MemberEndpoint endpoint = Objects.requireNonNull(endpoints.get(name));
         if (reply.leader().isEmpty()) {
-          stores.witness(Objects.requireNonNull(endpoints.get(name)), clusterId);
+          stores.witness(endpoint, clusterId);
+        } else if (!reply.learner() && replies.size() > 2) {
+          stores.watchLeader(endpoint);
         }
       });
     }

@@ -39,13 +39,13 @@ final class Probes {
   }
 
   /// A sick member fails at once, and must be out of the Service when it sends its clients away
-  /// four seconds later.
+  /// four seconds later. Without a quorum each probe waits, so the Service lasts three timeouts.
   Probe readiness() {
     ProbeBuilder probe =
         settings.runsEtcd() ? http("/health?exclude=NOSPACE") : probe("/readyz", Naming.PEER_PORT);
     return probe
         .withPeriodSeconds(settings.runsEtcd() ? 2 : 1)
-        .withTimeoutSeconds(5)
+        .withTimeoutSeconds(settings.runsEtcd() ? 5 : 6)
         .withFailureThreshold(3)
         .build();
   }

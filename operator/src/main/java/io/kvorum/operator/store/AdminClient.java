@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -31,6 +32,7 @@ import io.kvorum.node.proto.etcd.DefragmentRequest;
 import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.HashKVResponse;
 import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
@@ -68,7 +70,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Calls the etcd API of one cluster's members, each call with a deadline.
+/// Calls the etcd API of one cluster's members, each unary call with a deadline.
 ///
 /// It keeps one connection per member. A connection that fails is closed, so that the next call
 /// reconnects without inheriting a backoff.
@@ -102,6 +104,7 @@ public final class AdminClient implements AutoCloseable {
   private static final Metadata.Key<String> THROTTLING = key("kvorum-throttling-millicores");
   private static final Metadata.Key<String> SICKNESS = key("kvorum-sickness");
   private static final Metadata.Key<String> WITNESS = key("kvorum-witness");
+  private static final Metadata.Key<String> REQUIRES_LEADER = key("hasleader");
   private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
   private static final Metadata.Key<String> DISK_FREE_BYTES = key("kvorum-disk-free-bytes");
   private static final Metadata.Key<String> DISK_TOTAL_BYTES = key("kvorum-disk-total-bytes");
@@ -120,12 +123,14 @@ public final class AdminClient implements AutoCloseable {
 
   private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
+  private final Set<MemberEndpoint> watched = ConcurrentHashMap.newKeySet();
   private final SeenRevisions revisions;
   private final Runnable guard;
   private final SpaceMemory memory =
       new SpaceMemory(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
   private @Nullable String accessDenied;
   private Supplier<List<AuthenticateRequest>> logins = List::of;
+  private volatile Runnable leaderLost = () -> {};
   private volatile Login login = Login.NONE;
   private long nextLoginNanos = System.nanoTime();
 
@@ -307,6 +312,35 @@ public final class AdminClient implements AutoCloseable {
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(told))
             .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
             .status(StatusRequest.getDefaultInstance());
+  }
+
+  /// Sets what [#watchLeader] calls, from any thread.
+  public void onLeaderLoss(Runnable listener) {
+    leaderLost = listener;
+  }
+
+  /// Keeps an empty stream open, which the member ends after three election timeouts without a
+  /// leader. That is faster than polling, and sends nothing meanwhile.
+  public void watchLeader(MemberEndpoint endpoint) {
+    Channel channel = channel(endpoint);
+    if (!watched.add(endpoint)) {
+      return;
+    }
+    var headers = new Metadata();
+    headers.put(REQUIRES_LEADER, "true");
+    channel
+        .newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT)
+        .start(
+            new ClientCall.Listener<>() {
+              @Override
+              public void onClose(Status status, Metadata trailers) {
+                watched.remove(endpoint);
+                if ("etcdserver: no leader".equals(status.getDescription())) {
+                  leaderLost.run();
+                }
+              }
+            },
+            headers);
   }
 
   private static MemberReply listed(Member member) {

@@ -19,6 +19,7 @@ import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberAddResponse;
@@ -122,6 +123,38 @@ final class AdminClientIT {
               StatusOutcome.Replied.class,
               replied -> assertThat(replied.reply().leader()).isEqualTo("b"));
       assertThat(outcomes.get("hangs")).isInstanceOf(StatusOutcome.Silent.class);
+    } finally {
+      member.shutdownNow();
+    }
+  }
+
+  @Test
+  void lossOfTheLeader_isToldEachTime() throws Exception {
+    Server member =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(new LeaseGrpc.LeaseImplBase() {})
+            .intercept(
+                new ServerInterceptor() {
+                  @Override
+                  public <Q, R> ServerCall.Listener<Q> interceptCall(
+                      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+                    if (headers.keys().contains("hasleader")) {
+                      call.close(
+                          Status.UNAVAILABLE.withDescription("etcdserver: no leader"),
+                          new Metadata());
+                    }
+                    return new ServerCall.Listener<>() {};
+                  }
+                })
+            .build()
+            .start();
+    try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
+      var told = new AtomicBoolean();
+      stores.onLeaderLoss(() -> told.set(true));
+      for (int loss = 0; loss < 2; loss++) {
+        stores.watchLeader(at(member.getPort()));
+        Await.until("it is told", Duration.ofMinutes(2), () -> told.getAndSet(false));
+      }
     } finally {
       member.shutdownNow();
     }

@@ -16,7 +16,7 @@ final class ClientService implements AutoCloseable {
 
   // The readiness probe that the operator gives a member.
   private static final Duration PROBE_PERIOD = Duration.ofSeconds(1);
-  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(6);
   private static final int FAILURE_THRESHOLD = 3;
 
   private static final String HOST = "127.0.0.2";

@@ -45,13 +45,15 @@ final class LoadBalancer implements AutoCloseable {
   }
 
   private void probe(MemberProcess member) {
-    for (int failures = 0; !closed; Pacing.pause(Duration.ofSeconds(1))) {
+    for (int failures = 0; !closed; ) {
+      long began = System.nanoTime();
       if (isReady(member)) {
         failures = 0;
         unready.remove(member);
       } else if (++failures == FAILURE_THRESHOLD) {
         unready.add(member);
       }
+      Pacing.pause(Duration.ofSeconds(1).minusNanos(System.nanoTime() - began));
     }
   }
 

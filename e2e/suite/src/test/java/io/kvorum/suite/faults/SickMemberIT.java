@@ -69,7 +69,7 @@ final class SickMemberIT {
       MemberProcess sick = cluster.follower();
       cluster.network().isolate(sick.name());
       // The load balancer needs two more seconds to notice.
-      Await.until("it is unready", BOUND, () -> page(sick, "/readyz").contains("[-]"));
+      Await.until("it has no leader", BOUND, () -> cluster.status(sick).getLeader() == 0);
       Program.Result put =
           Program.command(
                   "etcdctl",
@@ -129,12 +129,16 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void lostQuorum_sendsNobodyAway(@TempDir Path folder) throws IOException {
+  void lostQuorum_sendsNobodyAway_andLetsProbesWait(@TempDir Path folder) throws IOException {
     try (var cluster = new FaultyCluster(folder, 3);
         var client = new SteadyGoClient(cluster.start().member(0).endpoint())) {
       cluster.network().isolate(cluster.member(0).name());
       cluster.network().isolate(cluster.member(1).name());
-      Pacing.pause(Duration.ofSeconds(15));
+      Pacing.pause(Duration.ofSeconds(8));
+      // A probe that failed at once would empty the Service in seconds.
+      long began = System.nanoTime();
+      assertThat(page(cluster.member(0), "/readyz")).contains("[-]linearizable_read");
+      assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(6));
       assertThat(cluster.lastWords()).doesNotContain("is sick");
       cluster.heal();
       awaitWrites(cluster, cluster.member(0));

@@ -29,8 +29,9 @@ final class HealthLadder {
   /// The verdict outlasts a partition. A read that succeeds in this time shows that it is over.
   private static final long RECONNECTED_READ_MILLIS = 500;
 
-  /// After a lost quorum, the others need one probe to be back in the Service.
-  private static final long PROBE_MILLIS = 1_000;
+  /// A probe that waited fails with the verdict, the overdue one next, and a third within a second.
+  /// The Service gets another second.
+  private static final long PROBE_MILLIS = 2_000;
 
   private final MemberParts parts;
   private final ClientFront front;
@@ -80,11 +81,11 @@ final class HealthLadder {
     }
   }
 
-  /// The member was already unready while it waited for a witness, so that time counts.
+  /// Its clients were not served while it waited for a witness, so that time counts.
   private void sendAwayEarly() {
-    long unreadyMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutOffNanos);
+    long waitedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutOffNanos);
     after(
-        Math.max(PROBE_MILLIS, Verdict.UNREADY_MILLIS - unreadyMillis),
+        Math.max(PROBE_MILLIS, Verdict.UNREADY_MILLIS - waitedMillis),
         () -> {
           if (parts.backend.verdict().wantsWitness()) {
             sendAway(0);

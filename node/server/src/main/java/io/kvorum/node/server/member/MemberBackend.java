@@ -42,12 +42,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// The member as services, health checks and metrics see it. The Raft stage publishes its state
 /// here, as plain values, after each run.
 public final class MemberBackend implements Backend, WatchSource, LocalStatus {
+  private static final Probe BUSY = new Probe.Unhealthy(ApiError.TOO_MANY_REQUESTS.text());
+  private static final long BUSY_PROBE_SECONDS = 2;
+
+  /// Far more than the kubelet and load balancers send at a time.
+  private static final int MAX_HELD_PROBES = 100;
+
   private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
   private final WaitingRequests waiting;
@@ -109,13 +116,9 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
     unreadiness().ifPresent(why -> probes.forEach(probe -> probe.complete(why)));
   }
 
-  /// A member that is cut off would fail its probe anyway. Its unready Pod wakes the operator.
+  /// Only sickness fails a probe at once. Any other trouble may be that of all members.
   private Optional<Probe> unreadiness() {
-    Verdict now = verdict;
-    return now.sickness()
-        .map(why -> "this member is sick: " + why)
-        .or(() -> Optional.of("this member reaches no quorum").filter(_ -> now.wantsWitness()))
-        .map(Probe.Unhealthy::new);
+    return verdict.sickness().map(why -> new Probe.Unhealthy("this member is sick: " + why));
   }
 
   @Override
@@ -322,10 +325,20 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   @Override
   public CompletableFuture<Probe> probeReadiness() {
     CompletableFuture<Probe> probe =
-        unreadiness().map(CompletableFuture::completedFuture).orElseGet(() -> probe(true));
+        unreadiness()
+            .map(CompletableFuture::completedFuture)
+            .orElseGet(() -> probe(true).thenCompose(this::holdIfBusy));
     probes.add(probe);
     unreadiness().ifPresent(probe::complete);
     return probe.whenComplete((_, _) -> probes.remove(probe));
+  }
+
+  /// A stall fills the queues of all members. Refusals in quick succession would empty the Service.
+  private CompletableFuture<Probe> holdIfBusy(Probe result) {
+    return result.equals(BUSY) && probes.size() < MAX_HELD_PROBES
+        ? new CompletableFuture<Probe>()
+            .completeOnTimeout(result, BUSY_PROBE_SECONDS, TimeUnit.SECONDS)
+        : CompletableFuture.completedFuture(result);
   }
 
   @Override
