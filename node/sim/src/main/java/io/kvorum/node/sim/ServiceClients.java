@@ -44,7 +44,7 @@ final class ServiceClients {
   void tick(Mode mode) {
     ticks++;
     for (SimulatedProcess process : simulation.processes()) {
-      if (!process.verdict().step().isAtLeast(Step.UNREADY)) {
+      if (!process.verdict().step().isAtLeast(Step.UNREADY) && !process.verdict().wantsWitness()) {
         lastReady.put(process.machine.id, simulation.schedule.now());
       }
     }

@@ -146,10 +146,11 @@ public final class Health {
     if (endsPeriod) {
       endPeriod(readings);
     }
-    judge(judged, readings.lateMillis());
     boolean wantsWitness = judged && isCutOff() && !isVouchedFor() && missesMajority();
+    ladder.setWantsWitness(nowMillis, wantsWitness);
+    judge(judged, readings.lateMillis());
     return new Outcome(
-        new Verdict(ladder.step(), ladder.evidence(), wantsWitness),
+        ladder.verdict(),
         sickMembers(),
         isVoter && (endsPeriod || isAlertReportDue()) ? report(readings, judged) : Map.of(),
         probes);

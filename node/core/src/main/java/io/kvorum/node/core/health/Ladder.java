@@ -15,6 +15,15 @@ final class Ladder {
   /// The time to see whether giving up the leadership was enough.
   private static final long HAND_OVER_MILLIS = 3_000;
 
+  /// How long a member is unready before it sends its clients away. The kubelet's probe and the
+  /// Service must drop it in this time, or the clients come back.
+  private static final long UNREADY_MILLIS = 4_000;
+
+  /// After a lost quorum, the others need one probe to be back in the Service.
+  private static final long PROBE_MILLIS = 1_000;
+
+  private static final long FIRST_ROUND_MILLIS = 2_000;
+
   /// How long a partition must be over. Each relapse doubles it.
   private static final long RECONNECTED_MILLIS = 3_000;
 
@@ -36,9 +45,22 @@ final class Ladder {
   private long noFindingMillis;
   private long symptomMillis;
   private int relapses;
+  private int round;
+  private boolean wantsWitness;
+
+  /// When the member was last ready. It is not while it waits for a witness.
+  private long readyMillis;
 
   /// A lossy link holds up the reports that prove it. So its findings may have gaps.
   private long gapUntilMillis;
+
+  /// Precedes each move.
+  void setWantsWitness(long nowMillis, boolean wanted) {
+    if (!wantsWitness && !step.isAtLeast(Step.UNREADY)) {
+      readyMillis = nowMillis;
+    }
+    wantsWitness = wanted;
+  }
 
   /// Moves a healthy member.
   void maybeEnter(long nowMillis, Optional<Evidence> finding) {
@@ -68,8 +90,8 @@ final class Ladder {
     if (lingers || finding.isPresent()) {
       symptomMillis = nowMillis;
     }
-    long wait = step == Step.HAND_OVER ? HAND_OVER_MILLIS : Verdict.UNREADY_MILLIS;
-    if (finding.isPresent() && step != Step.SEND_AWAY && nowMillis - stepMillis >= wait) {
+    boolean isDue = nowMillis >= dueMillis();
+    if (finding.isPresent() && step != Step.SEND_AWAY && isDue) {
       adopt(finding.get());
       take(step == Step.HAND_OVER ? Step.UNREADY : Step.SEND_AWAY, nowMillis);
     } else if (finding.isPresent() && !lingers) {
@@ -77,7 +99,18 @@ final class Ladder {
     } else if (nowMillis - symptomMillis >= recoveryMillis()) {
       relapses = Math.min(relapses + 1, MAX_RELAPSES);
       leave(nowMillis);
+    } else if (step == Step.SEND_AWAY && round < Verdict.LAST_ROUND && isDue) {
+      take(Step.SEND_AWAY, nowMillis);
     }
+  }
+
+  /// When the next step or round may follow.
+  private long dueMillis() {
+    return switch (step) {
+      case HEALTHY, HAND_OVER -> stepMillis + HAND_OVER_MILLIS;
+      case UNREADY -> Math.max(stepMillis + PROBE_MILLIS, readyMillis + UNREADY_MILLIS);
+      case SEND_AWAY -> stepMillis + (FIRST_ROUND_MILLIS << (round - 1));
+    };
   }
 
   /// A gap is part of a lossy link. As a partition, its end would count as a recovery.
@@ -109,11 +142,12 @@ final class Ladder {
 
   private void take(Step next, long nowMillis) {
     step = next;
+    round = next == Step.SEND_AWAY ? round + 1 : 0;
     stepMillis = nowMillis;
   }
 
-  Step step() {
-    return step;
+  Verdict verdict() {
+    return new Verdict(step, evidence, wantsWitness, round);
   }
 
   Optional<Evidence> evidence() {

@@ -6,12 +6,13 @@ import java.util.Optional;
 ///
 /// @param evidence what was measured when the step was taken. Present unless the step is `HEALTHY`
 /// @param wantsWitness whether the member is cut off, and cannot tell if the others still serve
-public record Verdict(Step step, Optional<Evidence> evidence, boolean wantsWitness) {
-  public static final Verdict HEALTHY = new Verdict(Step.HEALTHY, Optional.empty(), false);
+/// @param round how often the clients have been due to be sent away; 0 before `SEND_AWAY`
+public record Verdict(Step step, Optional<Evidence> evidence, boolean wantsWitness, int round) {
+  public static final Verdict HEALTHY = new Verdict(Step.HEALTHY, Optional.empty(), false, 0);
 
-  /// How long a member is unready before it sends its clients away. The kubelet's probe and the
-  /// Service must drop it in this time, or the clients come back.
-  public static final long UNREADY_MILLIS = 4_000;
+  /// Clients come back until their load balancer has dropped the member. So they are sent away
+  /// again, after pauses that double, for about a minute.
+  public static final int LAST_ROUND = 6;
 
   /// How long a witness's word counts.
   public static final long WITNESS_MILLIS = 10_000;

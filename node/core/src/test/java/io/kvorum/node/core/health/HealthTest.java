@@ -99,6 +99,20 @@ final class HealthTest {
   }
 
   @Test
+  void clients_areSentAwayAgainForAMinute() {
+    sicken(third);
+    var seconds = new ArrayList<Integer>();
+    for (int passed = 1; passed < 300; passed++) {
+      int round = third.verdict.round();
+      passSecond();
+      if (third.verdict.round() != round) {
+        seconds.add(passed);
+      }
+    }
+    assertThat(seconds).containsExactly(2, 6, 14, 30, 62);
+  }
+
+  @Test
   void relapses_lengthenTheRecovery() {
     var seconds = new ArrayList<Integer>();
     for (int i = 0; i < 5; i++) {
@@ -117,8 +131,8 @@ final class HealthTest {
     assertStaysHealthy(third);
     assertThat(third.verdict.wantsWitness()).isTrue();
     third.health.witnessed();
-    assertThat(secondsUntil(third, Step.SEND_AWAY)).isEqualTo(5);
-    assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(5);
+    assertThat(secondsUntil(third, Step.SEND_AWAY)).as("it was unready before").isEqualTo(2);
+    assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(8);
   }
 
   @Test
@@ -182,7 +196,7 @@ final class HealthTest {
     ladder.move(10_000, lossy, true);
     ladder.move(17_000, Optional.of(new Evidence(Symptom.PARTITIONED, 7_000, 0)), false);
     ladder.move(22_000, Optional.empty(), false);
-    assertThat(ladder.step()).isEqualTo(Step.SEND_AWAY);
+    assertThat(ladder.verdict().step()).isEqualTo(Step.SEND_AWAY);
   }
 
   private void sicken(Member member) {

@@ -17,20 +17,11 @@ import org.slf4j.LoggerFactory;
 final class HealthLadder {
   private static final Logger LOG = LoggerFactory.getLogger(HealthLadder.class);
 
-  /// Clients come back until their load balancer has dropped the member. So they are sent away
-  /// again, after pauses that double, for about a minute.
-  private static final int ROUNDS = 6;
-
-  private static final long FIRST_PAUSE_MILLIS = 2_000;
-
   /// A client must have read the GOAWAY before its call ends, or it repeats the call here.
   private static final long GOAWAY_MILLIS = 200;
 
   /// The verdict outlasts a partition. A read that succeeds in this time shows that it is over.
   private static final long RECONNECTED_READ_MILLIS = 500;
-
-  /// After a lost quorum, the others need one probe to be back in the Service.
-  private static final long PROBE_MILLIS = 1_000;
 
   private final MemberParts parts;
   private final ClientFront front;
@@ -39,9 +30,6 @@ final class HealthLadder {
   /// Counts the changes of the step. Each cancels what was planned before it.
   private long changes;
 
-  /// Since when the member has wanted a witness, if it does.
-  private long cutOffNanos;
-
   HealthLadder(MemberParts parts, ClientFront front, long requestTimeoutMillis) {
     this.parts = parts;
     this.front = front;
@@ -49,16 +37,20 @@ final class HealthLadder {
   }
 
   void follow(Verdict verdict) {
-    Verdict.Step before = parts.backend.verdict().step();
-    if (!parts.backend.verdict().wantsWitness()) {
-      cutOffNanos = System.nanoTime();
-    }
+    Verdict before = parts.backend.verdict();
     parts.backend.publish(verdict);
     parts.network.seekWitnesses(verdict.wantsWitness());
-    if (verdict.step() == before) {
-      return;
+    if (verdict.step() != before.step()) {
+      changes++;
+      report(verdict);
     }
-    changes++;
+    if (verdict.round() > before.round()) {
+      front.drain(0);
+      after(GOAWAY_MILLIS, this::endCalls);
+    }
+  }
+
+  private void report(Verdict verdict) {
     if (verdict.step() != Verdict.Step.HEALTHY) {
       parts.backend.counters().healthSteps.increment();
     }
@@ -67,36 +59,8 @@ final class HealthLadder {
       case HEALTHY -> LOG.info("this member no longer counts as sick");
       case HAND_OVER ->
           LOG.warn("this member is sick, and leaves the leadership to others: {}", why);
-      case UNREADY -> {
-        LOG.warn("this member is sick, and is not ready: {}", why);
-        if (verdict.wantsWitness()) {
-          sendAwayEarly();
-        }
-      }
-      case SEND_AWAY -> {
-        LOG.warn("this member is sick, and sends its clients away: {}", why);
-        sendAway(0);
-      }
-    }
-  }
-
-  /// The member was already unready while it waited for a witness, so that time counts.
-  private void sendAwayEarly() {
-    long unreadyMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - cutOffNanos);
-    after(
-        Math.max(PROBE_MILLIS, Verdict.UNREADY_MILLIS - unreadyMillis),
-        () -> {
-          if (parts.backend.verdict().wantsWitness()) {
-            sendAway(0);
-          }
-        });
-  }
-
-  private void sendAway(int round) {
-    front.drain(0);
-    after(GOAWAY_MILLIS, this::endCalls);
-    if (round + 1 < ROUNDS) {
-      after(FIRST_PAUSE_MILLIS << round, () -> sendAway(round + 1));
+      case UNREADY -> LOG.warn("this member is sick, and is not ready: {}", why);
+      case SEND_AWAY -> LOG.warn("this member is sick, and sends its clients away: {}", why);
     }
   }
 
