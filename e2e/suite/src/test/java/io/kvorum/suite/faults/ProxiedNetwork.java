@@ -133,6 +133,11 @@ public final class ProxiedNetwork implements AutoCloseable {
     outbound(member, LinkCondition::hold);
   }
 
+  /// Nobody can connect to the member. The connections that it opens work.
+  void blockPort(String member) {
+    others(member).forEach(other -> Objects.requireNonNull(wires.get(new Pair(other, member))).refuse());
+  }
+
   /// Everything passes again.
   public void heal() {
     ways.values().forEach(LinkCondition::open);

@@ -129,6 +129,18 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
+  void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var client = new SteadyGoClient(cluster.start().leader().endpoint(), "--ttl=10")) {
+      cluster.network().blockPort(cluster.leader().name());
+      Pacing.pause(Duration.ofSeconds(20));
+      cluster.heal();
+      client.finish();
+    }
+  }
+
+  @Test
+  @Tag("nightly")
   void lostQuorum_sendsNobodyAway(@TempDir Path folder) throws IOException {
     try (var cluster = new FaultyCluster(folder, 3);
         var client = new SteadyGoClient(cluster.start().member(0).endpoint())) {

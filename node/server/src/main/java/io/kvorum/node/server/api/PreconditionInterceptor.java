@@ -1,5 +1,7 @@
 package io.kvorum.node.server.api;
 
+import java.util.function.LongSupplier;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -18,6 +20,8 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   /// Whether the client requires a leader for this call.
   static final Context.Key<Boolean> LEADER_REQUIRED =
       Context.keyWithDefault("leader-required", false);
+
+  private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -39,9 +43,11 @@ public final class PreconditionInterceptor implements ServerInterceptor {
           });
 
   private final Backend backend;
+  private final LongSupplier leaderForLeases;
 
-  public PreconditionInterceptor(Backend backend) {
+  public PreconditionInterceptor(Backend backend, LongSupplier leaderForLeases) {
     this.backend = backend;
+this.leaderForLeases = leaderForLeases;
   }
 
   @Override
@@ -54,11 +60,12 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     if (!hasTextVersion(headers)) {
       return refused(call, ApiError.INVALID_CLIENT_API_VERSION);
     }
+    boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
     boolean leaderRequired = "true".equals(headers.get(HAS_LEADER));
     if (!leaderRequired) {
       return next.startCall(call, headers);
     }
-    if (backend.leader().memberId() == 0) {
+    if ((renews ? leaderForLeases.getAsLong() : backend.leader().memberId()) == 0) {
       return refused(call, ApiError.NO_LEADER);
     }
     return method.getType() == MethodDescriptor.MethodType.UNARY

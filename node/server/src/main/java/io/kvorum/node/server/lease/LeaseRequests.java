@@ -1,5 +1,6 @@
 package io.kvorum.node.server.lease;
 
+import java.util.function.LongSupplier;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
 import io.kvorum.node.core.lease.LeaseClock;
@@ -32,6 +33,7 @@ public final class LeaseRequests {
   private final Lessor lessor;
   private final RaftStage raftStage;
   private final LeaderCalls leaderCalls;
+  private final LongSupplier leaderId;
   private final RenewalBatches batches;
   private final long timeoutMillis;
 
@@ -40,13 +42,14 @@ public final class LeaseRequests {
       Lessor lessor,
       RaftStage raftStage,
       LeaderCalls leaderCalls,
-      long timeoutMillis) {
+LongSupplier leaderId, long timeoutMillis) {
     this.backend = backend;
     this.lessor = lessor;
     this.raftStage = raftStage;
     this.leaderCalls = leaderCalls;
+    this.leaderId = leaderId;
     this.batches =
-        new RenewalBatches(leaderCalls, () -> backend.leader().memberId(), raftStage.loop());
+        new RenewalBatches(leaderCalls, leaderId, raftStage.loop());
     this.timeoutMillis = timeoutMillis;
   }
 
@@ -78,7 +81,7 @@ public final class LeaseRequests {
       LongFunction<CompletableFuture<T>> there,
       long deadline,
       CompletableFuture<T> result) {
-    long leader = backend.leader().memberId();
+    long leader = leaderId.getAsLong();
     CompletableFuture<T> attempt;
     if (leader == backend.memberId()) {
       attempt = here.get();
@@ -92,7 +95,7 @@ public final class LeaseRequests {
           if (failure == null) {
             result.complete(value);
           } else if (System.nanoTime() - deadline >= 0) {
-            boolean leaderless = backend.leader().memberId() == 0;
+            boolean leaderless = leaderId.getAsLong() == 0;
             result.completeExceptionally(
                 new CallFailedException(leaderless ? ApiError.NO_LEADER : ApiError.TIMED_OUT));
           } else if (isPermanent(CallFailedException.errorOf(failure))) {

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.server.peer.LeaderSearch;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -135,6 +136,7 @@ final class MemberParts {
   private final ExecutorService watchReader;
   final WatchHub hub;
   final Lessor lessor;
+  final LeaderSearch leaderSearch;
   final LeaseRequests leases;
   final Departure departure;
   final PeerNetwork network;
@@ -249,9 +251,10 @@ final class MemberParts {
             config.comparisons(),
             raftStage.loop(),
             failed);
+    leaderSearch = new LeaderSearch(network.leaderClient()::confirmLeader, streams::endLeaderless);
     leases =
         new LeaseRequests(
-            backend, lessor, raftStage, network.leaderClient(), timing.requestTimeoutMillis());
+            backend, lessor, raftStage, network.leaderClient(), this::leaderForLeases, timing.requestTimeoutMillis());
     clusterService =
         new ClusterService(
             backend, ids, network.leaderClient(), departure, MemberParts::unixSeconds);
@@ -401,7 +404,7 @@ final class MemberParts {
   /// Creates the gRPC services for clients, each behind the interceptors.
   List<ServerServiceDefinition> services() {
     var accounting = new ResponseAccounting(backend.memory());
-    var gate = new PreconditionInterceptor(backend);
+    var gate = new PreconditionInterceptor(backend, this::leaderForLeases);
     var keys =
         new KvService(
             backend,
@@ -439,6 +442,11 @@ final class MemberParts {
         .map(service ->
             ServerInterceptors.intercept(service, accounting, authentication.interceptor(), gate))
         .toList();
+  }
+
+  private long leaderForLeases() {
+    long heard = backend.leader().memberId();
+    return heard != 0 ? heard : leaderSearch.found().value();
   }
 
   private static long unixNanos() {

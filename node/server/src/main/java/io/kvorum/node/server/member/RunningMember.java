@@ -153,7 +153,7 @@ public final class RunningMember implements Member {
   }
 
   /// Ends the streams that require a leader after three election timeouts without one. Counts
-  /// heartbeats that are more than a tick late, as etcd does.
+  /// heartbeats that are more than a tick late, as etcd does. Drives the search for a leader.
   private final class LeaderWatch {
     private int leaderlessTicks;
     private long lastNanos = System.nanoTime();
@@ -172,6 +172,12 @@ public final class RunningMember implements Member {
       leaderlessTicks = parts.backend.leader().memberId() == 0 ? leaderlessTicks + 1 : 0;
       if (leaderlessTicks == 3 * config.timing().electionTicks()) {
         parts.streams.endLeaderless();
+      }
+      if (leaderlessTicks == 0 || !parts.backend.verdict().wantsWitness()) {
+        parts.leaderSearch.end();
+      } else if (leaderlessTicks % Math.ceilDiv(config.timing().electionTicks(), 2) == 0) {
+        var voters = parts.backend.cluster().membership().voters();
+        parts.leaderSearch.ask(voters.stream().filter(voter -> !voter.equals(self)).toList());
       }
     }
   }

@@ -42,6 +42,9 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   /// Enough for a very large state on a slow disk.
   private static final long HASH_MINUTES = 30;
 
+  /// Short, so that no connection is deep in TCP's backoff when a partition ends.
+  private static final long CONFIRM_SECONDS = 2;
+
   private final RaftStage raftStage;
   private final PeerTransport transport;
   private final PeerChannels channels;
@@ -133,13 +136,22 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
 
   @Override
   public CompletableFuture<Long> unixMillisOf(MemberId member) {
-    return call(member.value(), stub -> readClock(member, stub), ClockReading::getUnixMillis);
+    var request = ReadClockRequest.getDefaultInstance();
+    return call(member.value(), stub -> polled(member, stub.readClock(request)), ClockReading::getUnixMillis);
+  }
+
+  /// Succeeds if the member leads. No lease has the ID 0, and only a quorum lets a leader say so.
+  public CompletableFuture<?> confirmLeader(MemberId member) {
+    var request = TimeToLiveRequest.getDefaultInstance();
+    return call(
+        member.value(),
+        stub -> polled(member, stub.withDeadlineAfter(CONFIRM_SECONDS, TimeUnit.SECONDS).timeToLive(request)),
+        reply -> reply);
   }
 
   /// Drops the channel after a failure. Polls of a member that is down would drive it into a long
   /// backoff, and if that member came back as the leader, lease renewals would fail meanwhile.
-  private ListenableFuture<ClockReading> readClock(MemberId member, PeerGrpc.PeerFutureStub stub) {
-    ListenableFuture<ClockReading> reply = stub.readClock(ReadClockRequest.getDefaultInstance());
+  private <R> ListenableFuture<R> polled(MemberId member, ListenableFuture<R> reply) {
     reply.addListener(
         () -> {
           Line line = reply.state() == Future.State.SUCCESS ? null : lines.remove(member);
