@@ -1,5 +1,10 @@
 package io.kvorum.suite.faults;
 
+import io.kvorum.suite.history.StoreClient;
+import com.google.protobuf.ByteString;
+import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.lock.LockRequest;
+import io.kvorum.node.proto.lock.UnlockRequest;
 import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -136,6 +141,36 @@ final class SickMemberIT {
       Pacing.pause(Duration.ofSeconds(20));
       cluster.heal();
       client.finish();
+    }
+  }
+
+  @Tag("nightly")
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void waitingLock_endsOnlyIfItsClientHasLeft(boolean leaves, @TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      MemberProcess sound = cluster.leader();
+      try (LoadBalancer balancer = preferring(cluster, sick);
+          var holder = new StoreClient(sound.endpoint());
+          var waiter = new StoreClient(sick.endpoint());
+          var _ = new SteadyGoClient(leaves ? balancer.endpoint() : sick.endpoint())) {
+        var request = LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
+        var locks = LockGrpc.newBlockingStub(holder.channel());
+        ByteString key = locks.lock(request).getKey();
+        var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(request);
+        awaitWrites(cluster, sick);
+        cluster.network().isolate(sick.name());
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        // The fault outlasts three rounds of sending away.
+        Pacing.pause(Duration.ofSeconds(9));
+        assertThat(waiting.isDone()).isEqualTo(leaves);
+        if (!leaves) {
+          cluster.heal();
+          var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
+          assertThat(waiting).succeedsWithin(BOUND);
+        }
+      }
     }
   }
 

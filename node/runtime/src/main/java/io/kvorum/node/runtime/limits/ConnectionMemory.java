@@ -104,6 +104,11 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     share = unproven;
   }
 
+  /// Equal for all connections from one IP address.
+  public Object host() {
+    return unproven.owner();
+  }
+
   /// Returns the memory of a connection that a [ConnectionLimit] has accepted.
   public static ConnectionMemory of(Channel connection) {
     return connection.attr(OF_CHANNEL).get();

@@ -1,5 +1,9 @@
 package io.kvorum.node.server.api;
 
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -18,8 +22,12 @@ public final class OpenStreams {
   private final Set<Stream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;
 
+  /// The hosts with waiting calls, and in how many rounds of sending away they have not come back.
+  private final Map<Object, Integer> absences = new ConcurrentHashMap<>();
+
+  /// @param host null if the client opens the stream again by itself
   private record Stream(
-      EventExecutor home, Consumer<Status> end, boolean leaderRequired, boolean resumable) {
+      EventExecutor home, Consumer<Status> end, boolean leaderRequired, @Nullable Object host) {
     void end(ApiError reason) {
       home.execute(() -> end.accept(reason.status()));
     }
@@ -29,23 +37,23 @@ public final class OpenStreams {
   ///
   /// @param end ends the call, on its event loop
   /// @return a callback to run when the call ends
-  public Runnable register(Consumer<Status> end) {
-    return add(end, false);
+  public Runnable register(Object host, Consumer<Status> end) {
+    return add(end, host);
   }
 
   /// The same for a stream that clients open again by themselves.
   public Runnable registerResumable(Consumer<Status> end) {
-    return add(end, true);
+    return add(end, null);
   }
 
-  private Runnable add(Consumer<Status> end, boolean resumable) {
+  private Runnable add(Consumer<Status> end, @Nullable Object host) {
     EventExecutor current = ThreadExecutorMap.currentExecutor();
     var stream =
         new Stream(
             current == null ? ImmediateEventExecutor.INSTANCE : current,
             end,
             PreconditionInterceptor.LEADER_REQUIRED.get(Context.current()),
-            resumable);
+            host);
     streams.add(stream);
     // Read after the add: either stop() sees this call, or this call sees the flag.
     if (stopped) {
@@ -68,9 +76,23 @@ public final class OpenStreams {
     end(_ -> true);
   }
 
-  /// Ends the calls that clients open again by themselves.
-  public void endResumable() {
-    end(Stream::resumable);
+  /// Begins a round of sending away: ends the calls that clients open again by themselves.
+  public void endResumable(boolean isFirstRound) {
+    Set<Object> hosts = streams.stream().map(Stream::host).filter(Objects::nonNull).collect(Collectors.toSet());
+    absences.keySet().retainAll(isFirstRound ? Set.of() : hosts);
+    hosts.forEach(host -> absences.merge(host, 1, Integer::sum));
+    end(stream -> stream.host() == null);
+  }
+
+  /// A host tries to renew its leases here, so it has found no other member.
+  void cameBack(Object host) {
+    absences.remove(host);
+  }
+
+  /// Ends the calls of the hosts that have stayed away for a whole round. They renew their leases
+  /// elsewhere, so they could get a lock and never learn of it.
+  public void endLeftBehind() {
+    end(stream -> stream.host() != null && absences.getOrDefault(stream.host(), 0) > 1);
   }
 
   private void end(Predicate<Stream> which) {

@@ -43,10 +43,12 @@ public final class PreconditionInterceptor implements ServerInterceptor {
           });
 
   private final Backend backend;
+private final OpenStreams streams;
   private final LongSupplier leaderForLeases;
 
-  public PreconditionInterceptor(Backend backend, LongSupplier leaderForLeases) {
+  public PreconditionInterceptor(Backend backend, OpenStreams streams, LongSupplier leaderForLeases) {
     this.backend = backend;
+this.streams = streams;
 this.leaderForLeases = leaderForLeases;
   }
 
@@ -61,6 +63,7 @@ this.leaderForLeases = leaderForLeases;
       return refused(call, ApiError.INVALID_CLIENT_API_VERSION);
     }
     boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
+if (renews) {streams.cameBack(backend.memory().current().host());}
     boolean leaderRequired = "true".equals(headers.get(HAS_LEADER));
     if (!leaderRequired) {
       return next.startCall(call, headers);

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.lock;
 
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -22,9 +23,11 @@ final class WaitingCalls {
 
   private final Amounts open = new Amounts();
   private final OpenStreams streams;
+private final ClientMemory memory;
 
-  WaitingCalls(OpenStreams streams) {
+  WaitingCalls(OpenStreams streams, ClientMemory memory) {
     this.streams = streams;
+this.memory = memory;
   }
 
   /// The body of a call. A [StatusRuntimeException] becomes its status.
@@ -88,7 +91,7 @@ final class WaitingCalls {
 
     void start() {
       if (maybeEnter(share)) {
-        unregister = streams.register(this::end);
+        unregister = streams.register(memory.current().host(), this::end);
         thread.start();
         Context.current().addListener(_ -> thread.interrupt(), Runnable::run);
       } else {

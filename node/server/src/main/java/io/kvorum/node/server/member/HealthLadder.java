@@ -23,6 +23,9 @@ final class HealthLadder {
   /// The verdict outlasts a partition. A read that succeeds in this time shows that it is over.
   private static final long RECONNECTED_READ_MILLIS = 500;
 
+  /// A Lock call that is ended first tries to delete its key. That write must time out too.
+  private static final long LEAVE_MILLIS = 100;
+
   private final MemberParts parts;
   private final ClientFront front;
   private final long requestTimeoutMillis;
@@ -66,7 +69,7 @@ final class HealthLadder {
 
   /// A member that still serves finishes the calls that a client would not resume.
   private void endCalls() {
-    parts.streams.endResumable();
+    parts.streams.endResumable(parts.backend.verdict().round() == 1);
     Symptom symptom = parts.backend.verdict().evidence().orElseThrow().symptom();
     var read = parts.backend.probe(true);
     after(
@@ -79,7 +82,16 @@ final class HealthLadder {
   }
 
   private void giveUpCalls() {
-    parts.streams.endAll();
+    // Clients that have left may share their address with one that has come back.
+    if (parts.backend.verdict().round() == Verdict.LAST_ROUND) {
+      parts.streams.endAll();
+    } else {
+      parts.streams.endLeftBehind();
+    }
+    after(LEAVE_MILLIS, this::timeOutRequests);
+  }
+
+  private void timeOutRequests() {
     parts.admission.timeOutAll();
     parts.raftStage.post(Replica::timeOutAll);
     parts.apply.timeOutAll();
