@@ -1,5 +1,6 @@
 package io.kvorum.suite.faults;
 
+import java.util.function.BiFunction;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,6 +45,7 @@ final class FaultyCluster implements AutoCloseable {
   /// Member → the flags of its first start, with which it is started again.
   private final Map<MemberProcess, List<String>> flags = new ConcurrentHashMap<>();
 
+  private BiFunction<MemberProcess, Program.Launch, Program.Launch> launching = (_, usual) -> usual;
   private int serial;
 
   FaultyCluster(Path folder, int size) throws IOException {
@@ -82,6 +84,12 @@ final class FaultyCluster implements AutoCloseable {
     return members.stream().map(MemberProcess::endpoint).toList();
   }
 
+  /// Changes how members are started from now on.
+  FaultyCluster launching(BiFunction<MemberProcess, Program.Launch, Program.Launch> change) {
+    launching = change;
+    return this;
+  }
+
   FaultyCluster start() {
     String all =
         members.stream()
@@ -98,8 +106,7 @@ final class FaultyCluster implements AutoCloseable {
   /// Starts a member, on the data it has.
   void launch(MemberProcess member) {
     member.start(
-        member
-            .launch()
+launching.apply(member, member.launch())
             .environment(
                 "JDK_JAVA_OPTIONS", "-Djdk.net.hosts.file=" + network.hostsFile(member.name()))
             .with(flags.getOrDefault(member, List.of()).toArray(String[]::new))
