@@ -1,8 +1,8 @@
 package io.kvorum.suite.faults;
 
-import static org.assertj.core.api.Assertions.within;
 import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import io.kvorum.suite.history.SteadyGoClient;
 import io.kvorum.suite.members.MemberProcess;
@@ -56,18 +56,27 @@ final class ClockJumpIT {
   }
 
   /// A short lease must still expire.
-  private static void jump(MemberProcess member, int days, MemberProcess leader) throws IOException {
+  private static void jump(MemberProcess member, int days, MemberProcess leader)
+      throws IOException {
     String lease = ctl(leader, "lease", "grant", "5").split(" ", -1)[1];
     Files.writeString(clock(member), "%+dd".formatted(days));
     Pacing.pause(Duration.ofSeconds(5));
-    Await.until("the lease expires", BOUND, Duration.ofSeconds(1), () -> !ctl(leader, "lease", "list").contains(lease));
-    assertThat(loggedTime(member)).isCloseTo(Instant.now().plus(Duration.ofDays(days)), within(BOUND));
+    Await.until(
+        "the lease expires",
+        BOUND,
+        Duration.ofSeconds(1),
+        () -> !ctl(leader, "lease", "list").contains(lease));
+    assertThat(loggedTime(member))
+        .isCloseTo(Instant.now().plus(Duration.ofDays(days)), within(BOUND));
   }
 
   /// The time of the line that a wrong password causes.
   private static Instant loggedTime(MemberProcess member) {
     int known = member.program().errors().length();
-    var _ = Program.command("etcdctl", "--endpoints=" + member.endpoint(), "--user=root:wrong", "get", "key").run(BOUND);
+    var _ =
+        Program.command(
+                "etcdctl", "--endpoints=" + member.endpoint(), "--user=root:wrong", "get", "key")
+            .run(BOUND);
     Await.until("it logs", BOUND, () -> member.program().errors().length() > known);
     return Instant.parse(member.program().errors().replaceFirst("(?s).*\"ts\":\"(.*?)\".*", "$1"));
   }
@@ -98,7 +107,8 @@ final class ClockJumpIT {
   }
 
   private static String ctl(MemberProcess member, String... words) {
-    Program.Result result = Program.command("etcdctl", "--endpoints=" + member.endpoint(), ROOT).with(words).run(BOUND);
+    Program.Result result =
+        Program.command("etcdctl", "--endpoints=" + member.endpoint(), ROOT).with(words).run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();
     return result.output();
   }

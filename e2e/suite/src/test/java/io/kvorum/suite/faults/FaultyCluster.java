@@ -1,6 +1,5 @@
 package io.kvorum.suite.faults;
 
-import java.util.function.BiFunction;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,6 +27,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
 /// A cluster of member processes in which any link can be cut. It also supports the changes that
@@ -106,7 +106,8 @@ final class FaultyCluster implements AutoCloseable {
   /// Starts a member, on the data it has.
   void launch(MemberProcess member) {
     member.start(
-launching.apply(member, member.launch())
+        launching
+            .apply(member, member.launch())
             .environment(
                 "JDK_JAVA_OPTIONS", "-Djdk.net.hosts.file=" + network.hostsFile(member.name()))
             .with(flags.getOrDefault(member, List.of()).toArray(String[]::new))

@@ -135,7 +135,8 @@ public final class ProxiedNetwork implements AutoCloseable {
 
   /// Nobody can connect to the member. The connections that it opens work.
   void blockPort(String member) {
-    others(member).forEach(other -> Objects.requireNonNull(wires.get(new Pair(other, member))).refuse());
+    others(member)
+        .forEach(other -> Objects.requireNonNull(wires.get(new Pair(other, member))).refuse());
   }
 
   /// Everything passes again.

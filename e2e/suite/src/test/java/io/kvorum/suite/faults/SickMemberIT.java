@@ -1,14 +1,14 @@
 package io.kvorum.suite.faults;
 
-import io.kvorum.suite.history.StoreClient;
+import static io.kvorum.suite.faults.FaultyCluster.BOUND;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.lock.LockRequest;
 import io.kvorum.node.proto.lock.UnlockRequest;
-import static io.kvorum.suite.faults.FaultyCluster.BOUND;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.suite.history.SteadyGoClient;
+import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
@@ -147,7 +147,8 @@ final class SickMemberIT {
   @Tag("nightly")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void waitingLock_endsOnlyIfItsClientHasLeft(boolean leaves, @TempDir Path folder) throws IOException {
+  void waitingLock_endsOnlyIfItsClientHasLeft(boolean leaves, @TempDir Path folder)
+      throws IOException {
     try (var cluster = new FaultyCluster(folder, 3)) {
       MemberProcess sick = cluster.start().follower();
       MemberProcess sound = cluster.leader();

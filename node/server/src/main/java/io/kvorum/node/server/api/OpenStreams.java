@@ -1,9 +1,5 @@
 package io.kvorum.node.server.api;
 
-import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -11,10 +7,14 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// The open long-lived client calls. The member ends all of them when it stops. It ends those that
 /// require a leader when it has had none for a while, so that their clients move to another member.
@@ -78,7 +78,8 @@ public final class OpenStreams {
 
   /// Begins a round of sending away: ends the calls that clients open again by themselves.
   public void endResumable(boolean isFirstRound) {
-    Set<Object> hosts = streams.stream().map(Stream::host).filter(Objects::nonNull).collect(Collectors.toSet());
+    Set<Object> hosts =
+        streams.stream().map(Stream::host).filter(Objects::nonNull).collect(Collectors.toSet());
     absences.keySet().retainAll(isFirstRound ? Set.of() : hosts);
     hosts.forEach(host -> absences.merge(host, 1, Integer::sum));
     end(stream -> stream.host() == null);

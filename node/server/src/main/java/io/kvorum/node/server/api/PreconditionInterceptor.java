@@ -1,7 +1,5 @@
 package io.kvorum.node.server.api;
 
-import java.util.function.LongSupplier;
-import io.kvorum.node.proto.etcd.LeaseGrpc;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -11,8 +9,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
+import java.util.function.LongSupplier;
 
 /// Rejects a call before its handler runs if a learner does not serve the method, if the client
 /// requires a leader and there is none, or if the client's API version is not UTF-8.
@@ -43,13 +43,14 @@ public final class PreconditionInterceptor implements ServerInterceptor {
           });
 
   private final Backend backend;
-private final OpenStreams streams;
+  private final OpenStreams streams;
   private final LongSupplier leaderForLeases;
 
-  public PreconditionInterceptor(Backend backend, OpenStreams streams, LongSupplier leaderForLeases) {
+  public PreconditionInterceptor(
+      Backend backend, OpenStreams streams, LongSupplier leaderForLeases) {
     this.backend = backend;
-this.streams = streams;
-this.leaderForLeases = leaderForLeases;
+    this.streams = streams;
+    this.leaderForLeases = leaderForLeases;
   }
 
   @Override
@@ -63,7 +64,9 @@ this.leaderForLeases = leaderForLeases;
       return refused(call, ApiError.INVALID_CLIENT_API_VERSION);
     }
     boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
-if (renews) {streams.cameBack(backend.memory().current().host());}
+    if (renews) {
+      streams.cameBack(backend.memory().current().host());
+    }
     boolean leaderRequired = "true".equals(headers.get(HAS_LEADER));
     if (!leaderRequired) {
       return next.startCall(call, headers);

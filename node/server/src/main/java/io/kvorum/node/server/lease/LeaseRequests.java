@@ -1,6 +1,5 @@
 package io.kvorum.node.server.lease;
 
-import java.util.function.LongSupplier;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
 import io.kvorum.node.core.lease.LeaseClock;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Serves lease renewals and time-to-live queries: locally on the leader, through the leader
@@ -42,14 +42,14 @@ public final class LeaseRequests {
       Lessor lessor,
       RaftStage raftStage,
       LeaderCalls leaderCalls,
-LongSupplier leaderId, long timeoutMillis) {
+      LongSupplier leaderId,
+      long timeoutMillis) {
     this.backend = backend;
     this.lessor = lessor;
     this.raftStage = raftStage;
     this.leaderCalls = leaderCalls;
     this.leaderId = leaderId;
-    this.batches =
-        new RenewalBatches(leaderCalls, leaderId, raftStage.loop());
+    this.batches = new RenewalBatches(leaderCalls, leaderId, raftStage.loop());
     this.timeoutMillis = timeoutMillis;
   }
 

@@ -1,12 +1,12 @@
 package io.kvorum.node.server.lock;
 
-import io.kvorum.node.runtime.limits.ClientMemory;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.runtime.limits.Amounts;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.OpenStreams;
@@ -23,11 +23,11 @@ final class WaitingCalls {
 
   private final Amounts open = new Amounts();
   private final OpenStreams streams;
-private final ClientMemory memory;
+  private final ClientMemory memory;
 
   WaitingCalls(OpenStreams streams, ClientMemory memory) {
     this.streams = streams;
-this.memory = memory;
+    this.memory = memory;
   }
 
   /// The body of a call. A [StatusRuntimeException] becomes its status.

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.member;
 
-import io.kvorum.node.server.peer.LeaderSearch;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -53,6 +52,7 @@ import io.kvorum.node.server.maintenance.Defragmentation;
 import io.kvorum.node.server.maintenance.MaintenanceService;
 import io.kvorum.node.server.maintenance.StatusTrailers;
 import io.kvorum.node.server.peer.HealthService;
+import io.kvorum.node.server.peer.LeaderSearch;
 import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerPort;
 import io.kvorum.node.server.snapshot.SnapshotFetch;
@@ -254,7 +254,12 @@ final class MemberParts {
     leaderSearch = new LeaderSearch(network.leaderClient()::confirmLeader, streams::endLeaderless);
     leases =
         new LeaseRequests(
-            backend, lessor, raftStage, network.leaderClient(), this::leaderForLeases, timing.requestTimeoutMillis());
+            backend,
+            lessor,
+            raftStage,
+            network.leaderClient(),
+            this::leaderForLeases,
+            timing.requestTimeoutMillis());
     clusterService =
         new ClusterService(
             backend, ids, network.leaderClient(), departure, MemberParts::unixSeconds);

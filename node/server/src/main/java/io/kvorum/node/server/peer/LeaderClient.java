@@ -137,7 +137,10 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   @Override
   public CompletableFuture<Long> unixMillisOf(MemberId member) {
     var request = ReadClockRequest.getDefaultInstance();
-    return call(member.value(), stub -> polled(member, stub.readClock(request)), ClockReading::getUnixMillis);
+    return call(
+        member.value(),
+        stub -> polled(member, stub.readClock(request)),
+        ClockReading::getUnixMillis);
   }
 
   /// Succeeds if the member leads. No lease has the ID 0, and only a quorum lets a leader say so.
@@ -145,7 +148,10 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
     var request = TimeToLiveRequest.getDefaultInstance();
     return call(
         member.value(),
-        stub -> polled(member, stub.withDeadlineAfter(CONFIRM_SECONDS, TimeUnit.SECONDS).timeToLive(request)),
+        stub ->
+            polled(
+                member,
+                stub.withDeadlineAfter(CONFIRM_SECONDS, TimeUnit.SECONDS).timeToLive(request)),
         reply -> reply);
   }
 

@@ -13,10 +13,13 @@ final class LeaderSearchTest {
 
   private final ArrayDeque<CompletableFuture<Boolean>> questions = new ArrayDeque<>();
   private int losses;
-  private final LeaderSearch search = new LeaderSearch(_ -> {
-    questions.add(new CompletableFuture<>());
-    return questions.getLast();
-  }, () -> losses++);
+  private final LeaderSearch search =
+      new LeaderSearch(
+          _ -> {
+            questions.add(new CompletableFuture<>());
+            return questions.getLast();
+          },
+          () -> losses++);
 
   @Test
   void leader_countsUntilItFailsToAnswer() {
