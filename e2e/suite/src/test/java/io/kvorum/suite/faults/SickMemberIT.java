@@ -3,7 +3,12 @@ package io.kvorum.suite.faults;
 import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.proto.lock.LockRequest;
+import io.kvorum.node.proto.lock.UnlockRequest;
 import io.kvorum.suite.history.SteadyGoClient;
+import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
@@ -123,6 +128,49 @@ final class SickMemberIT {
         // The fault outlasts four rounds of sending away.
         Pacing.pause(Duration.ofSeconds(16));
         assertThat(client.finish()).contains("failed calls: 0 ");
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var client = new SteadyGoClient(cluster.start().leader().endpoint(), "--ttl=10")) {
+      cluster.network().blockPort(cluster.leader().name());
+      Pacing.pause(Duration.ofSeconds(20));
+      cluster.heal();
+      client.finish();
+    }
+  }
+
+  @Tag("nightly")
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void waitingLock_endsOnlyIfItsClientHasLeft(boolean leaves, @TempDir Path folder)
+      throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      MemberProcess sound = cluster.leader();
+      try (LoadBalancer balancer = preferring(cluster, sick);
+          var holder = new StoreClient(sound.endpoint());
+          var waiter = new StoreClient(sick.endpoint());
+          var _ = new SteadyGoClient(leaves ? balancer.endpoint() : sick.endpoint())) {
+        var request = LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
+        var locks = LockGrpc.newBlockingStub(holder.channel());
+        ByteString key = locks.lock(request).getKey();
+        var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(request);
+        awaitWrites(cluster, sick);
+        cluster.network().isolate(sick.name());
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        // The fault outlasts three rounds of sending away.
+        Pacing.pause(Duration.ofSeconds(9));
+        assertThat(waiting.isDone()).isEqualTo(leaves);
+        if (!leaves) {
+          cluster.heal();
+          var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
+          assertThat(waiting).succeedsWithin(BOUND);
+        }
       }
     }
   }

@@ -9,8 +9,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
+import java.util.function.LongSupplier;
 
 /// Rejects a call before its handler runs if a learner does not serve the method, if the client
 /// requires a leader and there is none, or if the client's API version is not UTF-8.
@@ -18,6 +20,8 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   /// Whether the client requires a leader for this call.
   static final Context.Key<Boolean> LEADER_REQUIRED =
       Context.keyWithDefault("leader-required", false);
+
+  private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -39,9 +43,14 @@ public final class PreconditionInterceptor implements ServerInterceptor {
           });
 
   private final Backend backend;
+  private final OpenStreams streams;
+  private final LongSupplier leaderForLeases;
 
-  public PreconditionInterceptor(Backend backend) {
+  public PreconditionInterceptor(
+      Backend backend, OpenStreams streams, LongSupplier leaderForLeases) {
     this.backend = backend;
+    this.streams = streams;
+    this.leaderForLeases = leaderForLeases;
   }
 
   @Override
@@ -54,11 +63,15 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     if (!hasTextVersion(headers)) {
       return refused(call, ApiError.INVALID_CLIENT_API_VERSION);
     }
+    boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
+    if (renews) {
+      streams.cameBack(backend.memory().current().host());
+    }
     boolean leaderRequired = "true".equals(headers.get(HAS_LEADER));
     if (!leaderRequired) {
       return next.startCall(call, headers);
     }
-    if (backend.leader().memberId() == 0) {
+    if ((renews ? leaderForLeases.getAsLong() : backend.leader().memberId()) == 0) {
       return refused(call, ApiError.NO_LEADER);
     }
     return method.getType() == MethodDescriptor.MethodType.UNARY

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Serves lease renewals and time-to-live queries: locally on the leader, through the leader
@@ -34,6 +35,7 @@ public final class LeaseRequests {
   private final Lessor lessor;
   private final RaftStage raftStage;
   private final LeaderCalls leaderCalls;
+  private final LongSupplier leaderId;
   private final RenewalBatches batches;
   private final long timeoutMillis;
 
@@ -42,13 +44,14 @@ public final class LeaseRequests {
       Lessor lessor,
       RaftStage raftStage,
       LeaderCalls leaderCalls,
+      LongSupplier leaderId,
       long timeoutMillis) {
     this.backend = backend;
     this.lessor = lessor;
     this.raftStage = raftStage;
     this.leaderCalls = leaderCalls;
-    this.batches =
-        new RenewalBatches(leaderCalls, () -> backend.leader().memberId(), raftStage.loop());
+    this.leaderId = leaderId;
+    this.batches = new RenewalBatches(leaderCalls, leaderId, raftStage.loop());
     this.timeoutMillis = timeoutMillis;
   }
 
@@ -84,7 +87,7 @@ public final class LeaseRequests {
       LongFunction<CompletableFuture<T>> there,
       BooleanSupplier isOver,
       CompletableFuture<T> result) {
-    long leader = backend.leader().memberId();
+    long leader = leaderId.getAsLong();
     CompletableFuture<T> attempt;
     if (leader == backend.memberId()) {
       attempt = here.get();
@@ -98,7 +101,7 @@ public final class LeaseRequests {
           if (failure == null) {
             result.complete(value);
           } else if (isOver.getAsBoolean()) {
-            boolean leaderless = backend.leader().memberId() == 0;
+            boolean leaderless = leaderId.getAsLong() == 0;
             result.completeExceptionally(
                 new CallFailedException(leaderless ? ApiError.NO_LEADER : ApiError.TIMED_OUT));
           } else if (isPermanent(CallFailedException.errorOf(failure))) {

@@ -116,7 +116,7 @@ final class WaitingCalls {
 
     void start() {
       if (maybeEnter(share)) {
-        unregister = streams.register(this::end);
+        unregister = streams.register(memory.current().host(), this::end);
         thread.start();
         Context.current().addListener(_ -> abandon(this), Runnable::run);
       } else {

@@ -52,6 +52,7 @@ import io.kvorum.node.server.maintenance.Defragmentation;
 import io.kvorum.node.server.maintenance.MaintenanceService;
 import io.kvorum.node.server.maintenance.StatusTrailers;
 import io.kvorum.node.server.peer.HealthService;
+import io.kvorum.node.server.peer.LeaderSearch;
 import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerPort;
 import io.kvorum.node.server.snapshot.SnapshotFetch;
@@ -135,6 +136,7 @@ final class MemberParts {
   private final ExecutorService watchReader;
   final WatchHub hub;
   final Lessor lessor;
+  final LeaderSearch leaderSearch;
   final LeaseRequests leases;
   final Departure departure;
   final PeerNetwork network;
@@ -249,9 +251,15 @@ final class MemberParts {
             config.comparisons(),
             raftStage.loop(),
             failed);
+    leaderSearch = new LeaderSearch(network.leaderClient()::confirmLeader, streams::endLeaderless);
     leases =
         new LeaseRequests(
-            backend, lessor, raftStage, network.leaderClient(), timing.requestTimeoutMillis());
+            backend,
+            lessor,
+            raftStage,
+            network.leaderClient(),
+            this::leaderForLeases,
+            timing.requestTimeoutMillis());
     clusterService =
         new ClusterService(
             backend, ids, network.leaderClient(), departure, MemberParts::unixSeconds);
@@ -401,7 +409,7 @@ final class MemberParts {
   /// Creates the gRPC services for clients, each behind the interceptors.
   List<ServerServiceDefinition> services() {
     var accounting = new ResponseAccounting(backend.memory());
-    var gate = new PreconditionInterceptor(backend);
+    var gate = new PreconditionInterceptor(backend, streams, this::leaderForLeases);
     var keys =
         new KvService(
             backend,
@@ -439,6 +447,11 @@ final class MemberParts {
         .map(service ->
             ServerInterceptors.intercept(service, accounting, authentication.interceptor(), gate))
         .toList();
+  }
+
+  private long leaderForLeases() {
+    long heard = backend.leader().memberId();
+    return heard != 0 ? heard : leaderSearch.found().value();
   }
 
   private static long unixNanos() {
