@@ -148,8 +148,8 @@ final class HealthTest {
     assertStaysHealthy(third);
     assertThat(third.verdict.wantsWitness()).isTrue();
     third.health.witnessed();
-    assertThat(secondsUntil(third, Step.SEND_AWAY)).as("it was unready before").isEqualTo(2);
-    assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(8);
+    assertThat(secondsUntil(third, Step.SEND_AWAY)).as("its probes have waited").isEqualTo(3);
+    assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(7);
   }
 
   @Test
