@@ -41,6 +41,9 @@ public final class Health {
   /// A slowdown that begins this soon after a peer fell sick has probably come with its load.
   private static final int LOAD_MOVES_PERIODS = 30;
 
+  /// That excuse runs out, because it may be wrong. Each time the next lasts four times as long.
+  private static final int FIRST_EXCUSE_PERIODS = 300;
+
   /// A shorter delay is never a symptom. It is just below one heartbeat, and one period of a CPU
   /// limit.
   private static final long FLOOR_MILLIS = 80;
@@ -91,6 +94,8 @@ public final class Health {
   private long doubtedMillis = NEVER;
   private long witnessedMillis = NEVER;
   private long peerFellSickMillis = NEVER;
+  private long inheritedMillis;
+  private long excusePeriods = FIRST_EXCUSE_PERIODS;
   private long probedAtSyncs = -1;
 
   /// What the replica knows at a tick.
@@ -213,7 +218,12 @@ public final class Health {
         inherited.remove(symptom);
       } else if (raised.add(symptom) && peerFellSickMillis >= ago(LOAD_MOVES_PERIODS)) {
         inherited.add(symptom);
+        inheritedMillis = nowMillis;
       }
+    }
+    if (!inherited.isEmpty() && inheritedMillis < ago(excusePeriods)) {
+      inherited.clear();
+      excusePeriods *= 4;
     }
   }
 
@@ -468,7 +478,7 @@ public final class Health {
     return reports;
   }
 
-  private long ago(int periods) {
+  private long ago(long periods) {
     return nowMillis - periods * periodMillis;
   }
 }

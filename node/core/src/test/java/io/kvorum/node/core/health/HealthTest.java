@@ -94,6 +94,22 @@ final class HealthTest {
   }
 
   @Test
+  void slowdownSoonAfterAPeers_isExcusedForLongerEachTime() {
+    sicken(third);
+    third.syncMillis = 2;
+    second.syncMillis = 300;
+    assertThat(secondsUntil(second, Step.SEND_AWAY)).isBetween(300, 330);
+    second.syncMillis = 2;
+    secondsUntil(second, Step.HEALTHY);
+    assertStaysHealthy(second);
+
+    sicken(third);
+    third.syncMillis = 2;
+    second.syncMillis = 300;
+    assertThat(secondsUntil(second, Step.SEND_AWAY)).isEqualTo(1_000);
+  }
+
+  @Test
   void memberAtACpuLimit_isSickOnlyIfItsPeersCanGetMore() {
     third.lateMillis = 90;
     third.syncMillis = 90;
