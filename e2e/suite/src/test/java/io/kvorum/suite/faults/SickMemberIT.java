@@ -4,6 +4,8 @@ import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.lock.LockRequest;
 import io.kvorum.node.proto.lock.UnlockRequest;
@@ -32,6 +34,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("store")
 final class SickMemberIT {
   private static final String SENDS_AWAY = "sends its clients away";
+  private static final LockRequest LOCK =
+      LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
 
   @Test
   void clientOfACutOffFollower_goesOnElsewhere(@TempDir Path folder) throws IOException {
@@ -156,10 +160,9 @@ final class SickMemberIT {
           var holder = new StoreClient(sound.endpoint());
           var waiter = new StoreClient(sick.endpoint());
           var _ = new SteadyGoClient(leaves ? balancer.endpoint() : sick.endpoint())) {
-        var request = LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
         var locks = LockGrpc.newBlockingStub(holder.channel());
-        ByteString key = locks.lock(request).getKey();
-        var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(request);
+        ByteString key = locks.lock(LOCK).getKey();
+        var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(LOCK);
         awaitWrites(cluster, sick);
         cluster.network().isolate(sick.name());
         sick.program().awaitLine(SENDS_AWAY, BOUND);
@@ -171,6 +174,55 @@ final class SickMemberIT {
           var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
           assertThat(waiting).succeedsWithin(BOUND);
         }
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void waiterBehindABlockedPort_doesNotBlockTheLockForever(@TempDir Path folder)
+      throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var other = new StoreClient(cluster.start().leader().endpoint())) {
+      MemberProcess sick = cluster.follower();
+      var locks = LockGrpc.newBlockingStub(other.channel());
+      ByteString key = locks.lock(LOCK).getKey();
+      try (Program _ =
+          Program.command("etcdctl", "--endpoints=" + sick.endpoint(), "lock", "lock").start()) {
+        Await.until("it waits for the lock", BOUND, () -> revision(cluster, sick) == 3);
+        cluster.network().blockPort(sick.name());
+        var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
+        MemberProcess sound = cluster.leader();
+        Await.until(
+            "its lease has ended",
+            Duration.ofMinutes(2),
+            Duration.ofSeconds(1),
+            () -> revision(cluster, sound) == 5);
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void waitingLock_endsIfASlowMemberIsCutOffLater(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      try (var client = new StoreClient(sick.endpoint());
+          Program _ = delaySyncs(sick)) {
+        var leases = LeaseGrpc.newBlockingStub(client.channel());
+        var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+        var first = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
+        var second = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
+        var _ = LockGrpc.newBlockingStub(client.channel()).lock(first);
+        var waiting = LockGrpc.newFutureStub(client.channel()).lock(second);
+        try (var _ = new SteadyGoClient(cluster.leader().endpoint())) {
+          sick.program().awaitLine(SENDS_AWAY, BOUND);
+        }
+        // The slowdown outlasts all rounds of sending away.
+        Pacing.pause(Duration.ofSeconds(72));
+        assertThat(waiting.isDone()).isFalse();
+        cluster.network().isolate(sick.name());
+        Await.until("the call has ended", Duration.ofSeconds(40), waiting::isDone);
       }
     }
   }

@@ -71,12 +71,21 @@ final class HealthLadder {
   private void endCalls() {
     parts.streams.endResumable(parts.backend.verdict().round() == 1);
     Symptom symptom = parts.backend.verdict().evidence().orElseThrow().symptom();
+    requireRead(symptom == Symptom.PARTITIONED ? RECONNECTED_READ_MILLIS : requestTimeoutMillis);
+  }
+
+  /// Calls can outlast the rounds while their clients renew leases elsewhere. So the last check
+  /// repeats.
+  private void requireRead(long millis) {
+    boolean repeats = parts.backend.verdict().round() == Verdict.LAST_ROUND;
     var read = parts.backend.probe(true);
     after(
-        symptom == Symptom.PARTITIONED ? RECONNECTED_READ_MILLIS : requestTimeoutMillis,
+        millis,
         () -> {
           if (!read.isDone() || read.join() instanceof Probe.Unhealthy) {
             giveUpCalls();
+          } else if (repeats) {
+            requireRead(requestTimeoutMillis);
           }
         });
   }

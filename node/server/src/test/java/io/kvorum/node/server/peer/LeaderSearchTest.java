@@ -43,4 +43,19 @@ final class LeaderSearchTest {
     questions.remove().complete(true);
     assertThat(search.found()).isEqualTo(MemberId.NONE);
   }
+
+  @Test
+  void search_isGivenUpUntilItBeginsAgain() {
+    for (int round = 0; round < 200; round++) {
+      search.ask(PEERS);
+      questions.forEach(question -> question.complete(true));
+    }
+    assertThat(search.found()).isEqualTo(MemberId.NONE);
+    assertThat(losses).isOne();
+
+    search.end();
+    search.ask(PEERS);
+    questions.getLast().complete(true);
+    assertThat(search.found()).isEqualTo(PEERS.getLast());
+  }
 }
