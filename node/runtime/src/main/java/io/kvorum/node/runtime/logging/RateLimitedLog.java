@@ -45,7 +45,8 @@ public final class RateLimitedLog {
     return line;
   }
 
-  private boolean admit() {
+  /// Whether one more line may be written now.
+  public synchronized boolean admit() {
     long now = System.nanoTime();
     if (now - periodNanos >= PERIOD_NANOS) {
       periodNanos = now;

@@ -27,12 +27,18 @@ final class Callers {
   /// A label is logged again after this long, because logs are rotated.
   private static final long LABEL_LINE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+  /// The log would drop more, and each time those of the same tenants. So they wait for a later
+  /// call.
+  private static final int MAX_LABEL_LINES = 50;
+
   private static final int MAX_LINES = 10;
   private static final long SLOW_WRITE_MILLIS = 1_000;
 
   /// By [Share#owner], or by the label `none` or `other`.
   private final Map<Object, Counts> tenants = new ConcurrentHashMap<>();
 
+  private final RateLimitedLog labels =
+      new RateLimitedLog(LoggerFactory.getLogger("front"), MAX_LABEL_LINES);
   private final RateLimitedLog rejected =
       new RateLimitedLog(LoggerFactory.getLogger("front"), MAX_LINES);
   private final RateLimitedLog slow =
@@ -91,10 +97,12 @@ final class Callers {
     return counts;
   }
 
-  private static void maybeLogLabel(Counts counts, String prefix) {
+  private void maybeLogLabel(Counts counts, String prefix) {
     long now = System.nanoTime();
     long due = counts.nextLineNanos().get();
-    if (now - due >= 0 && counts.nextLineNanos().compareAndSet(due, now + LABEL_LINE_NANOS)) {
+    if (now - due >= 0
+        && labels.admit()
+        && counts.nextLineNanos().compareAndSet(due, now + LABEL_LINE_NANOS)) {
       LoggerFactory.getLogger("front")
           .atInfo()
           .addKeyValue("tenant", counts.label())

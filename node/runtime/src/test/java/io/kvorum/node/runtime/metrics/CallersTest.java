@@ -15,6 +15,7 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import java.util.HashMap;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -63,6 +64,14 @@ final class CallersTest {
     assertThat(label()).doesNotContain("team").isNotEqualTo(otherMember.label());
     assertThat(lines).anySatisfy(line -> assertThat(line).contains(label(), "/team-a/"));
     assertThat(logOf(() -> put("/team-a/", Status.OK))).noneMatch(line -> line.contains(label()));
+  }
+
+  /// An output drops what repeats over 100 times in its period, which overlaps two of ours.
+  @Test
+  void labelsOfManyTenants_areNotLoggedFasterThanAnOutputTakesThem() {
+    assertThat(logOf(() -> IntStream.range(0, 120).forEach(i -> put(i + "/", Status.OK))))
+        .filteredOn(line -> line.contains("prefix"))
+        .hasSize(50);
   }
 
   private String label() {
