@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.extended.leaderelection.LeaderCallbacks;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
+import io.kvorum.node.net.limits.CpuLimit;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -24,8 +25,12 @@ public final class LeaderElection {
 
   static final String LEASE = "kvorum-operator";
 
-  static final Duration LEASE_DURATION = Duration.ofSeconds(15);
-  private static final Duration RENEW_DEADLINE = Duration.ofSeconds(10);
+  /// Under a small CPU limit a restart takes minutes, so a short stall must not cause one. Other
+  /// replicas read the duration from the Lease, which holds whole seconds.
+  static final Duration LEASE_DURATION = Duration.ofSeconds(CpuLimit.OF_PROCESS.stretch(15));
+
+  private static final Duration RENEW_DEADLINE =
+      Duration.ofSeconds(CpuLimit.OF_PROCESS.stretch(10));
   private static final Duration RETRY_PERIOD = Duration.ofSeconds(2);
 
   private final KubernetesClient client;

@@ -98,6 +98,12 @@ final class CpuLimitIT {
   private void installOperator(LocalKubernetes kubernetes) throws Exception {
     tell("Kubernetes runs");
     Chart.OPERATOR.install(kubernetes.kubeconfig(), "resources: {limits: {cpu: 100m}}", "--wait");
+    String lease = "lease/kvorum-operator";
+    String namespace = "--namespace=" + Kubernetes.OPERATOR_NAMESPACE;
+    kubernetes.kubectl("wait", "--for=create", lease, namespace, "--timeout=2m");
+    assertThat(kubernetes.kubectl("get", lease, namespace, "-ojsonpath={..leaseDurationSeconds}"))
+        .as("the Lease outlasts a stall")
+        .isEqualTo("150");
     tell("the operator runs");
   }
 

@@ -368,6 +368,16 @@ abstract class Kubernetes implements AutoCloseable {
     return new AssertionError(
         failure.getMessage()
             + "\n"
+            + tryKubectl("", "get", "pods", "-n", OPERATOR_NAMESPACE).output()
+            + tryKubectl(
+                    "",
+                    "logs",
+                    "-n",
+                    OPERATOR_NAMESPACE,
+                    "deploy/kvorum-operator",
+                    "--previous",
+                    "--tail=5")
+                .output()
             + kubectl("get", "kvc", cluster, "-o", "yaml")
             + tryKubectl(
                     "", "logs", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator", "--tail=25")
