@@ -1,10 +1,13 @@
 package io.kvorum.node.server.stage;
 
+import io.grpc.Context;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
 /// Calls that wait, with a timeout, until this member's state has applied an index.
@@ -28,7 +31,8 @@ public final class StateWaiters implements StateObserver {
     this.currentProgress = currentProgress;
   }
 
-  /// Runs `goOn` when the state reaches the goal, or after the timeout.
+  /// Runs `goOn` when the state reaches the goal, or after the timeout. If the current call is
+  /// cancelled first, it drops `goOn`, whose memory nothing counts any more.
   public void until(long goal, Runnable goOn) {
     if (currentProgress.getAsLong() < goal && maybeWait(goal, goOn)) {
       return;
@@ -42,7 +46,13 @@ public final class StateWaiters implements StateObserver {
     if (waiting.size() == MAX_WAITING || currentProgress.getAsLong() >= goal) {
       return false;
     }
-    waiting.add(new Wait(goal, nanoTime.getAsLong() + timeoutNanos, goOn));
+    var kept = new AtomicReference<>(goOn);
+    Context.current().addListener(_ -> kept.set(() -> {}), Runnable::run);
+    waiting.add(
+        new Wait(
+            goal,
+            nanoTime.getAsLong() + timeoutNanos,
+            () -> Objects.requireNonNull(kept.get()).run()));
     return true;
   }
 

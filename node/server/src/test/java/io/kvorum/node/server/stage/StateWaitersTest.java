@@ -2,6 +2,7 @@ package io.kvorum.node.server.stage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
@@ -11,6 +12,19 @@ final class StateWaitersTest {
   private static final long TIMEOUT_NANOS = 10;
 
   private long now;
+
+  @Test
+  void callThatWaitsForAnIndex_isDroppedWhenItsClientLeaves() {
+    var waiters = new StateWaiters(0, () -> 0, () -> 0);
+    var resumed = new ArrayList<String>();
+    waiters.until(9, () -> resumed.add("open"));
+    try (var call = Context.current().withCancellation()) {
+      call.run(() -> waiters.until(9, () -> resumed.add("cancelled")));
+    }
+    waiters.sweep();
+
+    assertThat(resumed).containsExactly("open");
+  }
 
   @Test
   void sweep_letsGoOfThoseWhoAreLate_once() {
