@@ -36,6 +36,18 @@ class RangeStreamTest {
   }
 
   @Test
+  void chunksOfLargeValues_fitInTheDefaultLimitOfGrpc() {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      for (int i = 0; i < 10; i++) {
+        put(cluster.node(1), "a" + i, "v".repeat(500_000));
+      }
+      assertThat(chunks(cluster.node(1), range().build()))
+          .extracting(RangeResponse::getSerializedSize)
+          .allMatch(bytes -> bytes < 4 << 20);
+    }
+  }
+
+  @Test
   void sortOrdersAndRevisionFilters_areRejected() {
     try (var cluster = LocalCluster.started(directory, 1)) {
       var node = cluster.node(1);

@@ -24,8 +24,8 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   /// The target message size: far above the per-message overhead, below every client's limit.
   private static final int MESSAGE_BYTES = 1 << 20;
 
-  /// The memory limit for reading one chunk, including overhead.
-  private static final long MAX_PIECE_BYTES = 8 << 20;
+  /// The memory limit for reading one chunk, including overhead. gRPC's default is 4 MiB.
+  private static final long MAX_PIECE_BYTES = 3 << 20;
 
   private final ServerCallStreamObserver<RangeStreamResponse> call;
   private final ClientIdentity caller = ClientIdentity.Credentials.current().caller();
