@@ -299,6 +299,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                     0,
                     () -> {
                       try (view) {
+                        if (!isOpen()) {
+                          return;
+                        }
                         long began = System.nanoTime();
                         Outcome outcome = view.hash(revision);
                         timings.took(System.nanoTime() - began);
