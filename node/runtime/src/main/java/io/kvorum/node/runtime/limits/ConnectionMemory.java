@@ -34,6 +34,9 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   static final AttributeKey<ConnectionMemory> OF_CHANNEL =
       AttributeKey.valueOf(ConnectionMemory.class, "memory");
 
+  /// The memory of a call, without its headers and its request.
+  public static final int CALL_BYTES = 6 << 10;
+
   /// Smaller changes are not reported, so that most requests avoid the shared lock.
   static final long STEP_BYTES = 16 << 10;
 
@@ -57,6 +60,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   private volatile Share share;
 
+  private volatile long largestHeadBytes;
   private long kept;
   private long unsent;
 
@@ -191,6 +195,19 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   public void keep(long bytes) {
     kept += bytes;
     changed();
+  }
+
+  /// Notes the memory of a call's headers.
+  public void sawHead(long bytes) {
+    if (bytes > largestHeadBytes) {
+      largestHeadBytes = bytes;
+    }
+  }
+
+  /// The most that one of its calls holds beside its request. A queue that keeps cancelled calls
+  /// must count this, because the connection no longer does. Thread-safe.
+  public long callBytes() {
+    return CALL_BYTES + largestHeadBytes;
   }
 
   void excuse(long bytes) {

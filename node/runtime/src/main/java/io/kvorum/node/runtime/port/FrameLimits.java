@@ -41,9 +41,6 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   /// A generous estimate of the memory of an idle stream.
   private static final int STREAM_BYTES = 32 * 1024;
 
-  /// The charge for an open stream, in addition to its headers.
-  private static final int OPEN_STREAM_BYTES = 6 * 1024;
-
   private static final int HEADER_BYTES = 64;
 
   /// The flow-control window of a whole connection, however small that of its streams is.
@@ -143,7 +140,9 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
     Http2Stream stream = connection.stream(streamId);
     if (stream != null && stream.getProperty(refund) == null) {
       ConnectionMemory account = ConnectionMemory.of(ctx.channel());
-      long bytes = OPEN_STREAM_BYTES + bytesOf(headers);
+      long headBytes = bytesOf(headers);
+      account.sawHead(headBytes);
+      long bytes = ConnectionMemory.CALL_BYTES + headBytes;
       account.keep(bytes);
       stream.<Runnable>setProperty(refund, () -> account.keep(-bytes));
     }

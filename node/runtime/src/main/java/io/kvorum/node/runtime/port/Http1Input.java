@@ -6,6 +6,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import java.util.ArrayDeque;
 
 /// Counts the input of an HTTP/1.1 connection, whatever its route. Decoded requests can take thirty
@@ -33,7 +34,7 @@ final class Http1Input extends ChannelDuplexHandler {
 
   private long lastSliceBytes;
 
-  /// The largest head so far, because the decoder's buffer never shrinks.
+  /// The largest head or WebSocket frame so far, because the decoder's buffer never shrinks.
   private long headBytes;
 
   private boolean isWanted;
@@ -117,7 +118,10 @@ final class Http1Input extends ChannelDuplexHandler {
       }
       headBytes =
           Math.max(headBytes, HEAD_COPIES * length + (long) LINE_BYTES * request.headers().size());
+    } else if (message instanceof WebSocketFrame frame) {
+      headBytes = Math.max(headBytes, (long) HEAD_COPIES * frame.content().readableBytes());
     }
+    memory.sawHead(headBytes);
     decodingBytes = lastSliceBytes;
     memory.keep(headBytes + decodingBytes - before);
   }

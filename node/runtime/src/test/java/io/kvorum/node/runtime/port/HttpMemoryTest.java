@@ -8,6 +8,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,13 @@ final class HttpMemoryTest {
     assertThat(memory.usage().kept()).isBetween(50_000L, 200_000L);
   }
 
+  @Test
+  void largestWebSocketFrame_staysCounted() {
+    new Http1Input(memory.current()).taken(new TextWebSocketFrame(" ".repeat(60_000)));
+
+    assertThat(memory.usage().kept()).isGreaterThan(2 * 60_000);
+  }
+
   private void sendWithoutReading(String text) {
     var channel =
         new EmbeddedChannel(
@@ -50,7 +58,7 @@ final class HttpMemoryTest {
     memory.open(channel);
     new Http1Connections(ClientTimeouts.USUAL)
         .install(
-            channel.pipeline().firstContext(),
+            channel.pipeline().lastContext(),
             _ -> {
               calls++;
               return page;

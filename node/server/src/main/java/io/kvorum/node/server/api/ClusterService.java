@@ -167,7 +167,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
           }
         };
     if (request.getLinearizable()) {
-      backend.submit(new Request.Read(list));
+      list.awaitFreshState();
     } else {
       list.succeeded(new Answer.ReadReady());
     }

@@ -62,6 +62,11 @@ public abstract class UnaryCall<T> extends PendingCall {
     return share.group();
   }
 
+  @Override
+  protected long callBytes() {
+    return connection.callBytes();
+  }
+
   /// Handles a successful answer. It responds, or ends the call with [#fail].
   protected abstract void succeeded(Answer answer);
 
@@ -84,7 +89,7 @@ public abstract class UnaryCall<T> extends PendingCall {
   }
 
   /// Asks for [Answer.ReadReady]. A full queue rejects it only after [ClientMemory#MAX_WAIT].
-  void awaitFreshState() {
+  protected void awaitFreshState() {
     readDeadlineNanos = System.nanoTime() + ClientMemory.MAX_WAIT.toNanos();
     submitRead();
   }

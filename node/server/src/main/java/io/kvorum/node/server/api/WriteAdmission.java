@@ -348,6 +348,11 @@ public final class WriteAdmission implements StateObserver {
     }
 
     @Override
+    protected long callBytes() {
+      return call.callBytes();
+    }
+
+    @Override
     protected void stored(long bytes) {
       storedBytes = bytes;
       call.applied();

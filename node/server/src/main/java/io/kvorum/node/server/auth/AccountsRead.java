@@ -5,7 +5,6 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
@@ -63,7 +62,7 @@ final class AccountsRead<T> extends UnaryCall<T> {
     if (backend.readsAlone()) {
       serve();
     } else {
-      backend.submit(new Request.Read(this));
+      awaitFreshState();
     }
   }
 

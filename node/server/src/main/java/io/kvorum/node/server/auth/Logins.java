@@ -10,7 +10,6 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.runtime.logging.RefusalLog;
@@ -70,7 +69,7 @@ final class Logins {
       if (backend.readsAlone()) {
         compare();
       } else {
-        backend.submit(new Request.Read(this));
+        awaitFreshState();
       }
     }
 

@@ -298,6 +298,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   private void halfClose(ServerCall.Listener<Q> handler) {
     if (!closed) {
       halfClosed = true;
+      frames.dropChunk();
       inContext(handler::onHalfClose);
     }
   }

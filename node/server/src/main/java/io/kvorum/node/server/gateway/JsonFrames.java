@@ -47,7 +47,13 @@ final class JsonFrames {
         return take();
       }
     }
+    dropChunk();
     return null;
+  }
+
+  /// Frees the last chunk, with whatever is unread in it.
+  void dropChunk() {
+    add(new byte[0]);
   }
 
   /// Returns the length of the incomplete value.

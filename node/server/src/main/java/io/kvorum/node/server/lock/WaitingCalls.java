@@ -20,8 +20,6 @@ final class WaitingCalls {
   /// A call that waits holds a stack, a watch and its request: a few kilobytes.
   private static final int MAX_CALLS = 10_000;
 
-  private static final long CALL_BYTES = 6 << 10;
-
   /// A tenant leaves a place to the others for this many that it takes.
   private static final int USED_PER_FREE = 15;
 
@@ -65,7 +63,10 @@ final class WaitingCalls {
   }
 
   void run(MessageLite request, StreamObserver<?> client, Work work) {
-    new Running(client, work, CALL_BYTES + (long) Upload.COPIES * request.getSerializedSize())
+    new Running(
+            client,
+            work,
+            memory.current().callBytes() + (long) Upload.COPIES * request.getSerializedSize())
         .start();
   }
 

@@ -27,6 +27,8 @@ public abstract class PendingCall implements Caller {
   private @Nullable Answer answer;
   private @Nullable WaitingRequests waitsIn;
   private int countedBytes;
+  private @Nullable WaitingRequests callWaitsIn;
+  private long countedCallBytes;
 
   /// Binds the call to the current event loop. Without one, the answer arrives on a stage's thread,
   /// so [#answered] must be short.
@@ -61,6 +63,22 @@ public abstract class PendingCall implements Caller {
     return true;
   }
 
+  /// What a client's call holds beside its request; 0 for the member's own.
+  protected long callBytes() {
+    return 0;
+  }
+
+  /// Like [#maybeWaitIn], for [#callBytes].
+  boolean maybeCountIn(WaitingRequests calls) {
+    long bytes = callBytes();
+    if (!calls.maybeAdd(bytes)) {
+      return false;
+    }
+    callWaitsIn = calls;
+    countedCallBytes = bytes;
+    return true;
+  }
+
   /// The [io.kvorum.node.runtime.limits.Share#group] in whose turn it is answered.
   protected Object group() {
     return "";
@@ -76,6 +94,10 @@ public abstract class PendingCall implements Caller {
     if (waitsIn != null) {
       waitsIn.remove(countedBytes);
       waitsIn = null;
+    }
+    if (callWaitsIn != null) {
+      callWaitsIn.remove(countedCallBytes);
+      callWaitsIn = null;
     }
     if (settled instanceof Answer.Applied(Outcome.OperationSuccess done)) {
       long bytes = bytes(done);

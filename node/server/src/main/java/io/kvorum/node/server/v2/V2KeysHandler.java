@@ -55,7 +55,7 @@ final class V2KeysHandler extends BufferedBody {
   private boolean begun;
   private boolean writing;
   private boolean ending;
-  private boolean closed;
+  private volatile boolean closed;
 
   /// The handler's dependencies.
   ///
@@ -163,6 +163,11 @@ final class V2KeysHandler extends BufferedBody {
     }
 
     @Override
+    public boolean isOpen() {
+      return !closed;
+    }
+
+    @Override
     protected void answered(Answer answer) {
       succeeded(answer);
     }
@@ -215,6 +220,11 @@ final class V2KeysHandler extends BufferedBody {
 
     Quorum(KeysRequest.Get get) {
       this.get = get;
+    }
+
+    @Override
+    protected long callBytes() {
+      return reply.memory().callBytes();
     }
 
     @Override

@@ -14,8 +14,28 @@ final class WaitingRequestsTest {
       }
 
       @Override
+      protected long callBytes() {
+        return bytes;
+      }
+
+      @Override
       protected void answered(Answer answer) {}
     };
+  }
+
+  @Test
+  void calls_countUntilTheyAreAnswered_andLeaveRoomForTheMembersOwn() {
+    var calls = new WaitingRequests(10_000);
+    PendingCall first = call(20_000);
+    assertThat(first.maybeCountIn(calls)).isTrue();
+    PendingCall refused = call(20_000);
+    assertThat(refused.maybeCountIn(calls)).isFalse();
+    refused.settle(new Answer.TooManyRequests());
+    assertThat(call(7_000).maybeCountIn(calls)).isFalse();
+    assertThat(call(0).maybeCountIn(calls)).isTrue();
+
+    first.settle(new Answer.ReadReady());
+    assertThat(call(7_000).maybeCountIn(calls)).isTrue();
   }
 
   @Test
