@@ -56,6 +56,7 @@ public final class ClientMemory {
   private final long capacity;
   private final LongSupplier nanos;
   private final Executor later;
+  final HeapBreaker breaker;
   private final List<LongSupplier> keptByOthers = new CopyOnWriteArrayList<>();
   private final ConnectionMemory own = new ConnectionMemory(this, null);
 
@@ -99,16 +100,22 @@ public final class ClientMemory {
 
   /// @param capacity in bytes
   public ClientMemory(long capacity) {
+    this(capacity, HeapBreaker.disabled());
+  }
+
+  private ClientMemory(long capacity, HeapBreaker breaker) {
     this(
         capacity,
         System::nanoTime,
         check ->
             Timers.forClient(
-                GlobalEventExecutor.INSTANCE, CHECK_MILLIS, TimeUnit.MILLISECONDS, check));
+                GlobalEventExecutor.INSTANCE, CHECK_MILLIS, TimeUnit.MILLISECONDS, check),
+        breaker);
   }
 
   /// @param later runs the next check of waiting work, after a pause
-  ClientMemory(long capacity, LongSupplier nanos, Executor later) {
+  ClientMemory(long capacity, LongSupplier nanos, Executor later, HeapBreaker breaker) {
+    this.breaker = breaker;
     this.capacity = capacity;
     this.nanos = nanos;
     this.later = later;
@@ -117,10 +124,13 @@ public final class ClientMemory {
   /// Returns an account of half of the heap. A byte may be on the heap and in a network buffer at
   /// once, and the JVM allows as much for those buffers as for the heap.
   public static ClientMemory ofHeap(int maxMessageBytes) {
-    long half = (Runtime.getRuntime().maxMemory() - OWN_BYTES) / 2;
+    long heap = Runtime.getRuntime().maxMemory();
+    long half = (heap - OWN_BYTES) / 2;
     // A larger request takes the whole account, and so has the heap to itself.
     long request = Math.min(maxMessageBytes, RequestLimit.OF_PROCESS.replicatedBytes());
-    return new ClientMemory(Math.max(half, Upload.COPIES * request));
+    return new ClientMemory(
+        Math.max(half, Upload.COPIES * request),
+        new HeapBreaker(heap, LiveHeap::bytesIfAbove, System::nanoTime));
   }
 
   public long capacity() {
@@ -430,6 +440,17 @@ public final class ClientMemory {
         closeHeaviestOrNewest();
       }
     });
+  }
+
+  /// Closes the connections of the senders that the breaker has just blocked.
+  void closeBlocked() {
+    change(() ->
+        connections.stream()
+            .filter(each -> breaker.blocks(each.sender()))
+            .toList()
+            .forEach(each ->
+                close(
+                    each, "the heap is nearly full, and no other client has sent as much lately")));
   }
 
   /// If no connection holds much, there are too many. Those that were there first then stay.

@@ -40,6 +40,8 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Smaller changes are not reported, so that most requests avoid the shared lock.
   static final long STEP_BYTES = 16 << 10;
 
+  private static final long INPUT_STEP_BYTES = 64 << 10;
+
   /// Longer writes are split, so that a slow client's progress shows.
   private static final int SLICE_BYTES = 128 << 10;
 
@@ -61,6 +63,10 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private volatile Share share;
 
   private volatile long largestHeadBytes;
+
+  /// The input that the breaker has yet to count. A new connection counts as one step.
+  private long uncountedInput = INPUT_STEP_BYTES;
+
   private long kept;
   private long unsent;
 
@@ -111,6 +117,27 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   /// Equal for all connections from one IP address.
   public Object host() {
     return unproven.owner();
+  }
+
+  /// Whom the [HeapBreaker] blames: the proven tenant or user, else the address.
+  Object sender() {
+    Share now = share;
+    return now.isProven() ? now.owner() : host();
+  }
+
+  /// Counts input for the [HeapBreaker]. Closes the connection if its sender is blocked.
+  public void received(long bytes) {
+    if (memory.breaker.blocks(sender())) {
+      close();
+      return;
+    }
+    uncountedInput += bytes;
+    if (uncountedInput >= INPUT_STEP_BYTES) {
+      if (memory.breaker.received(sender(), uncountedInput)) {
+        memory.closeBlocked();
+      }
+      uncountedInput = 0;
+    }
   }
 
   /// Returns the memory of a connection that a [ConnectionLimit] has accepted.

@@ -28,6 +28,9 @@ public final class Traffic extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     count(message);
+    if (message instanceof ByteBuf buffer) {
+      ConnectionMemory.of(ctx.channel()).received(buffer.readableBytes());
+    }
     ctx.fireChannelRead(message);
   }
 

@@ -144,6 +144,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       account.sawHead(headBytes);
       long bytes = ConnectionMemory.CALL_BYTES + headBytes;
       account.keep(bytes);
+      account.received(bytes);
       stream.<Runnable>setProperty(refund, () -> account.keep(-bytes));
     }
     super.onHeadersRead(

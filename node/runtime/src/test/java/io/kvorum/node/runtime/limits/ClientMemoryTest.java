@@ -27,7 +27,8 @@ final class ClientMemoryTest {
 
   private long nowNanos;
   private final List<Runnable> checks = new ArrayList<>();
-  private final ClientMemory memory = new ClientMemory(CAPACITY, () -> nowNanos, checks::add);
+  private final ClientMemory memory =
+      new ClientMemory(CAPACITY, () -> nowNanos, checks::add, HeapBreaker.disabled());
   private final List<Client> clients = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
 
