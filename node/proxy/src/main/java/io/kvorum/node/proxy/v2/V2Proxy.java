@@ -37,9 +37,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +78,6 @@ public final class V2Proxy implements HttpPages, AutoCloseable {
   private final V2Endpoints endpoints;
   private final HttpClient http;
   private final V2MemberLookup members;
-  private final ExecutorService requests = Executors.newVirtualThreadPerTaskExecutor();
   private final EventLoops loops = EventLoops.start("proxy-io");
   private final Ports ports;
   private final Thread refreshing;
@@ -182,7 +178,7 @@ public final class V2Proxy implements HttpPages, AutoCloseable {
   private final class Forwarding extends BufferedBody {
     private final HttpCall call;
     private final Reservation bodyMemory = reply.memory().reservation();
-    private @Nullable Future<?> work;
+    private @Nullable Thread work;
 
     Forwarding(HttpCall call, HttpReply reply) {
       super(reply, call.maxBodyBytes(MAX_BODY_BYTES));
@@ -204,13 +200,13 @@ public final class V2Proxy implements HttpPages, AutoCloseable {
     protected void whole(byte[] body) {
       bodyMemory.add(Upload.COPIES * (long) body.length);
       reply.memory().keep(FORWARDING_BYTES);
-      work = requests.submit(() -> run(body));
+      work = Thread.startVirtualThread(() -> run(body));
     }
 
     @Override
     protected void left() {
       if (work != null) {
-        work.cancel(true);
+        work.interrupt();
         work = null;
         bodyMemory.close();
         reply.memory().keep(-FORWARDING_BYTES);
@@ -224,6 +220,8 @@ public final class V2Proxy implements HttpPages, AutoCloseable {
         refuse(400, "httpproxy: invalid URL or header");
       } catch (IOException | InterruptedException _) {
         // The member or the client has left.
+      } catch (RuntimeException failure) {
+        LOG.warn("proxy: a request has failed", failure);
       } finally {
         // This does nothing to a complete response.
         reply.memory().execute(reply::breakOff);
@@ -331,7 +329,6 @@ public final class V2Proxy implements HttpPages, AutoCloseable {
   public void close() {
     refreshing.interrupt();
     ports.close(0);
-    requests.shutdownNow();
     http.shutdownNow();
     loops.close();
   }
