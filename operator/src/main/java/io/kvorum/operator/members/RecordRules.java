@@ -189,8 +189,11 @@ public final class RecordRules {
     if (!old.node().equals(learned.node())) {
       return "recording its node";
     }
+    if (learned.outage() == null) {
+      return "its outage has ended";
+    }
     if (learned.phase() == MemberPhase.LEARNER) {
-      return learned.outage() == null ? "its outage has ended" : "the learner is overdue";
+      return "the learner is overdue";
     }
     return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
   }

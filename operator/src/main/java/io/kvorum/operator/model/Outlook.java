@@ -64,12 +64,23 @@ public record Outlook(Situation s, ObservedMember member, MemberDiagnosis diagno
   }
 
   /// Whether a voter without a leader keeps its Pod until it is replaced. With new settings it
-  /// could not catch up either, and they would get the blame.
+  /// could not catch up either, and they would get the blame. That is no risk if others work with
+  /// them, as after a revert.
   public boolean keepsPod() {
+    if (Rollback.runs(s, member)) {
+      return true;
+    }
     return member.answers()
         && !member.seesLeader()
         && mayBeReplaced()
-        && (member.isSick() || s.ownVoters().stream().anyMatch(this::worksWithSamePod));
+        && ((member.isSick() && s.ownVoters().stream().noneMatch(this::worksWithNextPod)) || s.ownVoters().stream().anyMatch(this::worksWithSamePod));
+  }
+
+  private boolean worksWithNextPod(ListedMember other) {
+    return other.healthy()
+        && other.member() != null
+        && other.member().pod() instanceof PodState.Present theirs
+        && theirs.template().equals(s.desired().templates().of(s.schemeOf(member)));
   }
 
   private boolean worksWithSamePod(ListedMember other) {

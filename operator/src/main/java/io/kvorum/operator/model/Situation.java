@@ -418,16 +418,23 @@ public final class Situation {
     return isOutdated(member, pod) && observed.refused().acceptsPod();
   }
 
+  /// Whether the last Pod settings that worked differ from those of the spec.
+  boolean hasUnprovenEdit() {
+    String proven = clusterRecord().lastSeen().podSettings();
+    return proven != null && !proven.equals(desired.podSettings());
+  }
+
   /// Whether a voter keeps the settings that others run with, because another member does not run
   /// with the new ones yet. Otherwise a wrong image and one lost Pod would cost the quorum for
-  /// good.
+  /// good. The canary itself gets them in a [Rollback].
   public boolean awaitsCanary(String name) {
     ObservedMember member = member(name);
-    String proven = clusterRecord().lastSeen().podSettings();
+    if (member != null && Rollback.withholdsEdit(this, member)) {
+      return true;
+    }
     if (member == null
         || !member.record().phase().votes()
-        || proven == null
-        || proven.equals(desired.podSettings())
+        || !hasUnprovenEdit()
         || operationIs(ChangeType.UPDATE_MEMBER, name)) {
       return false;
     }

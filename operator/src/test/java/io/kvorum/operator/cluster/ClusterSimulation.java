@@ -76,6 +76,9 @@ public final class ClusterSimulation {
   final RejectedSteps refusals = new RejectedSteps();
   private final Map<String, Instant> silentSince = new HashMap<>();
 
+  /// Since when each voter has been sick, or silent after that. It is all one outage.
+  private final Map<String, Instant> sickSince = new HashMap<>();
+
   /// Who answered again at the last look, and since when they had been silent.
   private final Map<String, Instant> recovered = new HashMap<>();
 
@@ -664,12 +667,20 @@ public final class ClusterSimulation {
             && kubernetes.volumes.values().stream().noneMatch(volume -> volume.terminating);
     if (now.isAfter(lastLook.plus(StoreMemberRecord.Outage.LONGEST_PAUSE))) {
       silentSince.clear();
+sickSince.clear();
     }
     if (hibernates) {
       silentSince.keySet().removeIf(id -> !kubernetes.pods.containsKey(nameOf(id)));
     }
     lastLook = now;
     List<String> running = runningVoters(Duration.ZERO);
+    for (String id : running) {
+      if (isSick(nameOf(id))) {
+        sickSince.putIfAbsent(id, silentSince.getOrDefault(id, now));
+      } else {
+        sickSince.remove(id);
+      }
+    }
     recovered.clear();
     running.stream()
         .filter(silentSince::containsKey)
@@ -710,8 +721,9 @@ public final class ClusterSimulation {
       // It is of no use, even if it has answered in between.
       return;
     }
-    Duration silent = Duration.between(silentSince.getOrDefault(remove.id(), now), now);
-    assertThat(silent)
+    Instant silent = silentSince.get(remove.id());
+    Instant since = silent == null ? now : sickSince.getOrDefault(remove.id(), silent);
+    assertThat(Duration.between(since, now))
         .as("how long %s was waited for", remove)
         .isGreaterThanOrEqualTo(desired.failurePolicy().replaceAfter());
     boolean crashes = own != null && own.mounted && (own.restarts > 0 || volume.cutOff);

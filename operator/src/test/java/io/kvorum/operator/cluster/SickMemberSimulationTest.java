@@ -9,10 +9,12 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -85,6 +87,106 @@ final class SickMemberSimulationTest {
 
     assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
     assertThat(world.kubernetes.pods.values()).allMatch(pod -> pod.template.equals("new"));
+  }
+
+  @Test
+  void cutOffVoterThatIsEvictedAfterAnEdit_isReplaced() {
+    volume("demo-2").cutOff = true;
+    runMinutes(1);
+    edit();
+    assertThat(world.evict("demo-2")).isTrue();
+    requireReplaced("demo-2");
+  }
+
+  @Test
+  void canaryThatIsCutOffAsItRestarts_isReplaced() {
+    edit();
+    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
+    volume("demo-3").cutOff = true;
+    requireReplaced("demo-3");
+  }
+
+  @Test
+  void canaryWhoseDiskFailsAsItRestarts_isReplaced() {
+    edit();
+    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
+    volume("demo-3").failsWith = 74;
+    requireReplaced("demo-3");
+  }
+
+  @Test
+  void canaryThatHasServed_isReplacedAfterAnotherEditAndAnEviction() {
+    edit();
+    scenario.awaitHealthyVoters(_ -> "new".equals(world.kubernetes.clusterRecord.lastSeen().podSettings()));
+    volume("demo-3").cutOff = true;
+    scenario.renew();
+    assertThat(world.evict("demo-3")).isTrue();
+    requireReplaced("demo-3");
+  }
+
+  private void requireReplaced(String member) {
+    scenario.idle = Duration.ofSeconds(20);
+    runMinutes(45);
+    assertThat(world.members()).doesNotContain(member);
+    assertThat(world.converged()).isTrue();
+  }
+
+  @Test
+  void editThatCutsOff_costsNoCopy_andStaysWithTheCanary() {
+    world.afterTick = () -> {
+      cutOffNewPods();
+      assertThat(List.of("demo-1", "demo-2")).allMatch(world::serves);
+    };
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    cutOffNewPods();
+    scenario.idle = Duration.ofSeconds(20);
+    for (int round = 0; round < 2; round++) {
+      runMinutes(15);
+      var s = new Situation(world.desired, world.observe());
+assertThat(s.outlook(Objects.requireNonNull(s.member("demo-3"))).needsOwner()).isTrue();
+      scenario.awaitHealthyVoters(_ -> world.serves("demo-3"));
+      scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+      cutOffNewPods();
+    }
+    assertThat(world.nextName()).isEqualTo("demo-4");
+  }
+
+  @Test
+  void revertOfAnEditThatCutOffTheCanary_bringsItBack() {
+    DesiredState.Templates old = world.desired.templates();
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    scenario.awaitHealthyVoters(_ -> world.serves("demo-3"));
+    world.afterTick = this::cutOffNewPods;
+    cutOffNewPods();
+    runMinutes(1);
+    world.use(world.desired.peerScheme(), old);
+    runMinutes(3);
+    assertThat(world.nextName()).isEqualTo("demo-4");
+    assertThat(world.converged()).isTrue();
+  }
+
+  private void cutOffNewPods() {
+    world.kubernetes.pods.forEach((name, pod) -> volume(name).cutOff = pod.template.equals("new"));
+  }
+
+  @Test
+  void voterThatIsCutOffDuringItsMove_isReplaced() {
+    world.forbidden = Step.Promote.class::isInstance;
+    volume("demo-2").slow = true;
+    runMinutes(4);
+    volume("demo-2").cutOff = true;
+    world.forbidden = _ -> false;
+    requireReplaced("demo-2");
+  }
+
+  @Test
+  void recovery_isRecordedWithAReason() {
+    volume("demo-2").slow = true;
+    runMinutes(1);
+    volume("demo-2").slow = false;
+    assertThat(Planner.next(world.desired, world.observe()).step().reason()).isEqualTo("its outage has ended");
   }
 
   @Test
@@ -244,21 +346,26 @@ final class SickMemberSimulationTest {
           faults.calmDown();
           faults.idle = Duration.ofSeconds(5);
 
-          changeAtRandom(faults, random);
-          List<String> serving = world.members().stream().filter(world::serves).toList();
-          String victim = serving.get(random.nextInt(serving.size()));
+          boolean restarts = random.nextBoolean();
+          var specs = new ArrayList<DesiredState>(List.of(world.desired));
+          changeAtRandom(faults, random, restarts, specs);
+          List<String> candidates = world.members().stream()
+              .filter(name -> world.serves(name) || (restarts && world.store.voters().stream().anyMatch(voter -> voter.member().equals(name)))).toList();
+          String victim = candidates.get(random.nextInt(candidates.size()));
           var volume = Objects.requireNonNull(world.kubernetes.volumes.get(victim));
           volume.cutOff = random.nextBoolean();
           volume.slow = !volume.cutOff;
           world.tick(Duration.ofMillis(100));
-          Instant limit = world.now.plus(Duration.ofMinutes(world.hasWitness ? 6 : 16));
+          // A member that starts cut off cannot tell that it is sick.
+Instant limit = world.now.plus(Duration.ofMinutes(restarts ? 50 : world.hasWitness ? 6 : 16));
           world.afterTick =
               () ->
                   assertThat(world.now.isBefore(limit) || !world.members().contains(victim))
                       .as("%s is replaced in time: %s", victim, faults.status.saved())
                       .isTrue();
-          changeAtRandom(faults, random);
+          changeAtRandom(faults, random, restarts, specs);
 
+faults.idle = Duration.ofSeconds(restarts ? 20 : 5);
           faults.awaitHealthyVoters(_ -> !world.members().contains(victim));
           faults.calmDown();
           assertThat(world.kubernetes.pods.values())
@@ -267,12 +374,24 @@ final class SickMemberSimulationTest {
         });
   }
 
-  private static void changeAtRandom(FaultScenario faults, RandomGenerator random) {
+  private static void changeAtRandom(FaultScenario faults, RandomGenerator random, boolean restarts, List<DesiredState> specs) {
+ClusterSimulation world = faults.world;
     for (int left = random.nextInt(4); left > 0; left--) {
       if (random.nextInt(3) == 0) {
-        faults.world.scale(random.nextInt(3, 6));
+        world.scale(random.nextInt(3, 6));
+      } else if (restarts && random.nextInt(3) == 0) {
+        DesiredState earlier = specs.get(random.nextInt(specs.size()));
+        world.use(earlier.peerScheme(), earlier.templates());
       } else {
         faults.renew();
+        // Peer TLS cannot be turned off again.
+        specs.removeIf(spec -> spec.peerScheme() != world.desired.peerScheme());
+        specs.add(world.desired);
+      }
+      for (String name : world.kubernetes.pods.keySet()) {
+        if (restarts && random.nextInt(world.serves(name) ? 8 : 2) == 0) {
+          world.evict(name);
+        }
       }
       int meanPasses = random.nextInt(1, 25);
       faults.awaitHealthyVoters(_ -> random.nextInt(meanPasses) == 0);
