@@ -5,6 +5,7 @@ import io.kvorum.crds.MemberPhase;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
+import io.kvorum.operator.model.MemberDiagnosis;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
@@ -137,7 +138,15 @@ public final class RepairRules {
     if (down && retries) {
       return delete(member, pod, "it is down; retrying with the current Pod spec");
     }
-    if (down && s.failsWithOldSettings(member, pod) && !restartsAnother(s) && !changesMembers(s)) {
+    // The update of another member would wait for this one for ever.
+    boolean isStranded =
+        member.isCutOff()
+            && !s.operationIs(ChangeType.UPDATE_MEMBER, member.name())
+            && s.outlook(member).diagnosis().remedy() == MemberDiagnosis.Remedy.OWNER;
+    if ((down || isStranded)
+        && s.failsWithOldSettings(member, pod)
+        && !restartsAnother(s)
+        && !changesMembers(s)) {
       return Optional.of(
           s.begin(ChangeType.UPDATE_MEMBER, member.name(), "it fails with the old Pod spec"));
     }
