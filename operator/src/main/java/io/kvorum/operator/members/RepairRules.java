@@ -174,13 +174,20 @@ public final class RepairRules {
   private static Optional<Step> rollBack(Situation s, ObservedMember member, PodState.Present pod) {
     boolean due = Rollback.isDue(s, member);
     if (!Rollback.runs(s, member)) {
-      return due && !restartsAnother(s) && !changesMembers(s)
+      return due
+              && !restartsAnother(s)
+              && !changesMembers(s)
               && s.observed().members().stream().noneMatch(other -> Rollback.runs(s, other))
-          ? Optional.of(s.begin(ChangeType.UPDATE_MEMBER, member.name(), Rollback.reason(s, member)))
+          ? Optional.of(
+              s.begin(ChangeType.UPDATE_MEMBER, member.name(), Rollback.reason(s, member)))
           : Optional.empty();
     }
     if (member.seesLeader() && member.record().outage() == null) {
-      return Optional.of(s.begin(ChangeType.UPDATE_MEMBER, member.name(), "it works with the old Pod spec; retrying the new one"));
+      return Optional.of(
+          s.begin(
+              ChangeType.UPDATE_MEMBER,
+              member.name(),
+              "it works with the old Pod spec; retrying the new one"));
     }
     return due ? delete(member, pod, Rollback.reason(s, member)) : Optional.empty();
   }

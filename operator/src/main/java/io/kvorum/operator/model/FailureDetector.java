@@ -327,7 +327,8 @@ public final class FailureDetector {
         && (s.isOutdated(member, pod)
             ? Rollback.withholdsEdit(s, member)
             : s.desired().podSettings().equals(s.clusterRecord().lastSeen().podSettings()))
-        && s.observed().members().stream().anyMatch(other -> other.seesLeader() && s.schemeOf(other) == s.schemeOf(member));
+        && s.observed().members().stream()
+            .anyMatch(other -> other.seesLeader() && s.schemeOf(other) == s.schemeOf(member));
   }
 
   private MemberDiagnosis nodeAway(Reason reason, String why, Remedy remedy, String advice) {

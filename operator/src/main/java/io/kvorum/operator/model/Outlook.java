@@ -73,7 +73,8 @@ public record Outlook(Situation s, ObservedMember member, MemberDiagnosis diagno
     return member.answers()
         && !member.seesLeader()
         && mayBeReplaced()
-        && ((member.isSick() && s.ownVoters().stream().noneMatch(this::worksWithNextPod)) || s.ownVoters().stream().anyMatch(this::worksWithSamePod));
+        && ((member.isSick() && s.ownVoters().stream().noneMatch(this::worksWithNextPod))
+            || s.ownVoters().stream().anyMatch(this::worksWithSamePod));
   }
 
   private boolean worksWithNextPod(ListedMember other) {

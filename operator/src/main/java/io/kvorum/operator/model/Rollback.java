@@ -22,7 +22,15 @@ public final class Rollback {
   private static final Duration REMOVAL_LIMIT = Duration.ofMinutes(2);
 
   /// What either the settings or the member's own node and volume can cause.
-  private static final Set<Reason> AMBIGUOUS = Set.of(Reason.NO_LEADER, Reason.NOT_RESPONDING, Reason.RESTARTING, Reason.DAMAGED, Reason.DISK_FULL, Reason.DISK_FAILED, Reason.ACCESS_DENIED);
+  private static final Set<Reason> AMBIGUOUS =
+      Set.of(
+          Reason.NO_LEADER,
+          Reason.NOT_RESPONDING,
+          Reason.RESTARTING,
+          Reason.DAMAGED,
+          Reason.DISK_FULL,
+          Reason.DISK_FAILED,
+          Reason.ACCESS_DENIED);
 
   private Rollback() {}
 
@@ -41,7 +49,8 @@ public final class Rollback {
   }
 
   public static String reason(Situation s, ObservedMember member) {
-    return "it fails with Pod spec %s; trying the last one that worked".formatted(s.desired().templates().of(s.schemeOf(member)));
+    return "it fails with Pod spec %s; trying the last one that worked"
+        .formatted(s.desired().templates().of(s.schemeOf(member)));
   }
 
   public static boolean runs(Situation s, ObservedMember member) {

@@ -667,7 +667,7 @@ public final class ClusterSimulation {
             && kubernetes.volumes.values().stream().noneMatch(volume -> volume.terminating);
     if (now.isAfter(lastLook.plus(StoreMemberRecord.Outage.LONGEST_PAUSE))) {
       silentSince.clear();
-sickSince.clear();
+      sickSince.clear();
     }
     if (hibernates) {
       silentSince.keySet().removeIf(id -> !kubernetes.pods.containsKey(nameOf(id)));

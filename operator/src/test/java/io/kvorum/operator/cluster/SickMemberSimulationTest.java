@@ -117,7 +117,8 @@ final class SickMemberSimulationTest {
   @Test
   void canaryThatHasServed_isReplacedAfterAnotherEditAndAnEviction() {
     edit();
-    scenario.awaitHealthyVoters(_ -> "new".equals(world.kubernetes.clusterRecord.lastSeen().podSettings()));
+    scenario.awaitHealthyVoters(
+        _ -> "new".equals(world.kubernetes.clusterRecord.lastSeen().podSettings()));
     volume("demo-3").cutOff = true;
     scenario.renew();
     assertThat(world.evict("demo-3")).isTrue();
@@ -133,10 +134,11 @@ final class SickMemberSimulationTest {
 
   @Test
   void editThatCutsOff_costsNoCopy_andStaysWithTheCanary() {
-    world.afterTick = () -> {
-      cutOffNewPods();
-      assertThat(List.of("demo-1", "demo-2")).allMatch(world::serves);
-    };
+    world.afterTick =
+        () -> {
+          cutOffNewPods();
+          assertThat(List.of("demo-1", "demo-2")).allMatch(world::serves);
+        };
     edit();
     scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
     cutOffNewPods();
@@ -144,7 +146,7 @@ final class SickMemberSimulationTest {
     for (int round = 0; round < 2; round++) {
       runMinutes(15);
       var s = new Situation(world.desired, world.observe());
-assertThat(s.outlook(Objects.requireNonNull(s.member("demo-3"))).needsOwner()).isTrue();
+      assertThat(s.outlook(Objects.requireNonNull(s.member("demo-3"))).needsOwner()).isTrue();
       scenario.awaitHealthyVoters(_ -> world.serves("demo-3"));
       scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
       cutOffNewPods();
@@ -186,7 +188,8 @@ assertThat(s.outlook(Objects.requireNonNull(s.member("demo-3"))).needsOwner()).i
     volume("demo-2").slow = true;
     runMinutes(1);
     volume("demo-2").slow = false;
-    assertThat(Planner.next(world.desired, world.observe()).step().reason()).isEqualTo("its outage has ended");
+    assertThat(Planner.next(world.desired, world.observe()).step().reason())
+        .isEqualTo("its outage has ended");
   }
 
   @Test
@@ -349,15 +352,22 @@ assertThat(s.outlook(Objects.requireNonNull(s.member("demo-3"))).needsOwner()).i
           boolean restarts = random.nextBoolean();
           var specs = new ArrayList<DesiredState>(List.of(world.desired));
           changeAtRandom(faults, random, restarts, specs);
-          List<String> candidates = world.members().stream()
-              .filter(name -> world.serves(name) || (restarts && world.store.voters().stream().anyMatch(voter -> voter.member().equals(name)))).toList();
+          List<String> candidates =
+              world.members().stream()
+                  .filter(name ->
+                      world.serves(name)
+                          || (restarts
+                              && world.store.voters().stream()
+                                  .anyMatch(voter -> voter.member().equals(name))))
+                  .toList();
           String victim = candidates.get(random.nextInt(candidates.size()));
           var volume = Objects.requireNonNull(world.kubernetes.volumes.get(victim));
           volume.cutOff = random.nextBoolean();
           volume.slow = !volume.cutOff;
           world.tick(Duration.ofMillis(100));
           // A member that starts cut off cannot tell that it is sick.
-Instant limit = world.now.plus(Duration.ofMinutes(restarts ? 50 : world.hasWitness ? 6 : 16));
+          Instant limit =
+              world.now.plus(Duration.ofMinutes(restarts ? 50 : world.hasWitness ? 6 : 16));
           world.afterTick =
               () ->
                   assertThat(world.now.isBefore(limit) || !world.members().contains(victim))
@@ -365,7 +375,7 @@ Instant limit = world.now.plus(Duration.ofMinutes(restarts ? 50 : world.hasWitne
                       .isTrue();
           changeAtRandom(faults, random, restarts, specs);
 
-faults.idle = Duration.ofSeconds(restarts ? 20 : 5);
+          faults.idle = Duration.ofSeconds(restarts ? 20 : 5);
           faults.awaitHealthyVoters(_ -> !world.members().contains(victim));
           faults.calmDown();
           assertThat(world.kubernetes.pods.values())
@@ -374,8 +384,9 @@ faults.idle = Duration.ofSeconds(restarts ? 20 : 5);
         });
   }
 
-  private static void changeAtRandom(FaultScenario faults, RandomGenerator random, boolean restarts, List<DesiredState> specs) {
-ClusterSimulation world = faults.world;
+  private static void changeAtRandom(
+      FaultScenario faults, RandomGenerator random, boolean restarts, List<DesiredState> specs) {
+    ClusterSimulation world = faults.world;
     for (int left = random.nextInt(4); left > 0; left--) {
       if (random.nextInt(3) == 0) {
         world.scale(random.nextInt(3, 6));
