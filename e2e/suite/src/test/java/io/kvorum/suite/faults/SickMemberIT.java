@@ -101,7 +101,7 @@ final class SickMemberIT {
       MemberProcess sound = cluster.follower();
       try (LoadBalancer balancer = preferring(cluster, sick);
           var client = new SteadyGoClient(balancer.endpoint(), "--ttl=10");
-          Program _ = delaySyncs(sick)) {
+          Program _ = delaySyncs(sick, "300ms")) {
         long began = System.nanoTime();
         sick.program().awaitLine(SENDS_AWAY, BOUND);
         Await.until(
@@ -126,7 +126,7 @@ final class SickMemberIT {
     try (var cluster = new FaultyCluster(folder, 3)) {
       MemberProcess sick = cluster.start().follower();
       try (var client = new SteadyGoClient(sick.endpoint(), "--ttl=5");
-          Program _ = delaySyncs(sick)) {
+          Program _ = delaySyncs(sick, "300ms")) {
         sick.program().awaitLine(SENDS_AWAY, BOUND);
         assertThat(page(sick, "/health")).contains("true");
         // The fault outlasts four rounds of sending away.
@@ -204,11 +204,36 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
+  void waiterOnAStalledDisk_doesNotBlockTheLockForever(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var other = new StoreClient(cluster.start().leader().endpoint())) {
+      MemberProcess sound = cluster.leader();
+      MemberProcess sick = cluster.follower();
+      var locks = LockGrpc.newBlockingStub(other.channel());
+      ByteString key = locks.lock(LOCK).getKey();
+      try (Program _ =
+          Program.command("etcdctl", "--endpoints=" + sick.endpoint(), "lock", "lock").start()) {
+        Await.until("it waits for the lock", BOUND, () -> revision(cluster, sick) == 3);
+        try (Program _ = delaySyncs(sick, "300s")) {
+          try (var _ = new SteadyGoClient(sound.endpoint())) {
+            sick.program().awaitLine(SENDS_AWAY, BOUND);
+          }
+          var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
+          var next =
+              Program.command("etcdctl", "--endpoints=" + sound.endpoint(), "lock", "lock", "true");
+          assertThat(next.run(Duration.ofMinutes(3)).exitCode()).isZero();
+        }
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
   void waitingLock_endsIfASlowMemberIsCutOffLater(@TempDir Path folder) throws IOException {
     try (var cluster = new FaultyCluster(folder, 3)) {
       MemberProcess sick = cluster.start().follower();
       try (var client = new StoreClient(sick.endpoint());
-          Program _ = delaySyncs(sick)) {
+          Program _ = delaySyncs(sick, "300ms")) {
         var leases = LeaseGrpc.newBlockingStub(client.channel());
         var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
         var first = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
@@ -255,13 +280,13 @@ final class SickMemberIT {
             .toList());
   }
 
-  private static Program delaySyncs(MemberProcess member) {
+  private static Program delaySyncs(MemberProcess member, String delay) {
     return Program.command(
             "strace",
             "-fqq",
             "-o/dev/null",
             "--trace=fdatasync",
-            "--inject=fdatasync:delay_enter=300ms",
+            "--inject=fdatasync:delay_enter=" + delay,
             "-p" + member.program().pid())
         .start();
   }

@@ -38,6 +38,7 @@ public final class LeaseRequests {
   private final LongSupplier leaderId;
   private final RenewalBatches batches;
   private final long timeoutMillis;
+  private volatile boolean isRenewing = true;
 
   public LeaseRequests(
       Backend backend,
@@ -55,12 +56,20 @@ public final class LeaseRequests {
     this.timeoutMillis = timeoutMillis;
   }
 
+  /// While this is off, the renewals of this member's clients fail with a retryable error.
+  public void setRenewing(boolean renewing) {
+    isRenewing = renewing;
+  }
+
   /// Renews a lease for a client of this member. Returns the new TTL in seconds, or 0 if the lease
   /// does not exist.
   CompletableFuture<Long> renew(long id, Context caller) {
     // The source does not learn of it, and would give the client's lock to another.
     if (lessor.isStandby()) {
       return CompletableFuture.failedFuture(new CallFailedException(ApiError.STANDBY));
+    }
+    if (!isRenewing) {
+      return CompletableFuture.failedFuture(new CallFailedException(ApiError.TIMED_OUT));
     }
     return onLeader(() -> renewAsLeader(id), _ -> batches.renew(id), caller);
   }

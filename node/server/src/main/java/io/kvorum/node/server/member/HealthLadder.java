@@ -26,12 +26,18 @@ final class HealthLadder {
   /// A Lock call that is ended first tries to delete its key. That write must time out too.
   private static final long LEAVE_MILLIS = 100;
 
+  /// The next read must not be timed out with the calls that were given up.
+  private static final long NEXT_READ_MILLIS = 5 * LEAVE_MILLIS;
+
   private final MemberParts parts;
   private final ClientFront front;
   private final long requestTimeoutMillis;
 
   /// Counts the changes of the step. Each cancels what was planned before it.
   private long changes;
+
+  /// The reads that have failed in a row, in the last round.
+  private int failedReads;
 
   HealthLadder(MemberParts parts, ClientFront front, long requestTimeoutMillis) {
     this.parts = parts;
@@ -45,6 +51,7 @@ final class HealthLadder {
     parts.network.seekWitnesses(verdict.wantsWitness());
     if (verdict.step() != before.step()) {
       changes++;
+      setFailedReads(0);
       report(verdict);
     }
     if (verdict.round() > before.round()) {
@@ -84,10 +91,22 @@ final class HealthLadder {
         () -> {
           if (!read.isDone() || read.join() instanceof Probe.Unhealthy) {
             giveUpCalls();
+            if (repeats) {
+              setFailedReads(failedReads + 1);
+              after(NEXT_READ_MILLIS, () -> requireRead(requestTimeoutMillis));
+            }
           } else if (repeats) {
+            setFailedReads(0);
             requireRead(requestTimeoutMillis);
           }
         });
+  }
+
+  /// A stuck member's client can neither see that it has got a lock nor release it, so its lease
+  /// must end. One failed read may be due to an election.
+  private void setFailedReads(int count) {
+    failedReads = count;
+    parts.leases.setRenewing(count < 2);
   }
 
   private void giveUpCalls() {
