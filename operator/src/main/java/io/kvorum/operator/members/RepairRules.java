@@ -9,7 +9,6 @@ import io.kvorum.operator.model.MemberDiagnosis;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
-import io.kvorum.operator.model.Rollback;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
@@ -129,10 +128,6 @@ public final class RepairRules {
         && s.avoided(member).equals(Spread.Avoided.NOTHING)) {
       return delete(member, pod, "it may now share a node with another member");
     }
-    Optional<Step> rollback = rollBack(s, member, pod);
-    if (rollback.isPresent()) {
-      return rollback;
-    }
     boolean down = !member.answers() && !pod.ready();
     boolean retries = s.needsNewPod(member, pod) && !s.awaitsCanary(member.name());
     if (down && retries) {
@@ -169,27 +164,6 @@ public final class RepairRules {
                   : "it is a voter and can receive client traffic"));
     }
     return Optional.empty();
-  }
-
-  private static Optional<Step> rollBack(Situation s, ObservedMember member, PodState.Present pod) {
-    boolean due = Rollback.isDue(s, member);
-    if (!Rollback.runs(s, member)) {
-      return due
-              && !restartsAnother(s)
-              && !changesMembers(s)
-              && s.observed().members().stream().noneMatch(other -> Rollback.runs(s, other))
-          ? Optional.of(
-              s.begin(ChangeType.UPDATE_MEMBER, member.name(), Rollback.reason(s, member)))
-          : Optional.empty();
-    }
-    if (member.seesLeader() && member.record().outage() == null) {
-      return Optional.of(
-          s.begin(
-              ChangeType.UPDATE_MEMBER,
-              member.name(),
-              "it works with the old Pod spec; retrying the new one"));
-    }
-    return due ? delete(member, pod, Rollback.reason(s, member)) : Optional.empty();
   }
 
   /// A change of the membership gets its time, or it and an update would keep ending each other.

@@ -314,21 +314,9 @@ public final class FailureDetector {
   }
 
   private MemberDiagnosis ownFault(Reason reason, String why, String advice) {
-    return s.hasProvenSettings(member) || (reason == Reason.NO_LEADER && hasSettingsThatServed())
+    return s.hasProvenSettings(member)
         ? new MemberDiagnosis(reason, why, Remedy.REPLACE_LATER, advice)
         : needsOwner(reason, why, REVERT + "; " + advice);
-  }
-
-  /// Whether a member has found a leader with these settings, even if only this one. That says
-  /// nothing about a new scheme in its peer URL.
-  private boolean hasSettingsThatServed() {
-    return member.record().phase().votes()
-        && member.pod() instanceof PodState.Present pod
-        && (s.isOutdated(member, pod)
-            ? Rollback.withholdsEdit(s, member)
-            : s.desired().podSettings().equals(s.clusterRecord().lastSeen().podSettings()))
-        && s.observed().members().stream()
-            .anyMatch(other -> other.seesLeader() && s.schemeOf(other) == s.schemeOf(member));
   }
 
   private MemberDiagnosis nodeAway(Reason reason, String why, Remedy remedy, String advice) {

@@ -67,9 +67,6 @@ public record Outlook(Situation s, ObservedMember member, MemberDiagnosis diagno
   /// could not catch up either, and they would get the blame. That is no risk if others work with
   /// them, as after a revert.
   public boolean keepsPod() {
-    if (Rollback.runs(s, member)) {
-      return true;
-    }
     return member.answers()
         && !member.seesLeader()
         && mayBeReplaced()

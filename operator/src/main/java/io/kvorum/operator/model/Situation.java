@@ -418,33 +418,34 @@ public final class Situation {
     return isOutdated(member, pod) && observed.refused().acceptsPod();
   }
 
-  /// Whether the last Pod settings that worked differ from those of the spec.
-  boolean hasUnprovenEdit() {
-    String proven = clusterRecord().lastSeen().podSettings();
-    return proven != null && !proven.equals(desired.podSettings());
-  }
-
   /// Whether a voter keeps the settings that others run with, because another member does not run
   /// with the new ones yet. Otherwise a wrong image and one lost Pod would cost the quorum for
-  /// good. The canary itself gets them in a [Rollback].
+  /// good.
   public boolean awaitsCanary(String name) {
     ObservedMember member = member(name);
-    if (member != null && Rollback.withholdsEdit(this, member)) {
-      return true;
-    }
+    String proven = clusterRecord().lastSeen().podSettings();
     if (member == null
         || !member.record().phase().votes()
-        || !hasUnprovenEdit()
+        || proven == null
+        || proven.equals(desired.podSettings())
         || operationIs(ChangeType.UPDATE_MEMBER, name)) {
       return false;
     }
     List<ObservedMember> others =
         observed.members().stream().filter(other -> !other.equals(member)).toList();
+    // A successor is the canary even while it has no Pod.
+    boolean awaitsSuccessor =
+        clusterRecord().lastReplacement() != null
+            && !wasReplaced(name)
+            && (spread().voters().size() < desired.replicas()
+                || operation().filter(o -> o.type() == ChangeType.REPLACE_MEMBER).isPresent());
     return others.stream().anyMatch(other -> other.answers() || failsWithNewSettings(other))
-        && others.stream()
-            .anyMatch(other ->
-                operationIs(ChangeType.UPDATE_MEMBER, other.name())
-                    || (other.pod() instanceof PodState.Present pod && !isOutdated(other, pod)));
+        && (awaitsSuccessor
+            || others.stream()
+                .anyMatch(other ->
+                    operationIs(ChangeType.UPDATE_MEMBER, other.name())
+                        || (other.pod() instanceof PodState.Present pod
+                            && !isOutdated(other, pod))));
   }
 
   /// Whether a member tries the new settings, because a policy keeps rejecting its Pod with the old

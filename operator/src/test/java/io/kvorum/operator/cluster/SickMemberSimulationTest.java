@@ -9,12 +9,10 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.model.DesiredState;
-import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -22,6 +20,8 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the operator does about a member that has found itself sick.
 final class SickMemberSimulationTest {
@@ -89,69 +89,11 @@ final class SickMemberSimulationTest {
     assertThat(world.kubernetes.pods.values()).allMatch(pod -> pod.template.equals("new"));
   }
 
-  @Test
-  void cutOffVoterThatIsEvictedAfterAnEdit_isReplaced() {
-    volume("demo-2").cutOff = true;
-    runMinutes(1);
-    edit();
-    assertThat(world.evict("demo-2")).isTrue();
-    requireReplaced("demo-2");
-  }
-
-  @Test
-  void canaryThatIsCutOffAsItRestarts_isReplaced() {
-    edit();
-    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
-    volume("demo-3").cutOff = true;
-    requireReplaced("demo-3");
-  }
-
-  @Test
-  void canaryWhoseDiskFailsAsItRestarts_isReplaced() {
-    edit();
-    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
-    volume("demo-3").failsWith = 74;
-    requireReplaced("demo-3");
-  }
-
-  @Test
-  void canaryThatHasServed_isReplacedAfterAnotherEditAndAnEviction() {
-    edit();
-    scenario.awaitHealthyVoters(
-        _ -> "new".equals(world.kubernetes.clusterRecord.lastSeen().podSettings()));
-    volume("demo-3").cutOff = true;
-    scenario.renew();
-    assertThat(world.evict("demo-3")).isTrue();
-    requireReplaced("demo-3");
-  }
-
   private void requireReplaced(String member) {
     scenario.idle = Duration.ofSeconds(20);
     runMinutes(45);
     assertThat(world.members()).doesNotContain(member);
     assertThat(world.converged()).isTrue();
-  }
-
-  @Test
-  void editThatCutsOff_costsNoCopy_andStaysWithTheCanary() {
-    world.afterTick =
-        () -> {
-          cutOffNewPods();
-          assertThat(List.of("demo-1", "demo-2")).allMatch(world::serves);
-        };
-    edit();
-    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
-    cutOffNewPods();
-    scenario.idle = Duration.ofSeconds(20);
-    for (int round = 0; round < 2; round++) {
-      runMinutes(15);
-      var s = new Situation(world.desired, world.observe());
-      assertThat(s.outlook(Objects.requireNonNull(s.member("demo-3"))).needsOwner()).isTrue();
-      scenario.awaitHealthyVoters(_ -> world.serves("demo-3"));
-      scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
-      cutOffNewPods();
-    }
-    assertThat(world.nextName()).isEqualTo("demo-4");
   }
 
   @Test
@@ -167,6 +109,35 @@ final class SickMemberSimulationTest {
     runMinutes(3);
     assertThat(world.nextName()).isEqualTo("demo-4");
     assertThat(world.converged()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {Step.CreateStoreMember.class, Step.RemoveMember.class})
+  void podThatIsLostBeforeTheCanarysSuccessorHasOne_keepsTheOldSettings(Class<?> moment) {
+    edit();
+    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
+    world.kubernetes.pods.remove("demo-3");
+    world.kubernetes.volumes.remove("demo-3");
+    world.tick(Duration.ofSeconds(1));
+    scenario.idle = Duration.ofSeconds(20);
+    scenario.awaitHealthyVoters(moment::isInstance);
+
+    world.kubernetes.pods.remove("demo-1");
+    world.tick(Duration.ofSeconds(1));
+    scenario.awaitHealthyVoters(_ -> world.kubernetes.pods.containsKey("demo-1"));
+
+    assertThat(Objects.requireNonNull(world.kubernetes.pods.get("demo-1")).template)
+        .isEqualTo("t1");
+  }
+
+  @Test
+  void lastVoterWithOldSettings_thatIsCutOffDuringAnotherUpdate_isReplaced() {
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    world.hasWitness = false;
+    volume("demo-1").cutOff = true;
+    requireReplaced("demo-1");
   }
 
   private void cutOffNewPods() {
@@ -349,33 +320,21 @@ final class SickMemberSimulationTest {
           faults.calmDown();
           faults.idle = Duration.ofSeconds(5);
 
-          boolean restarts = random.nextBoolean();
-          var specs = new ArrayList<DesiredState>(List.of(world.desired));
-          changeAtRandom(faults, random, restarts, specs);
-          List<String> candidates =
-              world.members().stream()
-                  .filter(name ->
-                      world.serves(name)
-                          || (restarts
-                              && world.store.voters().stream()
-                                  .anyMatch(voter -> voter.member().equals(name))))
-                  .toList();
-          String victim = candidates.get(random.nextInt(candidates.size()));
+          changeAtRandom(faults, random);
+          List<String> serving = world.members().stream().filter(world::serves).toList();
+          String victim = serving.get(random.nextInt(serving.size()));
           var volume = Objects.requireNonNull(world.kubernetes.volumes.get(victim));
           volume.cutOff = random.nextBoolean();
           volume.slow = !volume.cutOff;
           world.tick(Duration.ofMillis(100));
-          // A member that starts cut off cannot tell that it is sick.
-          Instant limit =
-              world.now.plus(Duration.ofMinutes(restarts ? 50 : world.hasWitness ? 6 : 16));
+          Instant limit = world.now.plus(Duration.ofMinutes(world.hasWitness ? 6 : 16));
           world.afterTick =
               () ->
                   assertThat(world.now.isBefore(limit) || !world.members().contains(victim))
                       .as("%s is replaced in time: %s", victim, faults.status.saved())
                       .isTrue();
-          changeAtRandom(faults, random, restarts, specs);
+          changeAtRandom(faults, random);
 
-          faults.idle = Duration.ofSeconds(restarts ? 20 : 5);
           faults.awaitHealthyVoters(_ -> !world.members().contains(victim));
           faults.calmDown();
           assertThat(world.kubernetes.pods.values())
@@ -384,25 +343,12 @@ final class SickMemberSimulationTest {
         });
   }
 
-  private static void changeAtRandom(
-      FaultScenario faults, RandomGenerator random, boolean restarts, List<DesiredState> specs) {
-    ClusterSimulation world = faults.world;
+  private static void changeAtRandom(FaultScenario faults, RandomGenerator random) {
     for (int left = random.nextInt(4); left > 0; left--) {
       if (random.nextInt(3) == 0) {
-        world.scale(random.nextInt(3, 6));
-      } else if (restarts && random.nextInt(3) == 0) {
-        DesiredState earlier = specs.get(random.nextInt(specs.size()));
-        world.use(earlier.peerScheme(), earlier.templates());
+        faults.world.scale(random.nextInt(3, 6));
       } else {
         faults.renew();
-        // Peer TLS cannot be turned off again.
-        specs.removeIf(spec -> spec.peerScheme() != world.desired.peerScheme());
-        specs.add(world.desired);
-      }
-      for (String name : world.kubernetes.pods.keySet()) {
-        if (restarts && random.nextInt(world.serves(name) ? 8 : 2) == 0) {
-          world.evict(name);
-        }
       }
       int meanPasses = random.nextInt(1, 25);
       faults.awaitHealthyVoters(_ -> random.nextInt(meanPasses) == 0);
