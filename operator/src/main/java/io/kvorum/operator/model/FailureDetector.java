@@ -88,7 +88,8 @@ public final class FailureDetector {
             "it catches up by itself");
   }
 
-  /// A sick member has served with its settings. Its successor shows whether they are the cause.
+  /// A successor shows whether the settings are the cause. But a voter without a leader is removed
+  /// first, so that test would cost its copy.
   private MemberDiagnosis ofSickness(String why) {
     String advice =
         "check "
@@ -104,7 +105,16 @@ public final class FailureDetector {
               + ", or run "
               + kubectl("kvorum replace"));
     }
-    return new MemberDiagnosis(Reason.SICK, why, Remedy.REPLACE_LATER, advice);
+    return member.seesLeader() || s.ownVoters().stream().anyMatch(this::worksWithNextPod)
+        ? new MemberDiagnosis(Reason.SICK, why, Remedy.REPLACE_LATER, advice)
+        : ownFault(Reason.SICK, why, advice);
+  }
+
+  private boolean worksWithNextPod(ListedMember other) {
+    return other.healthy()
+        && other.member() != null
+        && other.member().pod() instanceof PodState.Present theirs
+        && !s.isOutdated(other.member(), theirs);
   }
 
   private boolean hasRelapsed() {

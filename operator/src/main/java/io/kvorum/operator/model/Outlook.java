@@ -64,21 +64,13 @@ public record Outlook(Situation s, ObservedMember member, MemberDiagnosis diagno
   }
 
   /// Whether a voter without a leader keeps its Pod until it is replaced. With new settings it
-  /// could not catch up either, and they would get the blame. That is no risk if others work with
-  /// them, as after a revert.
+  /// could not catch up either, and they would get the blame. Its own are not the cause if others
+  /// work with them.
   public boolean keepsPod() {
     return member.answers()
         && !member.seesLeader()
         && mayBeReplaced()
-        && ((member.isSick() && s.ownVoters().stream().noneMatch(this::worksWithNextPod))
-            || s.ownVoters().stream().anyMatch(this::worksWithSamePod));
-  }
-
-  private boolean worksWithNextPod(ListedMember other) {
-    return other.healthy()
-        && other.member() != null
-        && other.member().pod() instanceof PodState.Present theirs
-        && theirs.template().equals(s.desired().templates().of(s.schemeOf(member)));
+        && s.ownVoters().stream().anyMatch(this::worksWithSamePod);
   }
 
   private boolean worksWithSamePod(ListedMember other) {

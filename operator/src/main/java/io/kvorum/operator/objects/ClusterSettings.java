@@ -25,6 +25,7 @@ import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Plane;
+import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import java.time.DayOfWeek;
@@ -127,9 +128,28 @@ public final class ClusterSettings {
   /// produce an invalid Pod, or while another member is trying it.
   public ClusterSettings forPod(ObservedState observed, String member) {
     String proven = observed.clusterRecord().lastSeen().podSettings();
-    boolean followsSpec =
-        observed.refused().acceptsPod() && !new Situation(desired(), observed).awaitsCanary(member);
-    return followsSpec || proven == null ? this : withPodSettings(proven);
+    var s = new Situation(desired(), observed);
+    if (proven == null || (observed.refused().acceptsPod() && !s.awaitsCanary(member))) {
+      return this;
+    }
+    ClusterSettings earlier = withPodSettings(proven);
+    if (!observed.refused().acceptsPod() || !encrypts(Plane.CLIENT) || !earlier.missedSomePod(s)) {
+      return earlier;
+    }
+    // They may let in clients that both the spec and the member's last Pod refuse.
+    OfPod pod = JSON.unmarshal(proven, OfPod.class);
+    String client = Plane.CLIENT.text();
+    pod.spec().withObjectProperty("tls").set(client, specOfPods().path("tls").path(client));
+    return withPodSettings(JSON.asJson(pod));
+  }
+
+  /// Whether the rollout of these settings was overtaken by the next edit.
+  private boolean missedSomePod(Situation s) {
+    return s.observed().members().stream()
+        .anyMatch(other ->
+            other.pod() instanceof PodState.Present pod
+                && s.isOutdated(other, pod)
+                && !pod.template().equals(desired().templates().of(s.schemeOf(other))));
   }
 
   /// Restores the Pod settings of an earlier [DesiredState]. The policy's limits do not apply to

@@ -2,6 +2,8 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberStatus;
@@ -96,16 +98,17 @@ final class SickMemberSimulationTest {
     assertThat(world.converged()).isTrue();
   }
 
-  @Test
-  void revertOfAnEditThatCutOffTheCanary_bringsItBack() {
+  @ParameterizedTest
+  @ValueSource(strings = {"t1", "fixed"})
+  void canaryThatAnEditCutOff_keepsItsCopyUntilTheNextEdit(String next) {
     DesiredState.Templates old = world.desired.templates();
     edit();
     scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
     scenario.awaitHealthyVoters(_ -> world.serves("demo-3"));
     world.afterTick = this::cutOffNewPods;
     cutOffNewPods();
-    runMinutes(1);
-    world.use(world.desired.peerScheme(), old);
+    runMinutes(15);
+    world.use(world.desired.peerScheme(), new DesiredState.Templates(next, old.https()));
     runMinutes(3);
     assertThat(world.nextName()).isEqualTo("demo-4");
     assertThat(world.converged()).isTrue();
@@ -138,6 +141,42 @@ final class SickMemberSimulationTest {
     world.hasWitness = false;
     volume("demo-1").cutOff = true;
     requireReplaced("demo-1");
+  }
+
+  @Test
+  void lostPod_doesNotTurnOffTlsAsOnlyAnEarlierCanaryDid() {
+    String tls = "tls: {client: {source: Operator}}";
+    var real =
+        new ManifestSimulation(
+            spec(tls), (desired, seen) -> Planner.next(desired, seen).step(), false);
+    real.run(Duration.ofMinutes(5));
+    FakeKubernetes kubernetes = real.world.kubernetes;
+    String closed = Objects.requireNonNull(kubernetes.pods.get("demo-1")).template;
+    String first = kubernetes.clusterRecord.lastSeen().podSettings();
+    real.apply(spec("tls: {client: {source: None}}"));
+    while (Objects.equals(first, kubernetes.clusterRecord.lastSeen().podSettings())) {
+      real.run(Duration.ofMillis(1));
+    }
+    String open = Objects.requireNonNull(kubernetes.pods.get("demo-3")).template;
+    real.apply(spec(tls + ", resources: {limits: {memory: 2Gi}}"));
+    while (kubernetes.pods.containsKey("demo-3")) {
+      real.run(Duration.ofMillis(1));
+    }
+    Objects.requireNonNull(kubernetes.volumes.get("demo-3")).cutOff = true;
+    real.run(Duration.ofMinutes(1));
+
+    kubernetes.pods.remove("demo-1");
+    real.world.tick(Duration.ofSeconds(1));
+    real.run(Duration.ofMinutes(30));
+
+    assertThat(Objects.requireNonNull(kubernetes.pods.get("demo-1")).template)
+        .isNotEqualTo(open)
+        .isEqualTo(closed);
+  }
+
+  private static JsonNode spec(String fields) {
+    return Serialization.unmarshal("spec: {version: 1.0.0, " + fields + "}", JsonNode.class)
+        .get("spec");
   }
 
   private void cutOffNewPods() {
@@ -324,7 +363,13 @@ final class SickMemberSimulationTest {
           List<String> serving = world.members().stream().filter(world::serves).toList();
           String victim = serving.get(random.nextInt(serving.size()));
           var volume = Objects.requireNonNull(world.kubernetes.volumes.get(victim));
-          volume.cutOff = random.nextBoolean();
+          // A member that is cut off with settings of its own may be left to the owner.
+          String own = Objects.requireNonNull(world.kubernetes.pods.get(victim)).template;
+          long alike =
+              world.kubernetes.pods.values().stream()
+                  .filter(pod -> pod.template.equals(own))
+                  .count();
+          volume.cutOff = random.nextBoolean() && alike > 1;
           volume.slow = !volume.cutOff;
           world.tick(Duration.ofMillis(100));
           Instant limit = world.now.plus(Duration.ofMinutes(world.hasWitness ? 6 : 16));
