@@ -343,7 +343,7 @@ final class SickMemberSimulationTest {
         });
   }
 
-  /// The fault never ends, and no owner helps. A new version is a new template like any other.
+  /// No owner helps, and the fault ends only for a canary that is cut off, which is not replaced.
   @Test
   @Tag("slow")
   void sicknessAmongEditsAndScaling_endsWithoutAPerson() {
@@ -363,16 +363,18 @@ final class SickMemberSimulationTest {
           List<String> serving = world.members().stream().filter(world::serves).toList();
           String victim = serving.get(random.nextInt(serving.size()));
           var volume = Objects.requireNonNull(world.kubernetes.volumes.get(victim));
-          // A member that is cut off with settings of its own may be left to the owner.
-          String own = Objects.requireNonNull(world.kubernetes.pods.get(victim)).template;
-          long alike =
-              world.kubernetes.pods.values().stream()
-                  .filter(pod -> pod.template.equals(own))
-                  .count();
-          volume.cutOff = random.nextBoolean() && alike > 1;
+          volume.cutOff = random.nextBoolean();
           volume.slow = !volume.cutOff;
           world.tick(Duration.ofMillis(100));
-          Instant limit = world.now.plus(Duration.ofMinutes(world.hasWitness ? 6 : 16));
+          // With settings of its own it tries the next ones first, and then is not sick.
+          String own = Objects.requireNonNull(world.kubernetes.pods.get(victim)).template;
+          boolean retries =
+              volume.cutOff
+                  && world.kubernetes.pods.values().stream()
+                          .filter(pod -> pod.template.equals(own))
+                          .count()
+                      == 1;
+          Instant limit = world.now.plus(Duration.ofMinutes(world.hasWitness && !retries ? 6 : 16));
           world.afterTick =
               () ->
                   assertThat(world.now.isBefore(limit) || !world.members().contains(victim))
@@ -380,12 +382,25 @@ final class SickMemberSimulationTest {
                       .isTrue();
           changeAtRandom(faults, random);
 
-          faults.awaitHealthyVoters(_ -> !world.members().contains(victim));
+          faults.awaitHealthyVoters(_ ->
+              !world.members().contains(victim)
+                  || (volume.cutOff && isAloneWithNewSettings(world, victim)));
+          volume.cutOff = false;
+          world.afterTick = () -> {};
           faults.calmDown();
           assertThat(world.kubernetes.pods.values())
               .allMatch(pod ->
                   pod.template.equals(world.desired.templates().of(world.desired.peerScheme())));
         });
+  }
+
+  private static boolean isAloneWithNewSettings(ClusterSimulation world, String member) {
+    var next = world.desired.templates();
+    return world.kubernetes.pods.entrySet().stream()
+        .filter(pod -> List.of(next.http(), next.https()).contains(pod.getValue().template))
+        .map(pod -> pod.getKey())
+        .toList()
+        .equals(List.of(member));
   }
 
   private static void changeAtRandom(FaultScenario faults, RandomGenerator random) {
