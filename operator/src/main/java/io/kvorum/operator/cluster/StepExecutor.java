@@ -231,7 +231,11 @@ public final class StepExecutor {
     }
     Instant since =
         Objects.requireNonNullElse(rejectedSince.remove(step.member()), view.observed().now());
-    ClusterSettings used = settings.forPod(view.observed(), step.member());
+    ClusterSettings used =
+        settings.forPod(
+            view.observed(),
+            step.member(),
+            name -> client.pods().inNamespace(settings.naming().namespace()).withName(name).get());
     try {
       return createPod(used, step);
     } catch (KubernetesClientException e) {

@@ -3,6 +3,7 @@ package io.kvorum.operator.objects;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
@@ -35,12 +36,14 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -126,30 +129,44 @@ public final class ClusterSettings {
 
   /// The settings for a member's next Pod. They are the last ones that worked while the spec would
   /// produce an invalid Pod, or while another member is trying it.
-  public ClusterSettings forPod(ObservedState observed, String member) {
+  public ClusterSettings forPod(
+      ObservedState observed, String member, Function<String, @Nullable Pod> pods) {
     String proven = observed.clusterRecord().lastSeen().podSettings();
     var s = new Situation(desired(), observed);
     if (proven == null || (observed.refused().acceptsPod() && !s.awaitsCanary(member))) {
       return this;
     }
     ClusterSettings earlier = withPodSettings(proven);
-    if (!observed.refused().acceptsPod() || !encrypts(Plane.CLIENT) || !earlier.missedSomePod(s)) {
+    if (!encrypts(Plane.CLIENT) || earlier.demands(spec.tls().client().clientAuth())) {
       return earlier;
     }
-    // They may let in clients that both the spec and the member's last Pod refuse.
-    OfPod pod = JSON.unmarshal(proven, OfPod.class);
-    String client = Plane.CLIENT.text();
-    pod.spec().withObjectProperty("tls").set(client, specOfPods().path("tls").path(client));
-    return withPodSettings(JSON.asJson(pod));
+    // If their rollout was overtaken, they may let in clients that both the spec and an older Pod
+    // refuse. That Pod also proves that its TLS works.
+    return observed.members().stream()
+        .filter(other -> other.answers() || other.isReady())
+        .filter(other -> other.pod() instanceof PodState.Present pod && s.isOutdated(other, pod))
+        .flatMap(other -> Stream.ofNullable(pods.apply(other.name())))
+        .flatMap(pod -> MemberArguments.clientAuth(pod).stream())
+        .map(auth -> demands(auth) ? auth : spec.tls().client().clientAuth())
+        .filter(auth -> !earlier.demands(auth))
+        .min(Comparator.naturalOrder())
+        .map(auth -> withClientTls(proven, auth))
+        .orElse(earlier);
   }
 
-  /// Whether the rollout of these settings was overtaken by the next edit.
-  private boolean missedSomePod(Situation s) {
-    return s.observed().members().stream()
-        .anyMatch(other ->
-            other.pod() instanceof PodState.Present pod
-                && s.isOutdated(other, pod)
-                && !pod.template().equals(desired().templates().of(s.schemeOf(other))));
+  /// Whether client TLS is at least this strict. The strictest constant comes first.
+  private boolean demands(TlsSpec.ClientAuth auth) {
+    return encrypts(Plane.CLIENT) && spec.tls().client().clientAuth().compareTo(auth) <= 0;
+  }
+
+  private ClusterSettings withClientTls(String podSettings, TlsSpec.ClientAuth auth) {
+    OfPod pod = JSON.unmarshal(podSettings, OfPod.class);
+    pod.spec()
+        .withObjectProperty("tls")
+        .putObject(Plane.CLIENT.text())
+        .put("source", TlsSpec.Source.OPERATOR.text())
+        .put("clientAuth", auth.text());
+    return withPodSettings(JSON.asJson(pod));
   }
 
   /// Restores the Pod settings of an earlier [DesiredState]. The policy's limits do not apply to

@@ -284,7 +284,7 @@ final class ManifestSimulation {
     return all;
   }
 
-  private Pod pod(String name) {
+  Pod pod(String name) {
     return api.get(Pod.class, name).orElseThrow();
   }
 
@@ -389,7 +389,8 @@ final class ManifestSimulation {
       case Step.RepairMetadata repair -> repair(repair);
       case Step.CreateVolume volume -> create(step, volume);
       case Step.CreateFencedVolume(var volume) -> create(step, volume);
-      case Step.CreatePod pod -> create(step, pod, settings.forPod(observed, pod.member()));
+      case Step.CreatePod pod ->
+          create(step, pod, settings.forPod(observed, pod.member(), this::pod));
       case Step.CreateFencedPod(var pod) -> create(step, pod, settings);
       case Step.CreateJob job -> create(job);
       case Step.ExpandVolume(var name, var bytes, var _) -> {

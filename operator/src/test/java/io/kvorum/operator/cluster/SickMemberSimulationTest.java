@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the operator does about a member that has found itself sick.
@@ -143,35 +144,45 @@ final class SickMemberSimulationTest {
     requireReplaced("demo-1");
   }
 
-  @Test
-  void lostPod_doesNotTurnOffTlsAsOnlyAnEarlierCanaryDid() {
-    String tls = "tls: {client: {source: Operator}}";
+  @ParameterizedTest
+  @CsvSource({
+    "source: Operator, source: None, source: Operator, 3Gi, https",
+    "source: Operator, source: None, source: Operator, 1Gi, https",
+    "source: None, source: None, source: Operator, 3Gi, http"
+  })
+  void lostPod_hasTheClientTlsThatBothTheSpecAndAnOlderPodHave(
+      String first, String second, String third, String limit, String scheme) {
+    String fields =
+        "tls: {client: {%s}}, resources: {requests: {memory: 2Gi}, limits: {memory: %s}}";
     var real =
         new ManifestSimulation(
-            spec(tls), (desired, seen) -> Planner.next(desired, seen).step(), false);
+            spec(fields.formatted(first, "2Gi")),
+            (desired, seen) -> Planner.next(desired, seen).step(),
+            false);
     real.run(Duration.ofMinutes(5));
     FakeKubernetes kubernetes = real.world.kubernetes;
-    String closed = Objects.requireNonNull(kubernetes.pods.get("demo-1")).template;
-    String first = kubernetes.clusterRecord.lastSeen().podSettings();
-    real.apply(spec("tls: {client: {source: None}}"));
-    while (Objects.equals(first, kubernetes.clusterRecord.lastSeen().podSettings())) {
+    String proven = kubernetes.clusterRecord.lastSeen().podSettings();
+    real.apply(spec(fields.formatted(second, "4Gi")));
+    while (Objects.equals(proven, kubernetes.clusterRecord.lastSeen().podSettings())) {
       real.run(Duration.ofMillis(1));
     }
-    String open = Objects.requireNonNull(kubernetes.pods.get("demo-3")).template;
-    real.apply(spec(tls + ", resources: {limits: {memory: 2Gi}}"));
-    while (kubernetes.pods.containsKey("demo-3")) {
-      real.run(Duration.ofMillis(1));
+    real.apply(spec(fields.formatted(third, limit)));
+    // A limit below the request is refused, so it gets no canary.
+    if (!limit.equals("1Gi")) {
+      while (kubernetes.pods.containsKey("demo-3")) {
+        real.run(Duration.ofMillis(1));
+      }
+      Objects.requireNonNull(kubernetes.volumes.get("demo-3")).cutOff = true;
     }
-    Objects.requireNonNull(kubernetes.volumes.get("demo-3")).cutOff = true;
     real.run(Duration.ofMinutes(1));
 
     kubernetes.pods.remove("demo-1");
     real.world.tick(Duration.ofSeconds(1));
     real.run(Duration.ofMinutes(30));
 
-    assertThat(Objects.requireNonNull(kubernetes.pods.get("demo-1")).template)
-        .isNotEqualTo(open)
-        .isEqualTo(closed);
+    assertThat(real.world.hasQuorum()).isTrue();
+    assertThat(real.pod("demo-1").getSpec().getContainers().getFirst().getArgs())
+        .contains("--listen-client-urls=" + scheme + "://0.0.0.0:2379");
   }
 
   private static JsonNode spec(String fields) {
