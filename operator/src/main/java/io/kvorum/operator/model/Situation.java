@@ -317,6 +317,7 @@ public final class Situation {
             .anyMatch(other ->
                 !other.name().equals(member.name())
                     && other.answers()
+                    && !other.isCutOff()
                     && !isCrashLooping(other)
                     && other.pod() instanceof PodState.Present pod
                     && pod.template().equals(own.template()));

@@ -190,6 +190,22 @@ final class SickMemberSimulationTest {
         .get("spec");
   }
 
+  @Test
+  void votersThatOneEditCutOff_doNotProveItForEachOther() {
+    world.kubernetes.nodes = 7;
+    world.scale(5);
+    scenario.calmDown();
+    scenario.idle = Duration.ofSeconds(5);
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    world.afterTick = this::cutOffNewPods;
+    cutOffNewPods();
+    runMinutes(20);
+    assertThat(world.kubernetes.volumes)
+        .containsOnlyKeys("demo-1", "demo-2", "demo-3", "demo-4", "demo-5");
+  }
+
   private void cutOffNewPods() {
     world.kubernetes.pods.forEach((name, pod) -> volume(name).cutOff = pod.template.equals("new"));
   }
