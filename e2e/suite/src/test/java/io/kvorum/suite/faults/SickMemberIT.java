@@ -138,6 +138,26 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
+  void shortStallOfASlowMember_costsNoLock(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      try (var client = new SteadyGoClient(sick.endpoint(), "--ttl=5")) {
+        try (Program _ = delaySyncs(sick, "300ms")) {
+          sick.program().awaitLine(SENDS_AWAY, BOUND);
+          // The stall begins just before the last round of sending away.
+          Pacing.pause(Duration.ofSeconds(58));
+        }
+        try (Program _ = delaySyncs(sick, "300s")) {
+          Pacing.pause(Duration.ofSeconds(25));
+        }
+        awaitWrites(cluster, sick);
+        client.finish();
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
   void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path folder) throws IOException {
     try (var cluster = new FaultyCluster(folder, 3);
         var client = new SteadyGoClient(cluster.start().leader().endpoint(), "--ttl=10")) {
