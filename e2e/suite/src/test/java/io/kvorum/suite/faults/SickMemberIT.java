@@ -158,6 +158,31 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
+  void idleWatch_resumesAlthoughItsRevisionIsCompacted(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      String only = "--endpoints=" + sick.endpoint();
+      try (Program watch = Program.command("etcdctl", only, "watch", "--rev=1", "idle").start()) {
+        var _ = Program.command("etcdctl", only, "put", "idle", "before").run(BOUND);
+        watch.awaitLine("before", BOUND);
+        try (var _ = new SteadyGoClient(cluster.leader().endpoint())) {
+          awaitWrites(cluster, sick);
+          assertThat(Program.command("etcdctl", only, "compact", "9").run(BOUND).exitCode())
+              .isZero();
+          try (Program _ = delaySyncs(sick, "300ms")) {
+            sick.program().awaitLine(SENDS_AWAY, BOUND);
+            // The fault outlasts two rounds of sending away.
+            Pacing.pause(Duration.ofSeconds(4));
+          }
+        }
+        var _ = Program.command("etcdctl", only, "put", "idle", "after").run(BOUND);
+        watch.awaitLine("after", BOUND);
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
   void clientOfOnlyAMemberWithABlockedPort_keepsItsLock(@TempDir Path folder) throws IOException {
     try (var cluster = new FaultyCluster(folder, 3);
         var client = new SteadyGoClient(cluster.start().leader().endpoint(), "--ttl=10")) {

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 final class HealthLadder {
   private static final Logger LOG = LoggerFactory.getLogger(HealthLadder.class);
 
-  /// A client must have read the GOAWAY before its call ends, or it repeats the call here.
+  /// A client must have read the GOAWAY before its call ends, or it repeats the call here. Progress
+  /// notifications get the same time.
   private static final long GOAWAY_MILLIS = 200;
 
   /// The verdict outlasts a partition. A read that succeeds in this time shows that it is over.
@@ -28,7 +29,7 @@ final class HealthLadder {
   private static final long LEAVE_MILLIS = 100;
 
   /// The next read must not be timed out with the calls that were given up.
-  private static final long NEXT_READ_MILLIS = 5 * LEAVE_MILLIS;
+  private static final long NEXT_READ_MILLIS = GOAWAY_MILLIS + 5 * LEAVE_MILLIS;
 
   /// A member that serves no read for this long is stuck.
   private static final long STUCK_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -60,6 +61,7 @@ final class HealthLadder {
     }
     if (verdict.round() > before.round()) {
       front.drain(0);
+      parts.hub.prepareResumption();
       after(GOAWAY_MILLIS, this::endCalls);
     }
   }
@@ -131,10 +133,15 @@ final class HealthLadder {
   private void giveUpCalls() {
     // Clients that have left may share their address with one that has come back.
     if (parts.backend.verdict().round() == Verdict.LAST_ROUND) {
-      parts.streams.endAll();
+      parts.hub.prepareResumption();
+      after(GOAWAY_MILLIS, () -> giveUp(parts.streams::endAll));
     } else {
-      parts.streams.endLeftBehind();
+      giveUp(parts.streams::endLeftBehind);
     }
+  }
+
+  private void giveUp(Runnable endStreams) {
+    endStreams.run();
     after(LEAVE_MILLIS, this::timeOutRequests);
   }
 

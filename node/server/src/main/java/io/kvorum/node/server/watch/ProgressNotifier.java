@@ -66,6 +66,15 @@ final class ProgressNotifier {
     }
   }
 
+  /// A client may not expect a response without events. These would get one anyway: a cancellation.
+  void prepareResumption() {
+    for (WatchStream stream : watchers.streams) {
+      stream.isEnding = true;
+      stream.notifyFrom = Long.MIN_VALUE;
+      resume(stream);
+    }
+  }
+
   /// Continues a round of notifications while the stream has room, so that they do not pile up.
   void resume(WatchStream stream) {
     if (stream.notifyFrom == null) {
@@ -73,20 +82,23 @@ final class ProgressNotifier {
     }
     long now = System.nanoTime();
     for (Watcher watcher : stream.watchersFrom(stream.notifyFrom)) {
-      if (watcher.wantsProgress()
-          && watcher.isSynced()
-          && !isAhead(watcher)
-          && now - watcher.lastSentNanos() > intervalNanos) {
+      boolean isDue =
+          stream.isEnding
+              ? watcher.resumesAt() < source.compactRevision()
+              : watcher.wantsProgress() && now - watcher.lastSentNanos() > intervalNanos;
+      if (isDue && watcher.isSynced() && !isAhead(watcher)) {
         if (!watcher.hasRoom()) {
           stream.notifyFrom = watcher.id();
           stream.setLagging(true);
           return;
         }
         watcher.sent(now);
+        watcher.setResumesAt(watchers.revision() + 1);
         responses.send(stream, responses.response(watcher.id(), watchers.revision()));
       }
     }
     stream.notifyFrom = null;
+    stream.isEnding = false;
   }
 
   void forget(WatchStream stream) {

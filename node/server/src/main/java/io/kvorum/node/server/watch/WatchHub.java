@@ -304,6 +304,12 @@ public final class WatchHub implements StateObserver {
     post(progress::notifyIdle);
   }
 
+  /// The streams are about to be ended. Sends progress notifications to the watchers whose clients
+  /// would resume at a compacted revision.
+  public void prepareResumption() {
+    post(progress::prepareResumption);
+  }
+
   /// Runs each second. It ends suspended watchers, and releases memory that streams have not
   /// needed.
   public void sweep() {

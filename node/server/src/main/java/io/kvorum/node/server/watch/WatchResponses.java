@@ -145,6 +145,7 @@ final class WatchResponses {
       bytes += eventBytes;
     }
     send(stream, response(watcher.id(), atRevision).setFragment(unfinished), encoded, bytes);
+    watcher.setResumesAt(last + 1);
     sent(watcher, events.size());
   }
 

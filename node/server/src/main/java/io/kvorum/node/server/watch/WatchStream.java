@@ -52,6 +52,9 @@ final class WatchStream {
   /// The watch id at which a round of progress notifications has found the stream full.
   @Nullable Long notifyFrom;
 
+  /// Whether that round precedes the end of the stream.
+  boolean isEnding;
+
   /// The watch whose next fragment must be the next response. The Go client drops any other, or
   /// else the fragments that it has.
   private @Nullable Long fragmented;

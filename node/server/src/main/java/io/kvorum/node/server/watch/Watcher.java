@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 final class Watcher {
   /// The heap of a watcher beyond the bytes of its key, with its entries in the stream and the
   /// index.
-  private static final long KEY_WATCHER_BYTES = 200;
+  private static final long KEY_WATCHER_BYTES = 208;
 
-  private static final long RANGE_WATCHER_BYTES = 248;
+  private static final long RANGE_WATCHER_BYTES = 256;
 
   private final WatchStream stream;
   private final long id;
@@ -31,6 +31,7 @@ final class Watcher {
   private final boolean takesFragments;
   private final Login owner;
   private long next;
+  private long resumesAt;
   private Place place = Place.READING;
   private long lastSentNanos;
   private @Nullable WideRevision wide;
@@ -71,6 +72,8 @@ final class Watcher {
     this.takesFragments = options.fragment();
     this.owner = owner;
     this.next = next;
+    // etcd's Go client resumes a watch without a start revision at that of its creation.
+    this.resumesAt = next - 1;
     this.lastSentNanos = nowNanos;
   }
 
@@ -166,6 +169,15 @@ final class Watcher {
 
   void moveTo(Place now) {
     place = now;
+  }
+
+  /// The earliest revision at which its client would open it again.
+  long resumesAt() {
+    return resumesAt;
+  }
+
+  void setResumesAt(long revision) {
+    resumesAt = revision;
   }
 
   long lastSentNanos() {

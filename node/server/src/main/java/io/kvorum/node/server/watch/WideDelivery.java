@@ -82,6 +82,7 @@ final class WideDelivery {
     if (!events.isEmpty()) {
       responses.sendWhole(
           watcher, events, at.memory.needed(), Math.max(watchers.revision(), at.revision()));
+      watcher.setResumesAt(at.revision() + 1);
       watcher.stream().hold(at.memory);
       at.memory = watcher.stream().reservation();
     }

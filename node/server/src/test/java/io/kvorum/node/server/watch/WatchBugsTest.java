@@ -133,6 +133,26 @@ final class WatchBugsTest {
     assertThat(client.responses.getLast().getHeader().getRevision()).isEqualTo(3);
   }
 
+  @Test
+  void beforeStreamsEnd_onlyWatchersThatCouldNotResumeAreToldTheRevision() {
+    HandDrivenHub.Client idle = hub.new Client();
+    HandDrivenHub.Client busy = hub.new Client();
+    busy.watch("k", "", 0);
+    for (int i = 0; i < 3; i++) {
+      hub.settle();
+      hub.put("k");
+    }
+    idle.watch("never", "", 1);
+    hub.settle();
+    hub.compact(3);
+    hub.hub.prepareResumption();
+    hub.hub.prepareResumption();
+    hub.settle();
+    assertThat(idle.responses).hasSize(2);
+    assertThat(idle.responses.getLast().getHeader().getRevision()).isEqualTo(4);
+    assertThat(busy.responses.getLast().getEventsList()).isNotEmpty();
+  }
+
   /// Behind a snapshot from the leader, watchers saw old revisions again.
   @Test
   void issue15271_snapshot_bringsNothingTwiceAndLosesNothing() {
