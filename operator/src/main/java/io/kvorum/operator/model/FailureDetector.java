@@ -88,7 +88,8 @@ public final class FailureDetector {
             "it catches up by itself");
   }
 
-  /// A sick member has served with its settings. Its successor shows whether they are the cause.
+  /// A successor shows whether the settings are the cause. But a voter without a leader is removed
+  /// first, so that test would cost its copy.
   private MemberDiagnosis ofSickness(String why) {
     String advice =
         "check "
@@ -104,7 +105,16 @@ public final class FailureDetector {
               + ", or run "
               + kubectl("kvorum replace"));
     }
-    return new MemberDiagnosis(Reason.SICK, why, Remedy.REPLACE_LATER, advice);
+    return member.seesLeader() || s.ownVoters().stream().anyMatch(this::worksWithNextPod)
+        ? new MemberDiagnosis(Reason.SICK, why, Remedy.REPLACE_LATER, advice)
+        : ownFault(Reason.SICK, why, advice);
+  }
+
+  private boolean worksWithNextPod(ListedMember other) {
+    return other.healthy()
+        && other.member() != null
+        && other.member().pod() instanceof PodState.Present theirs
+        && !s.isOutdated(other.member(), theirs);
   }
 
   private boolean hasRelapsed() {
@@ -314,21 +324,9 @@ public final class FailureDetector {
   }
 
   private MemberDiagnosis ownFault(Reason reason, String why, String advice) {
-    return s.hasProvenSettings(member) || (reason == Reason.NO_LEADER && hasSettingsThatServed())
+    return s.hasProvenSettings(member)
         ? new MemberDiagnosis(reason, why, Remedy.REPLACE_LATER, advice)
         : needsOwner(reason, why, REVERT + "; " + advice);
-  }
-
-  /// Whether a member has found a leader with these settings, even if only this one. That says
-  /// nothing about a new scheme in its peer URL.
-  private boolean hasSettingsThatServed() {
-    return member.record().phase().votes()
-        && member.pod() instanceof PodState.Present pod
-        && (s.isOutdated(member, pod)
-            ? Rollback.withholdsEdit(s, member)
-            : s.desired().podSettings().equals(s.clusterRecord().lastSeen().podSettings()))
-        && s.observed().members().stream()
-            .anyMatch(other -> other.seesLeader() && s.schemeOf(other) == s.schemeOf(member));
   }
 
   private MemberDiagnosis nodeAway(Reason reason, String why, Remedy remedy, String advice) {

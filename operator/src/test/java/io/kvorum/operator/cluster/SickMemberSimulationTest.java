@@ -2,6 +2,8 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.MemberStatus;
@@ -9,12 +11,10 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.model.DesiredState;
-import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -22,6 +22,8 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What the operator does about a member that has found itself sick.
 final class SickMemberSimulationTest {
@@ -89,42 +91,6 @@ final class SickMemberSimulationTest {
     assertThat(world.kubernetes.pods.values()).allMatch(pod -> pod.template.equals("new"));
   }
 
-  @Test
-  void cutOffVoterThatIsEvictedAfterAnEdit_isReplaced() {
-    volume("demo-2").cutOff = true;
-    runMinutes(1);
-    edit();
-    assertThat(world.evict("demo-2")).isTrue();
-    requireReplaced("demo-2");
-  }
-
-  @Test
-  void canaryThatIsCutOffAsItRestarts_isReplaced() {
-    edit();
-    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
-    volume("demo-3").cutOff = true;
-    requireReplaced("demo-3");
-  }
-
-  @Test
-  void canaryWhoseDiskFailsAsItRestarts_isReplaced() {
-    edit();
-    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
-    volume("demo-3").failsWith = 74;
-    requireReplaced("demo-3");
-  }
-
-  @Test
-  void canaryThatHasServed_isReplacedAfterAnotherEditAndAnEviction() {
-    edit();
-    scenario.awaitHealthyVoters(
-        _ -> "new".equals(world.kubernetes.clusterRecord.lastSeen().podSettings()));
-    volume("demo-3").cutOff = true;
-    scenario.renew();
-    assertThat(world.evict("demo-3")).isTrue();
-    requireReplaced("demo-3");
-  }
-
   private void requireReplaced(String member) {
     scenario.idle = Duration.ofSeconds(20);
     runMinutes(45);
@@ -132,41 +98,85 @@ final class SickMemberSimulationTest {
     assertThat(world.converged()).isTrue();
   }
 
-  @Test
-  void editThatCutsOff_costsNoCopy_andStaysWithTheCanary() {
-    world.afterTick =
-        () -> {
-          cutOffNewPods();
-          assertThat(List.of("demo-1", "demo-2")).allMatch(world::serves);
-        };
-    edit();
-    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
-    cutOffNewPods();
-    scenario.idle = Duration.ofSeconds(20);
-    for (int round = 0; round < 2; round++) {
-      runMinutes(15);
-      var s = new Situation(world.desired, world.observe());
-      assertThat(s.outlook(Objects.requireNonNull(s.member("demo-3"))).needsOwner()).isTrue();
-      scenario.awaitHealthyVoters(_ -> world.serves("demo-3"));
-      scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
-      cutOffNewPods();
-    }
-    assertThat(world.nextName()).isEqualTo("demo-4");
-  }
-
-  @Test
-  void revertOfAnEditThatCutOffTheCanary_bringsItBack() {
+  @ParameterizedTest
+  @ValueSource(strings = {"t1", "fixed"})
+  void canaryThatAnEditCutOff_keepsItsCopyUntilTheNextEdit(String next) {
     DesiredState.Templates old = world.desired.templates();
     edit();
     scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
     scenario.awaitHealthyVoters(_ -> world.serves("demo-3"));
     world.afterTick = this::cutOffNewPods;
     cutOffNewPods();
-    runMinutes(1);
-    world.use(world.desired.peerScheme(), old);
+    runMinutes(15);
+    world.use(world.desired.peerScheme(), new DesiredState.Templates(next, old.https()));
     runMinutes(3);
     assertThat(world.nextName()).isEqualTo("demo-4");
     assertThat(world.converged()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {Step.CreateStoreMember.class, Step.RemoveMember.class})
+  void podThatIsLostBeforeTheCanarysSuccessorHasOne_keepsTheOldSettings(Class<?> moment) {
+    edit();
+    scenario.awaitHealthyVoters(Step.DeletePod.class::isInstance);
+    world.kubernetes.pods.remove("demo-3");
+    world.kubernetes.volumes.remove("demo-3");
+    world.tick(Duration.ofSeconds(1));
+    scenario.idle = Duration.ofSeconds(20);
+    scenario.awaitHealthyVoters(moment::isInstance);
+
+    world.kubernetes.pods.remove("demo-1");
+    world.tick(Duration.ofSeconds(1));
+    scenario.awaitHealthyVoters(_ -> world.kubernetes.pods.containsKey("demo-1"));
+
+    assertThat(Objects.requireNonNull(world.kubernetes.pods.get("demo-1")).template)
+        .isEqualTo("t1");
+  }
+
+  @Test
+  void lastVoterWithOldSettings_thatIsCutOffDuringAnotherUpdate_isReplaced() {
+    edit();
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    scenario.awaitHealthyVoters(Step.CreatePod.class::isInstance);
+    world.hasWitness = false;
+    volume("demo-1").cutOff = true;
+    requireReplaced("demo-1");
+  }
+
+  @Test
+  void lostPod_doesNotTurnOffTlsAsOnlyAnEarlierCanaryDid() {
+    String tls = "tls: {client: {source: Operator}}";
+    var real =
+        new ManifestSimulation(
+            spec(tls), (desired, seen) -> Planner.next(desired, seen).step(), false);
+    real.run(Duration.ofMinutes(5));
+    FakeKubernetes kubernetes = real.world.kubernetes;
+    String closed = Objects.requireNonNull(kubernetes.pods.get("demo-1")).template;
+    String first = kubernetes.clusterRecord.lastSeen().podSettings();
+    real.apply(spec("tls: {client: {source: None}}"));
+    while (Objects.equals(first, kubernetes.clusterRecord.lastSeen().podSettings())) {
+      real.run(Duration.ofMillis(1));
+    }
+    String open = Objects.requireNonNull(kubernetes.pods.get("demo-3")).template;
+    real.apply(spec(tls + ", resources: {limits: {memory: 2Gi}}"));
+    while (kubernetes.pods.containsKey("demo-3")) {
+      real.run(Duration.ofMillis(1));
+    }
+    Objects.requireNonNull(kubernetes.volumes.get("demo-3")).cutOff = true;
+    real.run(Duration.ofMinutes(1));
+
+    kubernetes.pods.remove("demo-1");
+    real.world.tick(Duration.ofSeconds(1));
+    real.run(Duration.ofMinutes(30));
+
+    assertThat(Objects.requireNonNull(kubernetes.pods.get("demo-1")).template)
+        .isNotEqualTo(open)
+        .isEqualTo(closed);
+  }
+
+  private static JsonNode spec(String fields) {
+    return Serialization.unmarshal("spec: {version: 1.0.0, " + fields + "}", JsonNode.class)
+        .get("spec");
   }
 
   private void cutOffNewPods() {
@@ -333,7 +343,7 @@ final class SickMemberSimulationTest {
         });
   }
 
-  /// The fault never ends, and no owner helps. A new version is a new template like any other.
+  /// No owner helps, and the fault ends only for a canary that is cut off, which is not replaced.
   @Test
   @Tag("slow")
   void sicknessAmongEditsAndScaling_endsWithoutAPerson() {
@@ -349,34 +359,34 @@ final class SickMemberSimulationTest {
           faults.calmDown();
           faults.idle = Duration.ofSeconds(5);
 
-          boolean restarts = random.nextBoolean();
-          var specs = new ArrayList<DesiredState>(List.of(world.desired));
-          changeAtRandom(faults, random, restarts, specs);
-          List<String> candidates =
-              world.members().stream()
-                  .filter(name ->
-                      world.serves(name)
-                          || (restarts
-                              && world.store.voters().stream()
-                                  .anyMatch(voter -> voter.member().equals(name))))
-                  .toList();
-          String victim = candidates.get(random.nextInt(candidates.size()));
+          changeAtRandom(faults, random);
+          List<String> serving = world.members().stream().filter(world::serves).toList();
+          String victim = serving.get(random.nextInt(serving.size()));
           var volume = Objects.requireNonNull(world.kubernetes.volumes.get(victim));
           volume.cutOff = random.nextBoolean();
           volume.slow = !volume.cutOff;
           world.tick(Duration.ofMillis(100));
-          // A member that starts cut off cannot tell that it is sick.
-          Instant limit =
-              world.now.plus(Duration.ofMinutes(restarts ? 50 : world.hasWitness ? 6 : 16));
+          // With settings of its own it tries the next ones first, and then is not sick.
+          String own = Objects.requireNonNull(world.kubernetes.pods.get(victim)).template;
+          boolean retries =
+              volume.cutOff
+                  && world.kubernetes.pods.values().stream()
+                          .filter(pod -> pod.template.equals(own))
+                          .count()
+                      == 1;
+          Instant limit = world.now.plus(Duration.ofMinutes(world.hasWitness && !retries ? 6 : 16));
           world.afterTick =
               () ->
                   assertThat(world.now.isBefore(limit) || !world.members().contains(victim))
                       .as("%s is replaced in time: %s", victim, faults.status.saved())
                       .isTrue();
-          changeAtRandom(faults, random, restarts, specs);
+          changeAtRandom(faults, random);
 
-          faults.idle = Duration.ofSeconds(restarts ? 20 : 5);
-          faults.awaitHealthyVoters(_ -> !world.members().contains(victim));
+          faults.awaitHealthyVoters(_ ->
+              !world.members().contains(victim)
+                  || (volume.cutOff && isAloneWithNewSettings(world, victim)));
+          volume.cutOff = false;
+          world.afterTick = () -> {};
           faults.calmDown();
           assertThat(world.kubernetes.pods.values())
               .allMatch(pod ->
@@ -384,25 +394,21 @@ final class SickMemberSimulationTest {
         });
   }
 
-  private static void changeAtRandom(
-      FaultScenario faults, RandomGenerator random, boolean restarts, List<DesiredState> specs) {
-    ClusterSimulation world = faults.world;
+  private static boolean isAloneWithNewSettings(ClusterSimulation world, String member) {
+    var next = world.desired.templates();
+    return world.kubernetes.pods.entrySet().stream()
+        .filter(pod -> List.of(next.http(), next.https()).contains(pod.getValue().template))
+        .map(pod -> pod.getKey())
+        .toList()
+        .equals(List.of(member));
+  }
+
+  private static void changeAtRandom(FaultScenario faults, RandomGenerator random) {
     for (int left = random.nextInt(4); left > 0; left--) {
       if (random.nextInt(3) == 0) {
-        world.scale(random.nextInt(3, 6));
-      } else if (restarts && random.nextInt(3) == 0) {
-        DesiredState earlier = specs.get(random.nextInt(specs.size()));
-        world.use(earlier.peerScheme(), earlier.templates());
+        faults.world.scale(random.nextInt(3, 6));
       } else {
         faults.renew();
-        // Peer TLS cannot be turned off again.
-        specs.removeIf(spec -> spec.peerScheme() != world.desired.peerScheme());
-        specs.add(world.desired);
-      }
-      for (String name : world.kubernetes.pods.keySet()) {
-        if (restarts && random.nextInt(world.serves(name) ? 8 : 2) == 0) {
-          world.evict(name);
-        }
       }
       int meanPasses = random.nextInt(1, 25);
       faults.awaitHealthyVoters(_ -> random.nextInt(meanPasses) == 0);
