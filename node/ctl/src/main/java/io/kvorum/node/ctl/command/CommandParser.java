@@ -31,11 +31,14 @@ public final class CommandParser {
 
   private record Setting(FlagSpec flag, String value, String shownAs) {}
 
+  private record Definition(Subcommand command, FlagSpec flag) {}
+
   private static final FlagSpec HELP = FlagSpec.toggle("help", "show this help").withLetter('h');
 
   private final List<Subcommand> commands;
   private final List<FlagSpec> globals;
   private final Map<String, FlagSpec> byName = new HashMap<>();
+  private final Map<String, List<Definition>> definitions = new HashMap<>();
   private final Map<Character, FlagSpec> byLetter = new HashMap<>();
 
   /// Creates a parser. Every command accepts the global flags.
@@ -44,7 +47,14 @@ public final class CommandParser {
     this.globals = globals;
     learn(HELP);
     globals.forEach(this::learn);
-    commands.forEach(command -> command.flags().forEach(this::learn));
+    for (Subcommand command : commands) {
+      for (FlagSpec flag : command.flags()) {
+        learn(flag);
+        definitions
+            .computeIfAbsent(flag.name(), _ -> new ArrayList<>())
+            .add(new Definition(command, flag));
+      }
+    }
   }
 
   private void learn(FlagSpec flag) {
@@ -56,11 +66,9 @@ public final class CommandParser {
 
   /// Looks up a flag. If the words so far name a command, its definition of the flag wins.
   private @Nullable FlagSpec flag(String name, List<String> plain) {
-    for (Subcommand command : commands) {
-      for (FlagSpec flag : command.flags()) {
-        if (flag.name().equals(name) && beginsWith(plain, command)) {
-          return flag;
-        }
+    for (Definition definition : definitions.getOrDefault(name, List.of())) {
+      if (beginsWith(plain, definition.command())) {
+        return definition.flag();
       }
     }
     return byName.get(name);
