@@ -231,11 +231,7 @@ public final class StepExecutor {
     }
     Instant since =
         Objects.requireNonNullElse(rejectedSince.remove(step.member()), view.observed().now());
-    ClusterSettings used =
-        settings.forPod(
-            view.observed(),
-            step.member(),
-            name -> client.pods().inNamespace(settings.naming().namespace()).withName(name).get());
+    ClusterSettings used = settings.forPod(view.observed(), step.member());
     try {
       return createPod(used, step);
     } catch (KubernetesClientException e) {

@@ -2,6 +2,7 @@ package io.kvorum.operator.members;
 
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
+import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
@@ -16,7 +17,9 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreMemberRecord;
 import io.kvorum.operator.model.VolumeState;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +73,7 @@ public final class RecordRules {
             s.listKnown() ? s.voters().size() : before.voters(),
             replicas > 0 && (before.complete() || (s.hasQuorum() && s.healthyVoters() >= replicas)),
             runsAsDesired ? s.desired().podSettings() : before.podSettings(),
+            clientTls(s),
             s.hasQuorum() || s.observed().members().stream().anyMatch(ObservedMember::seesLeader)
                 ? before.highestRevision()
                 : Math.max(before.highestRevision(), s.observed().recovery().highestRevision()));
@@ -78,6 +82,36 @@ public final class RecordRules {
         : Stream.of(
             new Step.UpdateClusterState(
                 s.clusterRecord().seeing(seen), "recording what the members report"));
+  }
+
+  /// A member's entry follows the spec once the member runs with it.
+  private static Map<String, TlsSpec.ClientAuth> clientTls(Situation s) {
+    var all = new TreeMap<>(s.clusterRecord().lastSeen().clientTls());
+    all.keySet().removeIf(name -> s.listKnown() && s.member(name) == null);
+    for (ObservedMember m : s.observed().members()) {
+      if (m.answers() && m.pod() instanceof PodState.Present pod && !s.isOutdated(m, pod)) {
+        all.compute(m.name(), (_, _) -> s.desired().clientTls());
+      }
+    }
+    return all;
+  }
+
+  /// Records stricter client TLS before the step creates a Pod with it. That Pod may serve and be
+  /// lost before the operator sees it.
+  static Stream<Step> withClientTlsRecorded(Situation s, Step step) {
+    ClusterRecord.LastSeen old = s.clusterRecord().lastSeen();
+    if (!(step instanceof Step.CreatePod)
+        || s.getsOldSettings(step.member())
+        || !s.desired().isStricterThan(old.clientTls().get(step.member()))) {
+      return Stream.of(step);
+    }
+    var all = new TreeMap<>(old.clientTls());
+    all.put(step.member(), s.desired().clientTls());
+    var seen =
+        new ClusterRecord.LastSeen(
+            old.voters(), old.complete(), old.podSettings(), all, old.highestRevision());
+    String reason = "recording the client TLS of " + step.member();
+    return Stream.of(new Step.UpdateClusterState(s.clusterRecord().seeing(seen), reason), step);
   }
 
   /// Whether the cluster has bootstrapped. If its record was lost, a member ID or the ConfigMap

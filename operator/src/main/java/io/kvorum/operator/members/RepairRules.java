@@ -65,7 +65,8 @@ public final class RepairRules {
   public static Stream<Step> inPlace(Situation s) {
     return s.observed().members().stream()
         .filter(member -> belongs(s, member))
-        .flatMap(member -> Stream.concat(repairVolume(s, member), repairPod(s, member).stream()));
+        .flatMap(member -> Stream.concat(repairVolume(s, member), repairPod(s, member).stream()))
+        .flatMap(step -> RecordRules.withClientTlsRecorded(s, step));
   }
 
   /// Whether the member belongs to the cluster. The seed of a bootstrapped cluster does so before

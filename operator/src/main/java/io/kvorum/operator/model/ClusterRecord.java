@@ -1,7 +1,9 @@
 package io.kvorum.operator.model;
 
 import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.TlsSpec;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -53,10 +55,15 @@ public record ClusterRecord(
   /// @param voters the number of voters in the last member list
   /// @param complete whether the cluster has had all its voters since it was created or woken
   /// @param podSettings the last settings with which a member ran
+  /// @param clientTls what each member's last Pod asked of clients; no entry if it had no TLS
   /// @param highestRevision it is saved only without a quorum, so that a busy store costs no writes
   public record LastSeen(
-      int voters, boolean complete, @Nullable String podSettings, long highestRevision) {
-    public static final LastSeen NOTHING = new LastSeen(0, false, null, 0);
+      int voters,
+      boolean complete,
+      @Nullable String podSettings,
+      Map<String, TlsSpec.ClientAuth> clientTls,
+      long highestRevision) {
+    public static final LastSeen NOTHING = new LastSeen(0, false, null, Map.of(), 0);
   }
 
   /// A revision says nothing about a cluster with another ID.
@@ -64,7 +71,8 @@ public record ClusterRecord(
     LastSeen seen =
         Objects.equals(id, clusterId)
             ? lastSeen
-            : new LastSeen(lastSeen.voters, lastSeen.complete, lastSeen.podSettings, 0);
+            : new LastSeen(
+                lastSeen.voters, lastSeen.complete, lastSeen.podSettings, lastSeen.clientTls, 0);
     return new ClusterRecord(
         true,
         id,

@@ -1,6 +1,7 @@
 package io.kvorum.operator.model;
 
 import io.kvorum.crds.StorageSpec;
+import io.kvorum.crds.TlsSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// `templates` are the hashes of the desired Pod, one for each peer URL scheme. `maxLearners` is
 /// how many learners the store accepts at a time. `restore` is the hash of the settings of
 /// `spec.bootstrap.restore`, and null without one. `podSettings` are opaque: they let the operator
-/// build the desired Pod again later.
+/// build the desired Pod again later. `clientTls` is null if clients connect without TLS.
 public record DesiredState(
     Naming naming,
     int replicas,
@@ -28,6 +29,7 @@ public record DesiredState(
     @Nullable String restore,
     boolean runsEtcd,
     String podSettings,
+    TlsSpec.@Nullable ClientAuth clientTls,
     Set<String> suspendedMembers,
     @Nullable String dataLossAcknowledgedFor) {
 
@@ -40,6 +42,11 @@ public record DesiredState(
         case HTTPS -> https;
       };
     }
+  }
+
+  /// Whether the spec's client TLS is stricter than this one. The strictest constant comes first.
+  public boolean isStricterThan(TlsSpec.@Nullable ClientAuth other) {
+    return clientTls != null && (other == null || clientTls.compareTo(other) < 0);
   }
 
   /// The bytes that nobody frees unless the owner acts, as far as the member can tell.

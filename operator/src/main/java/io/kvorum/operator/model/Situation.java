@@ -419,6 +419,11 @@ public final class Situation {
     return isOutdated(member, pod) && observed.refused().acceptsPod();
   }
 
+  /// Whether the member's next Pod is built from the last settings that worked.
+  public boolean getsOldSettings(String name) {
+    return !observed.refused().acceptsPod() || awaitsCanary(name);
+  }
+
   /// Whether a voter keeps the settings that others run with, because another member does not run
   /// with the new ones yet. Otherwise a wrong image and one lost Pod would cost the quorum for
   /// good.

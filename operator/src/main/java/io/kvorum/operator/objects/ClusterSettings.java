@@ -3,7 +3,6 @@ package io.kvorum.operator.objects;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
@@ -26,7 +25,6 @@ import io.kvorum.operator.model.MaintenanceWindow;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Plane;
-import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
 import java.time.DayOfWeek;
@@ -36,14 +34,12 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -129,34 +125,20 @@ public final class ClusterSettings {
 
   /// The settings for a member's next Pod. They are the last ones that worked while the spec would
   /// produce an invalid Pod, or while another member is trying it.
-  public ClusterSettings forPod(
-      ObservedState observed, String member, Function<String, @Nullable Pod> pods) {
+  ///
+  /// Those may come from an edit that never reached this member. So it keeps its own client TLS, as
+  /// far as the spec still asks for it.
+  public ClusterSettings forPod(ObservedState observed, String member) {
     String proven = observed.clusterRecord().lastSeen().podSettings();
-    var s = new Situation(desired(), observed);
-    if (proven == null || (observed.refused().acceptsPod() && !s.awaitsCanary(member))) {
+    if (proven == null || !new Situation(desired(), observed).getsOldSettings(member)) {
       return this;
     }
     ClusterSettings earlier = withPodSettings(proven);
-    if (!encrypts(Plane.CLIENT) || earlier.demands(spec.tls().client().clientAuth())) {
-      return earlier;
-    }
-    // If their rollout was overtaken, they may let in clients that both the spec and an older Pod
-    // refuse. That Pod also proves that its TLS works.
-    return observed.members().stream()
-        .filter(other -> other.answers() || other.isReady())
-        .filter(other -> other.pod() instanceof PodState.Present pod && s.isOutdated(other, pod))
-        .flatMap(other -> Stream.ofNullable(pods.apply(other.name())))
-        .flatMap(pod -> MemberArguments.clientAuth(pod).stream())
-        .map(auth -> demands(auth) ? auth : spec.tls().client().clientAuth())
-        .filter(auth -> !earlier.demands(auth))
-        .min(Comparator.naturalOrder())
-        .map(auth -> withClientTls(proven, auth))
-        .orElse(earlier);
-  }
-
-  /// Whether client TLS is at least this strict. The strictest constant comes first.
-  private boolean demands(TlsSpec.ClientAuth auth) {
-    return encrypts(Plane.CLIENT) && spec.tls().client().clientAuth().compareTo(auth) <= 0;
+    TlsSpec.ClientAuth own = observed.clusterRecord().lastSeen().clientTls().get(member);
+    TlsSpec.ClientAuth least = desired().isStricterThan(own) ? own : desired().clientTls();
+    return least == null || earlier.desired().isStricterThan(least)
+        ? earlier
+        : withClientTls(proven, least);
   }
 
   private ClusterSettings withClientTls(String podSettings, TlsSpec.ClientAuth auth) {
@@ -286,6 +268,7 @@ public final class ClusterSettings {
             : bootstrapHash() + ContentHash.hash(Arrays.asList(specOfPods(), spec.job())),
         runsEtcd(),
         JSON.asJson(new OfPod(specOfPods(), trustAtStart(), spec.inheritedMetadata())),
+        encrypts(Plane.CLIENT) ? spec.tls().client().clientAuth() : null,
         Objects.requireNonNullElse(spec.suspendedMembers(), Set.of()),
         spec.dataLossAcknowledgedFor());
   }

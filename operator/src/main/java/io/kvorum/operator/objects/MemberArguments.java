@@ -14,7 +14,6 @@ import io.kvorum.operator.model.Step;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -229,19 +228,6 @@ public final class MemberArguments {
   /// Whether the Pod refuses clients until authentication has been enabled or disabled once.
   public static boolean awaitsAuth(Pod pod) {
     return has(pod, AWAIT_AUTH);
-  }
-
-  /// What the Pod asks of clients; empty if it serves them without TLS.
-  static Optional<TlsSpec.ClientAuth> clientAuth(Pod pod) {
-    if (has(pod, "--client-cert-auth=true")) {
-      return Optional.of(
-          has(pod, "--client-cert-optional=true")
-              ? TlsSpec.ClientAuth.OPTIONAL
-              : TlsSpec.ClientAuth.REQUIRED);
-    }
-    return has(pod, "--listen-client-urls=https://0.0.0.0:" + Naming.CLIENT_PORT)
-        ? Optional.of(TlsSpec.ClientAuth.NONE)
-        : Optional.empty();
   }
 
   private static boolean has(Pod pod, String flag) {

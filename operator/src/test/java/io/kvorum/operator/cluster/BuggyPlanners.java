@@ -269,6 +269,7 @@ final class BuggyPlanners {
             d.restore(),
             d.runsEtcd(),
             d.podSettings(),
+            d.clientTls(),
             d.suspendedMembers(),
             d.dataLossAcknowledgedFor()),
         o);

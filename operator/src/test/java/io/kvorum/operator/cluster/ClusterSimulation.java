@@ -154,6 +154,7 @@ public final class ClusterSimulation {
         null,
         false,
         "pod",
+        null,
         Set.of(),
         null);
   }
@@ -206,6 +207,7 @@ public final class ClusterSimulation {
         desired.restore(),
         desired.runsEtcd(),
         namesPodSettings ? templates.http() : desired.podSettings(),
+        desired.clientTls(),
         desired.suspendedMembers(),
         desired.dataLossAcknowledgedFor());
   }
@@ -238,6 +240,7 @@ public final class ClusterSimulation {
             desired.restore(),
             desired.runsEtcd(),
             desired.podSettings(),
+            desired.clientTls(),
             desired.suspendedMembers(),
             desired.dataLossAcknowledgedFor());
   }
@@ -283,6 +286,7 @@ public final class ClusterSimulation {
             restore,
             desired.runsEtcd(),
             desired.podSettings(),
+            desired.clientTls(),
             suspended,
             acknowledged);
   }
@@ -306,6 +310,7 @@ public final class ClusterSimulation {
             desired.restore(),
             upstream,
             desired.podSettings(),
+            desired.clientTls(),
             desired.suspendedMembers(),
             desired.dataLossAcknowledgedFor());
   }

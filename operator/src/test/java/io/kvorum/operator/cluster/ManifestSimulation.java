@@ -389,8 +389,7 @@ final class ManifestSimulation {
       case Step.RepairMetadata repair -> repair(repair);
       case Step.CreateVolume volume -> create(step, volume);
       case Step.CreateFencedVolume(var volume) -> create(step, volume);
-      case Step.CreatePod pod ->
-          create(step, pod, settings.forPod(observed, pod.member(), this::pod));
+      case Step.CreatePod pod -> create(step, pod, settings.forPod(observed, pod.member()));
       case Step.CreateFencedPod(var pod) -> create(step, pod, settings);
       case Step.CreateJob job -> create(job);
       case Step.ExpandVolume(var name, var bytes, var _) -> {

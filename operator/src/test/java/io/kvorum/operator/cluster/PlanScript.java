@@ -192,6 +192,7 @@ final class PlanScript {
         desired.get("restore"),
         desired.containsKey("upstream"),
         "pod",
+        null,
         Optional.ofNullable(cluster.get("suspend")).stream()
             .flatMap(names -> Stream.of(names.split(",", -1)))
             .collect(Collectors.toSet()),
@@ -285,6 +286,7 @@ final class PlanScript {
             Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
             desired().replicas() > 0,
             cluster.getOrDefault("proven", "pod"),
+            Map.of(),
             0));
   }
 

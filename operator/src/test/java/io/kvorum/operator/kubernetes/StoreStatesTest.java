@@ -12,6 +12,7 @@ import io.kvorum.crds.Reason;
 import io.kvorum.crds.RestoredData;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.crds.StoreState;
+import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.backup.ArchiveCoverage;
 import io.kvorum.operator.backup.ScheduleMemory;
@@ -72,7 +73,12 @@ final class StoreStatesTest {
                 recovery.copied(data, 9).at(RecoveryRecord.Stage.DONE),
                 null,
                 true),
-            new ClusterRecord.LastSeen(3, true, Demo.settings("").desired().podSettings(), 8)));
+            new ClusterRecord.LastSeen(
+                3,
+                true,
+                Demo.settings("").desired().podSettings(),
+                Map.of("demo-1", TlsSpec.ClientAuth.REQUIRED),
+                8)));
   }
 
   @Test
