@@ -4,8 +4,10 @@ import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.lock.LockRequest;
 import io.kvorum.node.proto.lock.UnlockRequest;
@@ -219,6 +221,33 @@ final class SickMemberIT {
           var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
           assertThat(waiting).succeedsWithin(BOUND);
         }
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void lockCallThatIsEnded_leavesTheLockThatItsClientGotElsewhere(@TempDir Path folder)
+      throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var other = new StoreClient(cluster.start().leader().endpoint());
+        var waiter = new StoreClient(cluster.follower().endpoint())) {
+      MemberProcess sick = cluster.follower();
+      var locks = LockGrpc.newBlockingStub(other.channel());
+      var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+      long lease = LeaseGrpc.newBlockingStub(other.channel()).leaseGrant(grant).getID();
+      var request = LOCK.toBuilder().setLease(lease).build();
+      ByteString first = locks.lock(LOCK).getKey();
+      var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(request);
+      Await.until("it waits for the lock", BOUND, () -> revision(cluster, sick) == 3);
+      try (Program _ = delaySyncs(sick, "300s");
+          var _ = new SteadyGoClient(cluster.leader().endpoint())) {
+        sick.program().awaitLine("is sick", BOUND);
+        var _ = locks.unlock(UnlockRequest.newBuilder().setKey(first).build());
+        var held = RangeRequest.newBuilder().setKey(locks.lock(request).getKey()).build();
+        assertThat(waiting).failsWithin(BOUND);
+        awaitWrites(cluster, cluster.leader());
+        assertThat(KVGrpc.newBlockingStub(other.channel()).range(held).getCount()).isOne();
       }
     }
   }

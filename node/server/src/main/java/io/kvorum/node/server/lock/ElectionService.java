@@ -1,7 +1,6 @@
 package io.kvorum.node.server.lock;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.election.CampaignRequest;
@@ -55,10 +54,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     if (!entered.getSucceeded() && !hasValue(store, key, request.getValue())) {
       var _ = proclaim(store, place, request.getValue());
     }
-    contest.awaitTurn(key, place.getRev());
-    if (entered.getSucceeded() && Context.current().isCancelled()) {
-      store.submitAndForget(WaitQueue.leaving(key, place.getRev()));
-    }
+    var _ = contest.awaitTurn(key, place.getRev(), ApiError.NOT_ELECTION_LEADER);
     return CampaignResponse.newBuilder().setHeader(entered.getHeader()).setLeader(place).build();
   }
 

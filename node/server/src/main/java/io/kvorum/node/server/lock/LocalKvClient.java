@@ -120,14 +120,6 @@ final class LocalKvClient {
     return await(client -> parts.keys().deleteRange(request, client));
   }
 
-  /// Submits a change without waiting. If it fails, the lease's expiry cleans up.
-  void submitAndForget(TxnRequest request) {
-    if (!home.isShuttingDown()) {
-      StreamObserver<TxnResponse> nobody = new Answered<>(new CompletableFuture<>(), _ -> {});
-      home.execute(context.wrap(() -> parts.keys().txn(request, nobody)));
-    }
-  }
-
   /// Grants a lease that is never renewed.
   long grant(long ttlSeconds) {
     var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();

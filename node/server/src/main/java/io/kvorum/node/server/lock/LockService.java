@@ -1,7 +1,6 @@
 package io.kvorum.node.server.lock;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
@@ -46,15 +45,7 @@ final class LockService extends LockGrpc.LockImplBase {
     long created = WaitQueue.created(entered);
     RangeResponse owner = entered.getResponses(1).getResponseRange();
     if (owner.getKvsCount() > 0 && owner.getKvs(0).getCreateRevision() != created) {
-      contest.awaitTurn(key, created);
-      RangeResponse own = store.keys(WaitQueue.only(key));
-      if (own.getKvsCount() == 0) {
-        throw ApiError.LOCK_SESSION_EXPIRED.exception();
-      }
-      return response(own.getHeader(), key);
-    }
-    if (entered.getSucceeded() && Context.current().isCancelled()) {
-      store.submitAndForget(WaitQueue.leaving(key, created));
+      return response(contest.awaitTurn(key, created, ApiError.LOCK_SESSION_EXPIRED), key);
     }
     return response(entered.getHeader(), key);
   }

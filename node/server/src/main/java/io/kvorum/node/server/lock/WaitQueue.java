@@ -11,11 +11,13 @@ import io.kvorum.node.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.node.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
+import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.watch.LocalWatch;
 
 /// The queue for one lock or election. Each waiter has a key under `<name>/`, named after its
@@ -112,15 +114,35 @@ final class WaitQueue {
   /// Waits until all keys older than the given one are deleted. It watches only the direct
   /// predecessor, so a deletion wakes one waiter.
   ///
-  /// If the wait fails, it deletes the given key before the caller hears of it. jetcd repeats the
-  /// call on another member, and a late deletion could take away the lock that it gets there.
-  void awaitTurn(ByteString key, long createRevision) throws InterruptedException {
+  /// If the wait fails, it withdraws the key before the caller hears of it.
+  ///
+  /// @param lost the error if the key was deleted meanwhile
+  ResponseHeader awaitTurn(ByteString key, long createRevision, ApiError lost)
+      throws InterruptedException {
     try {
       awaitOlder(createRevision);
     } catch (InterruptedException | RuntimeException ended) {
-      store.txn(leaving(key, createRevision));
+      store.txn(withdrawing(key, createRevision));
       throw ended;
     }
+    RangeResponse own = store.keys(only(key));
+    if (own.getKvsCount() == 0 || own.getKvs(0).getCreateRevision() != createRevision) {
+      throw lost.exception();
+    }
+    return own.getHeader();
+  }
+
+  /// Deletes a key unless it is the owner. The client may have repeated its call on another member,
+  /// and hold the lock with the same key by the time that this is applied.
+  private TxnRequest withdrawing(ByteString key, long createRevision) {
+    Compare.Builder noneIsOlder =
+        createdAt(prefix, createRevision - 1).toBuilder()
+            .setRangeEnd(prefixEnd)
+            .setResult(CompareResult.GREATER);
+    return TxnRequest.newBuilder()
+        .addCompare(noneIsOlder)
+        .addFailure(RequestOp.newBuilder().setRequestTxn(leaving(key, createRevision)))
+        .build();
   }
 
   private void awaitOlder(long createRevision) throws InterruptedException {
