@@ -3,22 +3,26 @@ package io.kvorum.node.sim;
 import io.kvorum.node.core.health.Verdict.Step;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.sim.GrayFault.Rule;
 import io.kvorum.node.sim.ServiceClients.Mode;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
 /// A run with one lasting [GrayFault]. It checks that clients leave a sick member in time, and that
 /// no other member takes a step. Then the clients fall silent. The member must stay on the ladder
-/// until the fault ends, and leave it afterwards.
+/// until the fault ends, and leave it afterwards. Only one that cannot read may count as stuck.
 final class GrayFailure {
   private static final int SECOND = 10 * Simulation.TICK;
   private static final int START_SECONDS = 8;
   private static final int LOAD_SECONDS = 35;
-  private static final int IDLE_SECONDS = 25;
+  private static final int IDLE_SECONDS = 70;
   private static final int RECOVERY_SECONDS = 30;
   private static final int DURATION = (LOAD_SECONDS + IDLE_SECONDS) * SECOND;
+  private static final int CATCH_UP_SECONDS = 3;
+  private static final int FLOOD_READS = 100;
   private static final int QUIET_SECONDS = 4;
 
   /// How long a witness waits for its read.
@@ -53,11 +57,18 @@ final class GrayFailure {
     pass(allowed, Mode.PATIENT);
     pass(LOAD_SECONDS - allowed, fault.rule == Rule.NO_STEP ? Mode.PATIENT : Mode.DEMANDING);
     pass(IDLE_SECONDS, Mode.IDLE);
+    Invariant.check(isAnyStuck() == fault.makesStuck(), "a stuck member stops renewing", fault);
     end();
-    pass(RECOVERY_SECONDS, Mode.IDLE);
+    pass(CATCH_UP_SECONDS, Mode.IDLE);
+    Invariant.check(!isAnyStuck(), "renewals resume with the first progress", fault);
+    pass(RECOVERY_SECONDS - CATCH_UP_SECONDS, Mode.IDLE);
     Invariant.check(reached == Step.HEALTHY, "a member recovers without clients", fault);
     requireQuiet();
     simulation.oracle.requireNothingWrittenTwice();
+  }
+
+  private boolean isAnyStuck() {
+    return simulation.processes().stream().anyMatch(process -> process.verdict().stuck());
   }
 
   private void begin() {
@@ -153,6 +164,7 @@ final class GrayFailure {
   private void pass(int seconds, Mode mode) {
     for (int tick = 0; tick < seconds * SECOND / Simulation.TICK; tick++) {
       clients.tick(mode);
+      maybeFlood(mode);
       simulation.pass(1);
       for (SimulatedProcess process : simulation.processes()) {
         check(process);
@@ -163,8 +175,21 @@ final class GrayFailure {
     }
   }
 
+  /// A neighbour keeps a slow member's queue of reads full, while nobody writes.
+  private void maybeFlood(Mode mode) {
+    SimulatedProcess process = victim.process();
+    if (lasts && fault == GrayFault.SLOW_LINKS && mode == Mode.IDLE && process != null) {
+      var read = new Request.Read(new SimulatedProcess.Operator("answers a flood"));
+      process.post(replica -> Collections.nCopies(FLOOD_READS, read).forEach(replica::accept));
+    }
+  }
+
   private void check(SimulatedProcess process) {
     Step step = process.verdict().step();
+    Invariant.check(
+        !process.verdict().stuck() || (process.machine == victim && fault.makesStuck()),
+        "a member that is slow, idle or no worse than its peers keeps renewing",
+        fault);
     if (process.machine != victim || fault.rule == Rule.NO_STEP) {
       Invariant.check(step == Step.HEALTHY, "only a sick minority takes a step", process.verdict());
       return;

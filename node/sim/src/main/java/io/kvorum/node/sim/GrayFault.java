@@ -54,6 +54,11 @@ enum GrayFault {
         : Optional.empty();
   }
 
+  /// Whether the victim can serve no read while the others can.
+  boolean makesStuck() {
+    return rule == Rule.SERVED_IN_10_SECONDS || this == STALLED_DISK || this == STALLED_APPLY;
+  }
+
   /// The seed that tells this story in a round.
   long seed(long round) {
     return (round * ALL.size() + ALL.indexOf(this)) * SEEDS + FIRST_SEED;

@@ -577,7 +577,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     }
   }
 
-  /// The client that changes the membership.
+  /// A client whose answers are only noted, such as the one that changes the membership.
   record Operator(String what) implements Caller {}
 
   @Override

@@ -73,6 +73,7 @@ public final class Health {
 
   private final MemberId self;
   private final long session;
+  private final long tickMillis;
   private final long periodMillis;
   private final Vitals vitals = new Vitals();
   private final Ladder ladder = new Ladder();
@@ -102,25 +103,33 @@ public final class Health {
   ///
   /// @param started whether the member has caught up after its start, and serves clients
   /// @param inContact whether it has heard its leader since the last tick, or as the leader a peer
+  /// @param progressed whether it has applied an entry or served a linearizable read since then
   /// @param firstUnapplied the entry that the apply stage works on; 0 if none
   public record Situation(
       Membership membership,
       MemberId leader,
       boolean started,
       boolean inContact,
+      boolean progressed,
       long firstUnapplied) {}
 
   /// What follows from a tick.
   ///
   /// @param sick the members that should not lead
   /// @param probesDisk whether to sync the log although there is nothing to write
+  /// @param probesRead whether a read must show that the member is only idle
   public record Outcome(
-      Verdict verdict, List<MemberId> sick, Map<MemberId, Report> reports, boolean probesDisk) {}
+      Verdict verdict,
+      List<MemberId> sick,
+      Map<MemberId, Report> reports,
+      boolean probesDisk,
+      boolean probesRead) {}
 
   /// @param session identifies this process
   public Health(MemberId self, long session, long tickMillis) {
     this.self = self;
     this.session = session;
+    this.tickMillis = tickMillis;
     this.periodMillis = Math.max(PERIOD_MILLIS, 4 * tickMillis);
   }
 
@@ -158,11 +167,13 @@ public final class Health {
     boolean wantsWitness = judged && isCutOff() && !isVouchedFor() && missesMajority();
     ladder.setWantsWitness(nowMillis, wantsWitness);
     judge(judged, readings.lateMillis());
+    ladder.countStandstill(tickMillis, situation.progressed());
     return new Outcome(
         ladder.verdict(),
         sickMembers(),
         isVoter && (endsPeriod || isAlertReportDue()) ? report(readings, judged) : Map.of(),
-        probes);
+        probes,
+        ladder.standstillMillis() >= periodMillis);
   }
 
   // ---- Measuring

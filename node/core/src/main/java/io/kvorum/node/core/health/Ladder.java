@@ -40,6 +40,9 @@ final class Ladder {
   /// After this long in good health, falling sick is no relapse.
   private static final long RELAPSE_MILLIS = 600_000;
 
+  /// Clients get this long to leave a member that makes no progress, before they lose their leases.
+  private static final long STUCK_MILLIS = 60_000;
+
   private Step step = Step.HEALTHY;
   private Optional<Evidence> evidence = Optional.empty();
   private long stepMillis;
@@ -54,6 +57,9 @@ final class Ladder {
 
   /// A lossy link holds up the reports that prove it. So its findings may have gaps.
   private long gapUntilMillis;
+
+  /// How long the member has been at `SEND_AWAY` without progress.
+  private long standstillMillis;
 
   /// Precedes each move.
   void setWantsWitness(long nowMillis, boolean wanted) {
@@ -147,8 +153,17 @@ final class Ladder {
     stepMillis = nowMillis;
   }
 
+  /// Follows each move. It counts ticks, because a pause of the process proves nothing.
+  void countStandstill(long tickMillis, boolean progressed) {
+    standstillMillis = step == Step.SEND_AWAY && !progressed ? standstillMillis + tickMillis : 0;
+  }
+
+  long standstillMillis() {
+    return standstillMillis;
+  }
+
   Verdict verdict() {
-    return new Verdict(step, evidence, wantsWitness, round);
+    return new Verdict(step, evidence, wantsWitness, round, standstillMillis >= STUCK_MILLIS);
   }
 
   Optional<Evidence> evidence() {

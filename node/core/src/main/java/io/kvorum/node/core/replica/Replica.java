@@ -85,6 +85,9 @@ public final class Replica {
   /// Whether the leader's heartbeat, or a reply to its own, has come since the last judgement.
   private boolean inContact;
 
+  /// Whether an entry was applied, or anybody's read was served, since the last judgement.
+  private boolean progressed;
+
   /// The index of the last snapshot handed to the apply stage.
   private long restoredIndex;
 
@@ -119,6 +122,7 @@ public final class Replica {
     /// The reason for the request.
     public enum Purpose {
       PUBLISH,
+      PROBE,
       DUTY
     }
   }
@@ -306,6 +310,7 @@ public final class Replica {
     if (index > applied) {
       Invariant.check(index <= dispatched, "applied is not ahead of committed", index, dispatched);
       applied = index;
+      progressed = true;
       raft.applied(index);
       answerAll(reads.takeUpTo(applied), new Answer.ReadReady());
     }
@@ -406,12 +411,18 @@ public final class Replica {
                 leadership.leader(),
                 publication.isDone(),
                 inContact,
+                progressed,
                 firstUnapplied));
     inContact = false;
+    progressed = false;
     outcome.reports().forEach(outbox::report);
     raft.setSick(outcome.sick());
     if (outcome.probesDisk()) {
       stages.log(new LogWork.Probe());
+    }
+    // A read or an entry that already waits is as good a probe.
+    if (outcome.probesRead() && reads.size() == 0 && applied == dispatched) {
+      read(new OwnRequest(OwnRequest.Purpose.PROBE));
     }
     if (!outcome.verdict().equals(verdict)) {
       verdict = outcome.verdict();
@@ -685,6 +696,7 @@ public final class Replica {
   }
 
   private void answer(Caller caller, Answer answer) {
+    progressed |= answer instanceof Answer.ReadReady;
     if (caller instanceof OwnRequest own) {
       ownAnswer(own, answer);
     } else {
@@ -695,6 +707,7 @@ public final class Replica {
   /// Handles the answer to one of the replica's own requests.
   public void ownAnswer(OwnRequest own, Answer answer) {
     switch (own.purpose()) {
+      case PROBE -> {}
       case DUTY -> upgradeInProgress = false;
       case PUBLISH -> {
         publication.ended(answer, cluster);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.core.health.Verdict.Step;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
+import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ final class HealthTest {
     final Health health;
     Verdict verdict = Verdict.HEALTHY;
     boolean started = true;
+    boolean progresses;
     long syncMillis = 2;
     long lateMillis;
     long millicores = 100;
@@ -232,6 +234,43 @@ final class HealthTest {
     assertThat(ladder.verdict().step()).isEqualTo(Step.SEND_AWAY);
   }
 
+  @Test
+  void sickMember_isStuckAfterAMinuteOfTicksWithoutProgress() {
+    sicken(third);
+    Seeds.forEach(
+        20,
+        random -> {
+          int ticks = random.nextInt(1_200);
+          for (int still = 0; still < ticks; still++) {
+            third.progresses = still == 0;
+            now += TICK_MILLIS;
+            running.forEach(this::tick);
+            assertThat(third.verdict.stuck()).isEqualTo(still >= 600);
+          }
+        });
+  }
+
+  @Test
+  void pauses_doNotMakeASickMemberStuck() {
+    sicken(third);
+    for (int i = 0; i < 120; i++) {
+      now += 1_000;
+      running.forEach(this::tick);
+    }
+    assertThat(third.verdict.step()).isEqualTo(Step.SEND_AWAY);
+    assertThat(third.verdict.stuck()).isFalse();
+  }
+
+  @Test
+  void stuckMember_renewsAgainWhenAPeerIsAsSlow() {
+    sicken(third);
+    assertStaysHealthy(second);
+    assertThat(third.verdict.stuck()).isTrue();
+    second.syncMillis = 300;
+    secondsUntil(third, Step.HEALTHY);
+    assertThat(third.verdict.stuck()).isFalse();
+  }
+
   private void sicken(Member member) {
     member.syncMillis = 300;
     assertThat(secondsUntil(member, Step.SEND_AWAY)).isLessThan(20);
@@ -267,7 +306,12 @@ final class HealthTest {
             new Readings(
                 now, member.lateMillis, member.cpuMillis, now, member.syncMillis, member.bytes),
             new Health.Situation(
-                membership, leader.id, member.started, running.contains(leader), 0));
+                membership,
+                leader.id,
+                member.started,
+                running.contains(leader),
+                member.progresses,
+                0));
     member.verdict = outcome.verdict();
     for (Member peer : running) {
       Report report = outcome.reports().get(peer.id);

@@ -7,7 +7,6 @@ import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.server.front.ClientFront;
 import io.kvorum.node.server.status.LocalStatus.Probe;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,18 +30,12 @@ final class HealthLadder {
   /// The next read must not be timed out with the calls that were given up.
   private static final long NEXT_READ_MILLIS = GOAWAY_MILLIS + 5 * LEAVE_MILLIS;
 
-  /// A member that serves no read for this long is stuck.
-  private static final long STUCK_NANOS = TimeUnit.MINUTES.toNanos(1);
-
   private final MemberParts parts;
   private final ClientFront front;
   private final long requestTimeoutMillis;
 
   /// Counts the changes of the step. Each cancels what was planned before it.
   private long changes;
-
-  /// When a read first failed, unless one has succeeded since.
-  private OptionalLong failingSinceNanos = OptionalLong.empty();
 
   HealthLadder(MemberParts parts, ClientFront front, long requestTimeoutMillis) {
     this.parts = parts;
@@ -54,9 +47,9 @@ final class HealthLadder {
     Verdict before = parts.backend.verdict();
     parts.backend.publish(verdict);
     parts.network.seekWitnesses(verdict.wantsWitness());
+    parts.leases.setRenewing(!verdict.stuck());
     if (verdict.step() != before.step()) {
       changes++;
-      resumeRenewals();
       report(verdict);
     }
     if (verdict.round() > before.round()) {
@@ -92,17 +85,10 @@ final class HealthLadder {
   private void requireRead(long millis) {
     boolean repeats = parts.backend.verdict().round() == Verdict.LAST_ROUND;
     var read = parts.backend.probe(true);
-    var _ =
-        read.thenAccept(probe -> {
-          if (probe instanceof Probe.Healthy) {
-            parts.raftStage.loop().execute(this::resumeRenewals);
-          }
-        });
     after(
         millis,
         () -> {
           if (!read.isDone() || read.join() instanceof Probe.Unhealthy) {
-            maybeStopRenewals();
             giveUpCalls();
             if (repeats) {
               after(NEXT_READ_MILLIS, () -> requireRead(requestTimeoutMillis));
@@ -111,23 +97,6 @@ final class HealthLadder {
             requireRead(requestTimeoutMillis);
           }
         });
-  }
-
-  /// A stuck member's client can neither see that it has got a lock nor release it, so its lease
-  /// must end.
-  private void maybeStopRenewals() {
-    long now = System.nanoTime();
-    if (failingSinceNanos.isEmpty()) {
-      failingSinceNanos = OptionalLong.of(now);
-    } else if (now - failingSinceNanos.getAsLong() >= STUCK_NANOS
-        && parts.backend.verdict().round() == Verdict.LAST_ROUND) {
-      parts.leases.setRenewing(false);
-    }
-  }
-
-  private void resumeRenewals() {
-    failingSinceNanos = OptionalLong.empty();
-    parts.leases.setRenewing(true);
   }
 
   private void giveUpCalls() {

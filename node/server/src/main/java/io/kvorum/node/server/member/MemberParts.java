@@ -251,7 +251,11 @@ final class MemberParts {
             config.comparisons(),
             raftStage.loop(),
             failed);
-    leaderSearch = new LeaderSearch(network.leaderClient()::confirmLeader, streams::endLeaderless);
+    leaderSearch =
+        new LeaderSearch(
+            network.leaderClient()::confirmLeader,
+            () -> raftStage.post(Replica::witnessed),
+            streams::endLeaderless);
     leases =
         new LeaseRequests(
             backend,

@@ -155,6 +155,9 @@ public final class RunningMember implements Member {
   /// Ends the streams that require a leader after three election timeouts without one. Counts
   /// heartbeats that are more than a tick late, as etcd does. Drives the search for a leader.
   private final class LeaderWatch {
+    /// The leader that is found is a witness, whose word must not run out between two questions.
+    private static final long SEARCH_MILLIS = 500;
+
     private int leaderlessTicks;
     private long lastNanos = System.nanoTime();
 
@@ -175,7 +178,7 @@ public final class RunningMember implements Member {
       }
       if (leaderlessTicks == 0 || !parts.backend.verdict().wantsWitness()) {
         parts.leaderSearch.end();
-      } else if (leaderlessTicks % Math.ceilDiv(config.timing().electionTicks(), 2) == 0) {
+      } else if (leaderlessTicks % Math.ceilDiv(SEARCH_MILLIS, config.timing().tickMillis()) == 0) {
         var voters = parts.backend.cluster().membership().voters();
         parts.leaderSearch.ask(voters.stream().filter(voter -> !voter.equals(self)).toList());
       }

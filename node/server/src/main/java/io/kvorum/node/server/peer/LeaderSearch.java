@@ -10,29 +10,23 @@ import java.util.function.Function;
 /// Finds a leader that this member can call although it does not hear it, as when its own peer port
 /// is blocked. Its clients can then keep their leases. It runs on the Raft loop.
 public final class LeaderSearch {
-  /// About a minute. Such a client can neither see that it has got a lock nor release it, so its
-  /// lease must end at last.
-  private static final int MAX_ROUNDS = 120;
-
   private final Function<MemberId, CompletableFuture<?>> confirm;
+  private final Runnable witnessed;
   private final Runnable onLost;
   private final Set<MemberId> asked = new HashSet<>();
   private volatile MemberId found = MemberId.NONE;
-  private long rounds;
 
   /// @param confirm succeeds if a member leads
-  public LeaderSearch(Function<MemberId, CompletableFuture<?>> confirm, Runnable onLost) {
+  /// @param witnessed runs at each success, which shows that the others serve
+  public LeaderSearch(
+      Function<MemberId, CompletableFuture<?>> confirm, Runnable witnessed, Runnable onLost) {
     this.confirm = confirm;
+    this.witnessed = witnessed;
     this.onLost = onLost;
   }
 
   /// Asks the leader that was found again, or else all these members.
   public void ask(Collection<MemberId> peers) {
-    if (++rounds > MAX_ROUNDS) {
-      asked.clear();
-      loseLeader();
-      return;
-    }
     for (MemberId peer : found.isNone() ? peers : Set.of(found)) {
       if (asked.add(peer)) {
         var _ = confirm.apply(peer).whenComplete((_, failure) -> answered(peer, failure == null));
@@ -43,13 +37,8 @@ public final class LeaderSearch {
   private void answered(MemberId peer, boolean leads) {
     if (asked.remove(peer) && leads) {
       found = peer;
+      witnessed.run();
     } else if (!leads && found.equals(peer)) {
-      loseLeader();
-    }
-  }
-
-  private void loseLeader() {
-    if (!found.isNone()) {
       found = MemberId.NONE;
       onLost.run();
     }
@@ -57,7 +46,6 @@ public final class LeaderSearch {
 
   /// Forgets the leader, and the questions that are open.
   public void end() {
-    rounds = 0;
     asked.clear();
     found = MemberId.NONE;
   }

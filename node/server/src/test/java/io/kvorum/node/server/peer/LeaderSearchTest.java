@@ -13,12 +13,14 @@ final class LeaderSearchTest {
 
   private final ArrayDeque<CompletableFuture<Boolean>> questions = new ArrayDeque<>();
   private int losses;
+  private int witnesses;
   private final LeaderSearch search =
       new LeaderSearch(
           _ -> {
             questions.add(new CompletableFuture<>());
             return questions.getLast();
           },
+          () -> witnesses++,
           () -> losses++);
 
   @Test
@@ -34,6 +36,7 @@ final class LeaderSearchTest {
     assertThat(questions).isEmpty();
     assertThat(search.found()).isEqualTo(MemberId.NONE);
     assertThat(losses).isOne();
+    assertThat(witnesses).isOne();
   }
 
   @Test
@@ -42,20 +45,6 @@ final class LeaderSearchTest {
     search.end();
     questions.remove().complete(true);
     assertThat(search.found()).isEqualTo(MemberId.NONE);
-  }
-
-  @Test
-  void search_isGivenUpUntilItBeginsAgain() {
-    for (int round = 0; round < 200; round++) {
-      search.ask(PEERS);
-      questions.forEach(question -> question.complete(true));
-    }
-    assertThat(search.found()).isEqualTo(MemberId.NONE);
-    assertThat(losses).isOne();
-
-    search.end();
-    search.ask(PEERS);
-    questions.getLast().complete(true);
-    assertThat(search.found()).isEqualTo(PEERS.getLast());
+    assertThat(witnesses).isZero();
   }
 }
