@@ -64,6 +64,11 @@ public record ClusterRecord(
       Map<String, TlsSpec.ClientAuth> clientTls,
       long highestRevision) {
     public static final LastSeen NOTHING = new LastSeen(0, false, null, Map.of(), 0);
+
+    /// A stored record may lack the map.
+    public LastSeen {
+      clientTls = Objects.requireNonNullElse(clientTls, Map.of());
+    }
   }
 
   /// A revision says nothing about a cluster with another ID.

@@ -82,6 +82,15 @@ final class StoreStatesTest {
   }
 
   @Test
+  void recordWithoutClientTls_hasNoEntries() {
+    var state = new StoreState();
+    state.setSpec(StoreStates.spec("u", ClusterRecord.NONE));
+    state.getSpec().data().withObjectProperty("lastSeen").remove("clientTls");
+
+    assertThat(StoreStates.read(state, "u", ClusterRecord.class)).contains(ClusterRecord.NONE);
+  }
+
+  @Test
   void memoryOfASchedule() {
     var newest =
         new StoreBackupStatus(
