@@ -437,21 +437,22 @@ public final class Situation {
         || operationIs(ChangeType.UPDATE_MEMBER, name)) {
       return false;
     }
-    List<ObservedMember> others =
-        observed.members().stream().filter(other -> !other.equals(member)).toList();
     // A successor is the canary even while it has no Pod.
     boolean awaitsSuccessor =
         clusterRecord().lastReplacement() != null
             && !wasReplaced(name)
             && (spread().voters().size() < desired.replicas()
                 || operation().filter(o -> o.type() == ChangeType.REPLACE_MEMBER).isPresent());
-    return others.stream().anyMatch(other -> other.answers() || failsWithNewSettings(other))
-        && (awaitsSuccessor
-            || others.stream()
-                .anyMatch(other ->
-                    operationIs(ChangeType.UPDATE_MEMBER, other.name())
-                        || (other.pod() instanceof PodState.Present pod
-                            && !isOutdated(other, pod))));
+    return awaitsSuccessor
+        || observed.members().stream()
+            .anyMatch(other -> !other.equals(member) && mayBeCanary(other));
+  }
+
+  /// An outdated Pod that is down may be the canary of an earlier edit.
+  private boolean mayBeCanary(ObservedMember member) {
+    return operationIs(ChangeType.UPDATE_MEMBER, member.name())
+        || (member.pod() instanceof PodState.Present pod
+            && (!isOutdated(member, pod) || !member.answers()));
   }
 
   /// Whether a member tries the new settings, because a policy keeps rejecting its Pod with the old

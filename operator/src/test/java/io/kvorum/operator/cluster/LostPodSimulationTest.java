@@ -91,6 +91,49 @@ final class LostPodSimulationTest {
   }
 
   @Test
+  void secondWrongEdit_getsNoSecondCanary() {
+    var run = new Run(Clients.TLS, true);
+    run.edit(Clients.TLS, Rest.WRONG);
+    run.lose("demo-3");
+    run.until(run::votersHavePods);
+    run.edit(Clients.REQUIRED, Rest.WRONG);
+    run.lose("demo-1");
+
+    run.until(run.sim.world::hasQuorum);
+  }
+
+  @Test
+  void allPodsLostDuringAWrongEdit_regainTheQuorum() {
+    var run = new Run(Clients.TLS, true);
+    run.edit(Clients.TLS, Rest.WRONG);
+    run.sim.world.members().forEach(run::lose);
+
+    run.until(run.sim.world::hasQuorum);
+  }
+
+  @Test
+  void allPodsLostWithBrokenSettings_areCuredByAnEdit() {
+    for (boolean editsFirst : List.of(true, false)) {
+      var run = new Run(Clients.TLS, true);
+      var world = run.sim.world;
+      String old = Objects.requireNonNull(run.kubernetes.pods.get("demo-1")).template;
+      run.kubernetes.unplaceable.add(old);
+      world.members().forEach(run::lose);
+      if (!editsFirst) {
+        run.until(run::votersHavePods);
+        run.withoutOperator();
+      }
+      run.edit(Clients.TLS, Rest.NEWER);
+      var limit = world.now.plus(Duration.ofMinutes(2));
+
+      run.until(world::hasQuorum);
+      assertThat(world.now).isBefore(limit);
+      run.until(() -> run.last instanceof Step.Done);
+      assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-3");
+    }
+  }
+
+  @Test
   @Tag("slow")
   void anyEditsAndFaults_keepTlsAndAQuorum() {
     Seeds.forEach(
@@ -104,8 +147,7 @@ final class LostPodSimulationTest {
             }
           }
           run.heal();
-          run.until(
-              () -> (run.isBeyondOneCanary || run.sim.world.hasQuorum()) && run.votersHavePods());
+          run.until(() -> run.sim.world.hasQuorum() && run.votersHavePods());
           run.edit(run.asked, Rest.VALID);
           run.until(() -> run.last instanceof Step.Done);
         });
@@ -127,10 +169,6 @@ final class LostPodSimulationTest {
     Clients asked;
     boolean asksForPeerTls;
     Step last = new Step.Wait("");
-
-    /// The known limits: all members get an edit if none runs, and a second wrong edit may get a
-    /// second canary. The quorum then returns only with a valid spec.
-    boolean isBeyondOneCanary;
 
     Run(Clients clients, boolean peerTls) {
       asked = clients;
@@ -218,19 +256,18 @@ final class LostPodSimulationTest {
     }
 
     void step() {
-      boolean allWereDown = kubernetes.pods.keySet().stream().noneMatch(sim.world::runs);
       sim.run(Duration.ofMillis(1));
       String line = "  " + last.action() + " " + last.text();
       if (!line.equals(history.getLast())) {
         history.add(line);
       }
       if (last instanceof Step.CreatePod && kubernetes.pods.containsKey(last.member())) {
-        checkNewPod(last.member(), allWereDown);
+        checkNewPod(last.member());
       }
       noteRunningPods();
     }
 
-    private void checkNewPod(String member, boolean allWereDown) {
+    private void checkNewPod(String member) {
       Pod pod = sim.pod(member);
       Clients got = Clients.of(pod);
       require(
@@ -239,15 +276,12 @@ final class LostPodSimulationTest {
       require(
           MemberArguments.encryptsToPeers(pod) || !ranWithPeerTls.getOrDefault(member, false),
           "peer TLS is weakened");
-      List<String> wrong =
+      long wrong =
           kubernetes.pods.values().stream()
               .filter(each -> each.role == PodState.Role.VOTER)
               .filter(each -> each.defect == PodState.Trouble.IMAGE)
-              .map(each -> each.template)
-              .toList();
-      isBeyondOneCanary |=
-          (!wrong.isEmpty() && allWereDown) || wrong.stream().distinct().count() > 1;
-      require(wrong.size() < 2 || isBeyondOneCanary, "a wrong edit has reached a quorum");
+              .count();
+      require(wrong < 2, "a wrong edit has reached a quorum");
     }
 
     private void noteRunningPods() {
