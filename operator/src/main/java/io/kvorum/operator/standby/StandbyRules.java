@@ -129,7 +129,7 @@ public final class StandbyRules {
     if (step instanceof Step.CreateJob && AgentPodRules.areStarting(s)) {
       return Optional.of("the agents start to watch the source before its snapshot is taken");
     }
-    return needsQuorum(s) && disturbsHealthyVoter(s, step)
+    return needsQuorum(s) && disturbsHealthyMember(s, step)
         ? Optional.of("healthy members stay as they are while the source may be fenced")
         : Optional.empty();
   }
@@ -148,17 +148,17 @@ public final class StandbyRules {
   }
 
   /// With an alarm, such a step may be the repair.
-  private static boolean disturbsHealthyVoter(Situation s, Step step) {
+  private static boolean disturbsHealthyMember(Situation s, Step step) {
     boolean stops = step instanceof Step.DeletePod || step instanceof Step.RemoveMember;
     return s.observed().alarms().isEmpty()
         && (step instanceof Step.MoveLeader
             || (stops
-                && s.voters().stream()
-                    .anyMatch(voter ->
-                        voter.name().equals(step.member())
-                            && voter.healthy()
-                            && voter.member() != null
-                            && !s.isCrashLooping(voter.member()))));
+                && s.listedMembers().stream()
+                    .anyMatch(listed ->
+                        listed.name().equals(step.member())
+                            && listed.healthy()
+                            && listed.member() != null
+                            && !s.isCrashLooping(listed.member()))));
   }
 
   /// Whether clients are waiting, or are about to. A cut-over that is stuck is polled as usual.
