@@ -109,7 +109,9 @@ public final class Planner {
     Optional<Step> instead =
         desired.paused()
             ? Optional.of(new Step.Done("spec.paused is true"))
-            : RecoveryRules.undoUnrecorded(situation).or(() -> AdoptionRules.begin(situation));
+            : RecoveryRules.deleteStrayJob(situation)
+                .or(() -> RecoveryRules.undoUnrecorded(situation))
+                .or(() -> AdoptionRules.begin(situation));
     if (instead.isPresent()) {
       // StoreOperations still get their status updates.
       Optional<Step> answer =

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// @param returnedNodes the lost nodes of the recovery in progress that are ready again
 /// @param unexplainedVolumes the fenced volumes, if the cluster has no record; the unlabelled ones
 ///   with a member's name, if it has no StoreMember
+/// @param strayJobs the members that have a Job and no volume, if the cluster has no record
 /// @param retiredVolumes those of this cluster's name, while it is not bootstrapped
 public record RecoveryState(
     RestoreJobState job,
@@ -23,6 +24,7 @@ public record RecoveryState(
     Map<String, String> nodes,
     Set<String> returnedNodes,
     List<String> unexplainedVolumes,
+    List<String> strayJobs,
     List<RetiredVolume> retiredVolumes) {
 
   /// A volume that a restore or recovery has replaced.
@@ -35,5 +37,12 @@ public record RecoveryState(
 
   public static final RecoveryState NONE =
       new RecoveryState(
-          new RestoreJobState.Absent(), null, 0, Map.of(), Set.of(), List.of(), List.of());
+          new RestoreJobState.Absent(),
+          null,
+          0,
+          Map.of(),
+          Set.of(),
+          List.of(),
+          List.of(),
+          List.of());
 }

@@ -110,6 +110,7 @@ public final class RecoveryObserver {
         clusterRecord.equals(ClusterRecord.NONE)
             ? fencedVolumes(cluster)
             : unlabelledVolumes(cluster, clusterRecord),
+        clusterRecord.equals(ClusterRecord.NONE) ? strayJobs(cluster) : List.of(),
         clusterRecord.bootstrapped() ? List.of() : retiredVolumes(cluster));
   }
 
@@ -162,6 +163,26 @@ public final class RecoveryObserver {
             !claim.isMarkedForDeletion() && PodMapper.label(claim, Labels.RETIRED_FROM).isEmpty())
         .map(claim -> claim.getMetadata().getName())
         .filter(name -> naming.serial(name).isPresent())
+        .toList();
+  }
+
+  private List<String> strayJobs(StoreCluster cluster) {
+    String namespace = cluster.getMetadata().getNamespace();
+    String suffix = Naming.restoreJob("");
+    var jobs = client.batch().v1().jobs().inNamespace(namespace);
+    return jobs
+        .withLabel(Labels.OWNER_UID, cluster.getMetadata().getUid())
+        .list()
+        .getItems()
+        .stream()
+        .filter(job -> !job.isMarkedForDeletion())
+        .map(job -> job.getMetadata().getName())
+        .filter(name -> name.endsWith(suffix))
+        .map(name -> name.substring(0, name.length() - suffix.length()))
+        .filter(member -> {
+          var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(member).get();
+          return claim == null || claim.isMarkedForDeletion();
+        })
         .toList();
   }
 

@@ -95,6 +95,15 @@ public final class RecoveryRules {
         .map(why -> new Finding(Reason.REQUEST_REJECTED, why));
   }
 
+  /// Deletes a Job that has lost its record and its volume. It would fill the next volume of that
+  /// name.
+  public static Optional<Step> deleteStrayJob(Situation s) {
+    return s.observed().recovery().strayJobs().stream()
+        .<Step>map(member -> new Step.DeleteJob(member, "its record and its volume were lost"))
+        .filter(step -> s.objection(step).isEmpty())
+        .findFirst();
+  }
+
   /// Undoes a restore whose record was lost while the old members serve. Its operation begins
   /// again.
   public static Optional<Step> undoUnrecorded(Situation s) {

@@ -127,6 +127,11 @@ final class FakeRecovery {
                 clusterRecord.equals(ClusterRecord.NONE)
                     && !Objects.requireNonNull(fencedVolumes.get(name)).terminating)
             .toList(),
+        jobs.keySet().stream()
+            .filter(_ -> clusterRecord.equals(ClusterRecord.NONE))
+            .filter(
+                name -> volume(name) == null || Objects.requireNonNull(volume(name)).terminating)
+            .toList(),
         clusterRecord.bootstrapped() ? List.of() : List.copyOf(retirements));
   }
 

@@ -73,6 +73,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ObserverTest {
 
   private static final String CLAIM = "/api/v1/namespaces/default/persistentvolumeclaims/demo-1";
+  private static final String JOBS =
+      "/apis/batch/v1/namespaces/default/jobs?labelSelector=kvorum.io%2Fowner-uid%3D" + Demo.UID;
   private static final String RETIRED =
       "/api/v1/namespaces/default/persistentvolumeclaims?labelSelector=kvorum.io%2Fretired-from%3Ddemo";
 
@@ -108,6 +110,7 @@ final class ObserverTest {
     String fenced = "kvorum.io%2Fcluster-uid%3D" + Demo.UID + "%2C%21kvorum.io%2Fcluster";
     has("/api/v1/namespaces/default/persistentvolumeclaims?labelSelector=" + fenced, "items: []");
     has(RETIRED, "items: []");
+    has(JOBS, "items: []");
     try (var stores = new AdminClient(new SeenRevisions(), () -> {})) {
       var observer =
           new Observer(
@@ -148,6 +151,16 @@ final class ObserverTest {
                     Demo.settings("bootstrap: {restore: {backupRef: {name: b}}}").desired(), seen)
                 .step())
         .isInstanceOf(Step.ApplyPeerService.class);
+  }
+
+  @Test
+  void jobWithoutRecordAndVolume_isDeleted() {
+    String job = "{apiVersion: batch/v1, kind: Job, metadata: {name: demo-%d-restore}}";
+    has(JOBS, "items: [%s, %s]".formatted(job.formatted(1), job.formatted(3)));
+    has(CLAIM, "metadata: {name: demo-1}");
+
+    assertThat(Planner.next(Demo.settings("").desired(), look()).step())
+        .isEqualTo(new Step.DeleteJob("demo-3", "its record and its volume were lost"));
   }
 
   @Test

@@ -209,6 +209,7 @@ public final class StepExecutorTest {
                 Map.of(),
                 Set.of(),
                 List.of(),
+                List.of(),
                 List.of()),
             none.certificates(),
             Map.of(),
