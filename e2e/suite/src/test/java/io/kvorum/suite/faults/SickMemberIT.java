@@ -346,6 +346,53 @@ final class SickMemberIT {
     }
   }
 
+  @Test
+  @Tag("nightly")
+  void waitingLockOnASlowMember_survivesALostQuorum(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var client = new StoreClient(cluster.start().follower().endpoint())) {
+      MemberProcess sick = cluster.follower();
+      MemberProcess leader = cluster.leader();
+      var leases = LeaseGrpc.newBlockingStub(client.channel());
+      var grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+      var first = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
+      var second = LOCK.toBuilder().setLease(leases.leaseGrant(grant).getID()).build();
+      var _ = LockGrpc.newBlockingStub(client.channel()).lock(first);
+      var waiting = LockGrpc.newFutureStub(client.channel()).lock(second);
+      try (Program _ = delaySyncs(sick, "900ms")) {
+        try (var _ = new SteadyGoClient(leader.endpoint())) {
+          sick.program().awaitLine(SENDS_AWAY, BOUND);
+        }
+        // The quorum is lost just before the last round of sending away.
+        Pacing.pause(Duration.ofMillis(61_500));
+        assertThat(page(sick, "/readyz")).contains("is sick");
+        assertThat(waiting).isNotDone();
+        cluster.network().isolate(sick.name());
+        cluster.network().isolate(leader.name());
+        Pacing.pause(Duration.ofSeconds(18));
+        assertThat(waiting).as("without a quorum").isNotDone();
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void clientOfAllMembers_losesNothing(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      var all = IntStream.range(0, 3).mapToObj(i -> cluster.member(i).endpoint()).toList();
+      try (var client = new SteadyGoClient(String.join(",", all), "--ttl=10")) {
+        try (Program _ = delaySyncs(sick, "300s")) {
+          sick.program().awaitLine(SENDS_AWAY, BOUND);
+          // The member is stuck for longer than the TTL.
+          Pacing.pause(Duration.ofSeconds(80));
+        }
+        awaitWrites(cluster, sick);
+        client.finish();
+      }
+    }
+  }
+
   private static LoadBalancer preferring(FaultyCluster cluster, MemberProcess first)
       throws IOException {
     return new LoadBalancer(

@@ -35,6 +35,9 @@ public final class Health {
   /// Staying on the ladder allows older ones, or a lossy link would make the member flap.
   private static final int RECENT_PERIODS = 10;
 
+  /// A shorter standstill may come from a lost quorum that the member has not noticed yet.
+  private static final int STANDSTILL_PERIODS = RECENT_PERIODS + 2;
+
   /// Peers may miss their leader for this long: during an election, or because it is the sick one.
   private static final int ELECTION_PERIODS = 4;
 
@@ -169,7 +172,7 @@ public final class Health {
     judge(judged, readings.lateMillis());
     ladder.countStandstill(tickMillis, situation.progressed());
     return new Outcome(
-        ladder.verdict(),
+        ladder.verdict(STANDSTILL_PERIODS * periodMillis),
         sickMembers(),
         isVoter && (endsPeriod || isAlertReportDue()) ? report(readings, judged) : Map.of(),
         probes,

@@ -162,8 +162,12 @@ final class Ladder {
     return standstillMillis;
   }
 
-  Verdict verdict() {
-    return new Verdict(step, evidence, wantsWitness, round, standstillMillis >= STUCK_MILLIS);
+  /// @param patienceMillis how long a slow member may stand still before it ends calls
+  Verdict verdict(long patienceMillis) {
+    boolean mayEndCalls =
+        step == Step.SEND_AWAY && (isPartitioned() || standstillMillis >= patienceMillis);
+    return new Verdict(
+        step, evidence, wantsWitness, round, mayEndCalls, standstillMillis >= STUCK_MILLIS);
   }
 
   Optional<Evidence> evidence() {

@@ -7,12 +7,18 @@ import java.util.Optional;
 /// @param evidence what was measured when the step was taken. Present unless the step is `HEALTHY`
 /// @param wantsWitness whether the member is cut off, and cannot tell if the others still serve
 /// @param round how often the clients have been due to be sent away; 0 before `SEND_AWAY`
+/// @param mayEndCalls whether a failed read is its own fault: it is cut off, or stands still
 /// @param stuck whether it has sent its clients away for a minute without any progress. Those that
 ///   stay can neither see that they have got a lock nor release it, so it renews no leases
 public record Verdict(
-    Step step, Optional<Evidence> evidence, boolean wantsWitness, int round, boolean stuck) {
+    Step step,
+    Optional<Evidence> evidence,
+    boolean wantsWitness,
+    int round,
+    boolean mayEndCalls,
+    boolean stuck) {
   public static final Verdict HEALTHY =
-      new Verdict(Step.HEALTHY, Optional.empty(), false, 0, false);
+      new Verdict(Step.HEALTHY, Optional.empty(), false, 0, false, false);
 
   /// Clients come back until their load balancer has dropped the member. So they are sent away
   /// again, after pauses that double, for about a minute.

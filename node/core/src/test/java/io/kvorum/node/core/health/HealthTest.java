@@ -231,7 +231,7 @@ final class HealthTest {
     ladder.move(10_000, lossy, true);
     ladder.move(17_000, Optional.of(new Evidence(Symptom.PARTITIONED, 7_000, 0)), false);
     ladder.move(22_000, Optional.empty(), false);
-    assertThat(ladder.verdict().step()).isEqualTo(Step.SEND_AWAY);
+    assertThat(ladder.verdict(0).step()).isEqualTo(Step.SEND_AWAY);
   }
 
   @Test
@@ -246,6 +246,7 @@ final class HealthTest {
             now += TICK_MILLIS;
             running.forEach(this::tick);
             assertThat(third.verdict.stuck()).isEqualTo(still >= 600);
+            assertThat(third.verdict.mayEndCalls()).isEqualTo(still >= 120);
           }
         });
   }
@@ -268,6 +269,28 @@ final class HealthTest {
     assertThat(third.verdict.stuck()).isTrue();
     second.syncMillis = 300;
     secondsUntil(third, Step.HEALTHY);
+    assertThat(third.verdict.stuck()).isFalse();
+  }
+
+  @Test
+  void slowMember_endsNoCallsWhenTheQuorumIsLost() {
+    third.progresses = true;
+    sicken(third);
+    third.progresses = false;
+    running.retainAll(List.of(third));
+    for (int i = 0; i < 900; i++) {
+      now += TICK_MILLIS;
+      tick(third);
+      assertThat(third.verdict.mayEndCalls()).isFalse();
+    }
+  }
+
+  @Test
+  void stuckMember_renewsAgainWhenTheQuorumIsLost() {
+    sicken(third);
+    assertStaysHealthy(second);
+    running.retainAll(List.of(third));
+    assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(12);
     assertThat(third.verdict.stuck()).isFalse();
   }
 

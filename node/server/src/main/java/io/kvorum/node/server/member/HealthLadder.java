@@ -88,7 +88,8 @@ final class HealthLadder {
     after(
         millis,
         () -> {
-          if (!read.isDone() || read.join() instanceof Probe.Unhealthy) {
+          boolean failed = !read.isDone() || read.join() instanceof Probe.Unhealthy;
+          if (failed && parts.backend.verdict().mayEndCalls()) {
             giveUpCalls();
             if (repeats) {
               after(NEXT_READ_MILLIS, () -> requireRead(requestTimeoutMillis));

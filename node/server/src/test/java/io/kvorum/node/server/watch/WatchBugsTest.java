@@ -153,6 +153,39 @@ final class WatchBugsTest {
     assertThat(busy.responses.getLast().getEventsList()).isNotEmpty();
   }
 
+  @Test
+  void notificationBeforeAStreamEnds_skipsNoEvent() {
+    Seeds.forEach(200, WatchBugsTest::resumptionIsSafe);
+  }
+
+  private static void resumptionIsSafe(RandomGenerator random) {
+    var hub = new HandDrivenHub();
+    HandDrivenHub.Client client = hub.new Client();
+    client.watch("k", "", 1);
+    hub.settle();
+    var missing = new ArrayList<Long>();
+    for (int step = 0; step < 100; step++) {
+      switch (random.nextInt(10)) {
+        case 0 -> client.reads(random.nextBoolean());
+        case 1 -> hub.settle();
+        case 2 -> hub.settleWithoutReads();
+        case 3 -> hub.hub.prepareResumption();
+        case 4 -> hub.compact(hub.revision());
+        case 5 -> {
+          hub.put("k");
+          missing.add(hub.revision());
+        }
+        default -> hub.put("other");
+      }
+    }
+    for (WatchResponse response : client.responses) {
+      response.getEventsList().forEach(event -> missing.remove(event.getKv().getModRevision()));
+      if (response.getEventsCount() == 0 && !response.getCanceled()) {
+        assertThat(missing).allMatch(revision -> revision > response.getHeader().getRevision());
+      }
+    }
+  }
+
   /// Behind a snapshot from the leader, watchers saw old revisions again.
   @Test
   void issue15271_snapshot_bringsNothingTwiceAndLosesNothing() {
