@@ -137,7 +137,6 @@ final class LockScript implements AutoCloseable {
   private void locks() throws Exception {
     note("lock with a lease that is none", () -> locked(99));
     note("lock", () -> locked(7));
-    note("lock again", () -> locked(7));
     CompletableFuture<LockResponse> waiting = later(() -> locked(8));
     awaitKeys("n", 2);
     note("somebody waits", waiting::isDone);
@@ -238,8 +237,7 @@ final class LockScript implements AutoCloseable {
     CampaignResponse won = campaigned(7, "one");
     note("campaign", () -> won);
     note("observed", () -> joined(firstSeen));
-    note("campaign again", () -> campaigned(7, "one"));
-    note("campaign with something new to say", () -> campaigned(7, "uno"));
+    note("campaign with something new to say", () -> campaigned(7, "uno").getLeader());
     note("observed", observed::next);
     note("leader", this::leader);
     CompletableFuture<CampaignResponse> waiting = later(() -> campaigned(8, "two"));

@@ -13,7 +13,6 @@ import io.kvorum.node.proto.election.ProclaimRequest;
 import io.kvorum.node.proto.election.ProclaimResponse;
 import io.kvorum.node.proto.election.ResignRequest;
 import io.kvorum.node.proto.election.ResignResponse;
-import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.ResponseHeader;
@@ -41,28 +40,16 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private static CampaignResponse campaign(LocalKvClient store, CampaignRequest request)
       throws InterruptedException {
     long lease = SessionLeases.orGranted(store, request.getLease());
-    var contest = new WaitQueue(store, request.getName());
-    ByteString key = contest.key(lease);
-    TxnResponse entered = store.txn(WaitQueue.entering(key, request.getValue(), lease).build());
-    var place =
+    WaitQueue.Turn turn =
+        new WaitQueue(store, request.getName())
+            .acquire(lease, request.getValue(), ApiError.NOT_ELECTION_LEADER);
+    var leader =
         LeaderKey.newBuilder()
             .setName(request.getName())
-            .setKey(key)
-            .setRev(WaitQueue.created(entered))
-            .setLease(lease)
-            .build();
-    if (!entered.getSucceeded() && !hasValue(store, key, request.getValue())) {
-      var _ = proclaim(store, place, request.getValue());
-    }
-    var _ = contest.awaitTurn(key, place.getRev(), ApiError.NOT_ELECTION_LEADER);
-    return CampaignResponse.newBuilder().setHeader(entered.getHeader()).setLeader(place).build();
-  }
-
-  private static boolean hasValue(LocalKvClient store, ByteString key, ByteString value)
-      throws InterruptedException {
-    var same =
-        Compare.newBuilder().setKey(key).setTarget(Compare.CompareTarget.VALUE).setValue(value);
-    return store.holds(same.build());
+            .setKey(turn.key())
+            .setRev(turn.createRevision())
+            .setLease(lease);
+    return CampaignResponse.newBuilder().setHeader(turn.entered()).setLeader(leader).build();
   }
 
   @Override

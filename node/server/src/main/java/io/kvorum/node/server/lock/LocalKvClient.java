@@ -9,7 +9,6 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
@@ -97,12 +96,6 @@ final class LocalKvClient {
     } finally {
       connection.execute(memory::close);
     }
-  }
-
-  boolean holds(Compare compare) throws InterruptedException {
-    var request = TxnRequest.newBuilder().addCompare(compare).build();
-    return this.<TxnResponse>read(client -> parts.keys().txn(request, client), _ -> {})
-        .getSucceeded();
   }
 
   /// A read has no side effects, so it is interruptible, and ends with its caller.

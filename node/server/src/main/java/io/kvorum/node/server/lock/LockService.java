@@ -2,10 +2,6 @@ package io.kvorum.node.server.lock;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.proto.etcd.RangeResponse;
-import io.kvorum.node.proto.etcd.RequestOp;
-import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.lock.LockRequest;
 import io.kvorum.node.proto.lock.LockResponse;
@@ -32,26 +28,10 @@ final class LockService extends LockGrpc.LockImplBase {
   private static LockResponse lock(LocalKvClient store, LockRequest request)
       throws InterruptedException {
     long lease = SessionLeases.orGranted(store, request.getLease());
-    var contest = new WaitQueue(store, request.getName());
-    ByteString key = contest.key(lease);
-    TxnResponse entered =
-        store.txn(
-            WaitQueue.entering(key, ByteString.EMPTY, lease)
-                .addSuccess(
-                    RequestOp.newBuilder().setRequestRange(WaitQueue.keysOf(contest.first())))
-                .addFailure(
-                    RequestOp.newBuilder().setRequestRange(WaitQueue.keysOf(contest.first())))
-                .build());
-    long created = WaitQueue.created(entered);
-    RangeResponse owner = entered.getResponses(1).getResponseRange();
-    if (owner.getKvsCount() > 0 && owner.getKvs(0).getCreateRevision() != created) {
-      return response(contest.awaitTurn(key, created, ApiError.LOCK_SESSION_EXPIRED), key);
-    }
-    return response(entered.getHeader(), key);
-  }
-
-  private static LockResponse response(ResponseHeader header, ByteString key) {
-    return LockResponse.newBuilder().setHeader(header).setKey(key).build();
+    WaitQueue.Turn turn =
+        new WaitQueue(store, request.getName())
+            .acquire(lease, ByteString.EMPTY, ApiError.LOCK_SESSION_EXPIRED);
+    return LockResponse.newBuilder().setHeader(turn.won()).setKey(turn.key()).build();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.lock;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.Compare.CompareResult;
 import io.kvorum.node.proto.etcd.Compare.CompareTarget;
@@ -45,17 +46,41 @@ final class WaitQueue {
   }
 
   /// Returns the key for a lease: its id in signed hexadecimal, as Go formats it.
-  ByteString key(long lease) {
+  private ByteString key(long lease) {
     String id = lease < 0 ? "-" + Long.toHexString(-lease) : Long.toHexString(lease);
     return prefix.concat(ByteString.copyFromUtf8(id));
   }
 
-  /// Puts the key if it is not there.
-  static TxnRequest.Builder entering(ByteString key, ByteString value, long lease) {
-    return TxnRequest.newBuilder()
-        .addCompare(createdAt(key, 0))
-        .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value, lease)))
-        .addFailure(RequestOp.newBuilder().setRequestRange(keysOf(only(key))));
+  /// The owner's key, with the headers of its write and of the read that found it the oldest.
+  record Turn(ByteString key, long createRevision, ResponseHeader entered, ResponseHeader won) {}
+
+  /// Writes the key, and returns when it is the oldest. A key that exists keeps its place. The new
+  /// mod revision keeps earlier calls with the same lease from withdrawing it.
+  ///
+  /// If the call fails or is cancelled, it withdraws the key before the caller hears of it.
+  ///
+  /// @param lost the error if the key was deleted meanwhile
+  Turn acquire(long lease, ByteString value, ApiError lost) throws InterruptedException {
+    ByteString key = key(lease);
+    TxnResponse entered =
+        store.txn(
+            TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value, lease)))
+                .addSuccess(RequestOp.newBuilder().setRequestRange(keysOf(only(key))))
+                .addSuccess(RequestOp.newBuilder().setRequestRange(keysOf(first())))
+                .build());
+    KeyValue own = entered.getResponses(1).getResponseRange().getKvs(0);
+    boolean isFirst = entered.getResponses(2).getResponseRange().getKvs(0).equals(own);
+    try {
+      ResponseHeader won = isFirst ? entered.getHeader() : awaitTurn(own, lost);
+      if (Context.current().isCancelled()) {
+        throw new InterruptedException();
+      }
+      return new Turn(key, own.getCreateRevision(), entered.getHeader(), won);
+    } catch (InterruptedException | RuntimeException ended) {
+      store.txn(withdrawing(own));
+      throw ended;
+    }
   }
 
   /// Whether a key is still the one that was created at a revision.
@@ -72,7 +97,7 @@ final class WaitQueue {
     return PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease).build();
   }
 
-  static RangeRequest only(ByteString key) {
+  private static RangeRequest only(ByteString key) {
     return RangeRequest.newBuilder().setKey(key).build();
   }
 
@@ -88,13 +113,6 @@ final class WaitQueue {
             RequestOp.newBuilder()
                 .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key)))
         .build();
-  }
-
-  /// Returns the create revision of the key that an [#entering] transaction put or found.
-  static long created(TxnResponse entered) {
-    return entered.getSucceeded()
-        ? entered.getHeader().getRevision()
-        : entered.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
   }
 
   /// The key that was created first.
@@ -113,35 +131,35 @@ final class WaitQueue {
 
   /// Waits until all keys older than the given one are deleted. It watches only the direct
   /// predecessor, so a deletion wakes one waiter.
-  ///
-  /// If the wait fails, it withdraws the key before the caller hears of it.
-  ///
-  /// @param lost the error if the key was deleted meanwhile
-  ResponseHeader awaitTurn(ByteString key, long createRevision, ApiError lost)
-      throws InterruptedException {
-    try {
-      awaitOlder(createRevision);
-    } catch (InterruptedException | RuntimeException ended) {
-      store.txn(withdrawing(key, createRevision));
-      throw ended;
-    }
-    RangeResponse own = store.keys(only(key));
-    if (own.getKvsCount() == 0 || own.getKvs(0).getCreateRevision() != createRevision) {
+  private ResponseHeader awaitTurn(KeyValue own, ApiError lost) throws InterruptedException {
+    awaitOlder(own.getCreateRevision());
+    RangeResponse now = store.keys(only(own.getKey()));
+    if (now.getKvsCount() == 0 || now.getKvs(0).getCreateRevision() != own.getCreateRevision()) {
       throw lost.exception();
     }
-    return own.getHeader();
+    return now.getHeader();
   }
 
-  /// Deletes a key unless it is the owner. The client may have repeated its call on another member,
-  /// and hold the lock with the same key by the time that this is applied.
-  private TxnRequest withdrawing(ByteString key, long createRevision) {
+  /// Deletes a key unless its client may hold the lock through another call. A later call has
+  /// written the key again. An earlier one has created it, and has won if no key is older.
+  private TxnRequest withdrawing(KeyValue own) {
+    Compare.Builder isUnchanged =
+        Compare.newBuilder()
+            .setKey(own.getKey())
+            .setTarget(CompareTarget.MOD)
+            .setModRevision(own.getModRevision());
+    TxnRequest deletion =
+        leaving(own.getKey(), own.getCreateRevision()).toBuilder().addCompare(isUnchanged).build();
+    if (own.getCreateRevision() == own.getModRevision()) {
+      return deletion;
+    }
     Compare.Builder noneIsOlder =
-        createdAt(prefix, createRevision - 1).toBuilder()
+        createdAt(prefix, own.getCreateRevision() - 1).toBuilder()
             .setRangeEnd(prefixEnd)
             .setResult(CompareResult.GREATER);
     return TxnRequest.newBuilder()
         .addCompare(noneIsOlder)
-        .addFailure(RequestOp.newBuilder().setRequestTxn(leaving(key, createRevision)))
+        .addFailure(RequestOp.newBuilder().setRequestTxn(deletion))
         .build();
   }
 
