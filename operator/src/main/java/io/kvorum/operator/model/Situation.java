@@ -1,6 +1,7 @@
 package io.kvorum.operator.model;
 
 import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import java.time.Duration;
@@ -437,22 +438,37 @@ public final class Situation {
         || operationIs(ChangeType.UPDATE_MEMBER, name)) {
       return false;
     }
-    // A successor is the canary even while it has no Pod.
+    // A cluster that wakes, or has left its nodes, starts with the spec until that is seen to fail.
+    if ((!clusterRecord().lastSeen().complete() || isDrained(member))
+        && observed.members().stream()
+            .noneMatch(each -> each.answers() || failsWithNewSettings(each))) {
+      return false;
+    }
+    // A successor is the canary even while it has no Pod. Without a quorum none may ever begin.
+    ClusterRecord.Replacement latest = clusterRecord().lastReplacement();
     boolean awaitsSuccessor =
-        clusterRecord().lastReplacement() != null
+        latest != null
+            && (hasQuorum()
+                || operation().isPresent()
+                || observed.now().isBefore(latest.at().plus(OLD_SETTINGS_LIMIT)))
             && !wasReplaced(name)
             && (spread().voters().size() < desired.replicas()
                 || operation().filter(o -> o.type() == ChangeType.REPLACE_MEMBER).isPresent());
     return awaitsSuccessor
         || observed.members().stream()
-            .anyMatch(other -> !other.equals(member) && mayBeCanary(other));
+            .anyMatch(other -> !other.equals(member) && mayBeCanary(other, member));
   }
 
-  /// An outdated Pod that is down may be the canary of an earlier edit.
-  private boolean mayBeCanary(ObservedMember member) {
-    return operationIs(ChangeType.UPDATE_MEMBER, member.name())
-        || (member.pod() instanceof PodState.Present pod
-            && (!isOutdated(member, pod) || !member.answers()));
+  /// An outdated Pod that is down, or was cut off first, may be the canary of an earlier edit. Two
+  /// drained members would wait for each other for ever.
+  private boolean mayBeCanary(ObservedMember other, ObservedMember waiting) {
+    boolean fails =
+        other.answers()
+            ? other.record().phase() == MemberPhase.UNREACHABLE
+                && waiting.record().phase() != MemberPhase.UNREACHABLE
+            : !(isDrained(other) && isDrained(waiting));
+    return operationIs(ChangeType.UPDATE_MEMBER, other.name())
+        || (other.pod() instanceof PodState.Present pod && (!isOutdated(other, pod) || fails));
   }
 
   /// Whether a member tries the new settings, because a policy keeps rejecting its Pod with the old

@@ -3,6 +3,7 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.model.PodState;
@@ -20,6 +21,8 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The settings with which a lost Pod returns while edits overtake each other. The planner has only
 /// the stored records, so each step is also a restart of the operator.
@@ -134,6 +137,85 @@ final class LostPodSimulationTest {
   }
 
   @Test
+  void secondEditThatCutsOff_getsNoSecondCanary() {
+    var run = new Run(Clients.TLS, true);
+    run.cutOffVersion("1.0.1");
+    run.edit(Clients.TLS, Rest.NEWER);
+    run.lose("demo-3");
+    run.sim.run(Duration.ofMinutes(1));
+    run.edit(Clients.REQUIRED, Rest.NEWER);
+    run.lose("demo-1");
+    run.sim.run(Duration.ofMinutes(30));
+
+    assertThat(run.sim.world.hasQuorum()).isTrue();
+  }
+
+  @Test
+  void votersCutOffLongAfterAReplacement_areCuredByAnEditThatAlsoScales() {
+    var run = new Run(Clients.TLS, true);
+    Objects.requireNonNull(run.kubernetes.volumes.get("demo-3")).cutOff = true;
+    run.until(() -> run.last instanceof Step.Done);
+    run.cutOffVersion("1.0.0");
+    run.withoutOperator();
+    run.sim.apply(((ObjectNode) run.spec(Rest.NEWER)).put("replicas", 5));
+
+    run.until(() -> run.last instanceof Step.Done);
+  }
+
+  @Test
+  void allVotersCutOff_areCuredByAnEdit() {
+    var run = new Run(Clients.TLS, true);
+    Objects.requireNonNull(run.kubernetes.volumes.get("demo-3")).cutOff = true;
+    run.sim.run(Duration.ofMinutes(1));
+    run.cutOffVersion("1.0.0");
+    run.withoutOperator();
+    run.edit(Clients.TLS, Rest.NEWER);
+
+    run.until(() -> run.last instanceof Step.Done);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void podsOfACordonedPool_followAnEditToAnother(int lost) {
+    var run = new Run(Clients.TLS, true);
+    var world = run.sim.world;
+    run.kubernetes.nodes = 6;
+    run.kubernetes.volumesMove = true;
+    run.kubernetes.unplaceable.add(
+        Objects.requireNonNull(run.kubernetes.pods.get("demo-1")).template);
+    world.members().forEach(member -> run.kubernetes.cordoned.add(world.nodeOf(member)));
+    world.members().stream().limit(lost).forEach(run::lose);
+    run.sim.run(Duration.ofMinutes(1));
+    run.edit(Clients.TLS, Rest.NEWER);
+
+    run.until(world::hasQuorum);
+  }
+
+  @Test
+  void tlsThatWasTurnedOnInHibernation_holdsFromTheFirstPod() {
+    var run = new Run(Clients.PLAINTEXT, true);
+    run.sim.apply(((ObjectNode) run.spec(Rest.VALID)).put("replicas", 0));
+    run.until(() -> run.last instanceof Step.Done);
+    run.edit(Clients.REQUIRED, Rest.VALID);
+    run.until(run::votersHavePods);
+    run.withoutOperator();
+
+    assertThat(run.ran.values()).containsOnly(Clients.REQUIRED);
+  }
+
+  @Test
+  void undoneEdit_leavesARecreatedPodAlone() {
+    var run = new Run(Clients.OPTIONAL, true);
+    run.edit(Clients.REQUIRED, Rest.REJECTED);
+    run.recreate("demo-1");
+    var pod = run.kubernetes.pods.get("demo-1");
+    run.edit(Clients.OPTIONAL, Rest.VALID);
+    run.until(() -> run.last instanceof Step.Done);
+
+    assertThat(run.kubernetes.pods.get("demo-1")).isSameAs(pod);
+  }
+
+  @Test
   @Tag("slow")
   void anyEditsAndFaults_keepTlsAndAQuorum() {
     Seeds.forEach(
@@ -213,6 +295,21 @@ final class LostPodSimulationTest {
           history.add(member + (volume.cutOff ? " is cut off" : " is slow"));
         }
       }
+    }
+
+    void cutOffVersion(String version) {
+      sim.world.afterTick =
+          () ->
+              kubernetes.volumes.forEach((name, volume) ->
+                  volume.cutOff =
+                      !kubernetes.pods.containsKey(name)
+                          || sim.pod(name)
+                              .getSpec()
+                              .getContainers()
+                              .getFirst()
+                              .getImage()
+                              .contains(version));
+      sim.world.afterTick.run();
     }
 
     void heal() {
