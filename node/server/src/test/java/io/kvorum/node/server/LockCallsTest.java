@@ -71,9 +71,55 @@ final class LockCallsTest {
           .hasMessageContaining("DEADLINE_EXCEEDED");
       follower.resume();
 
-      // The follower's start adds an entry too.
-      Await.until("it has withdrawn", BOUND, () -> lastIndex(leader) >= index + 3);
+      // The follower's start adds an entry too. A call that finds its key withdraws nothing.
+      Await.until("it has ended", BOUND, () -> lastIndex(leader) >= index + (held ? 2 : 3));
       assertThat(Calls.range(leader, "e/2").getCount()).isEqualTo(held ? 1 : 0);
+    }
+  }
+
+  @Test
+  void repeatedLock_keepsTheValueOfItsKey(@TempDir Path directory) {
+    try (var cluster = LocalCluster.started(directory, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      LockRequest request = lockWithLease2(node);
+      var locks = LockGrpc.newBlockingStub(node.channel());
+      var _ = locks.lock(request);
+      var _ = node.kv().put(Calls.putRequest("e/2", "host").toBuilder().setLease(2).build());
+
+      var _ = locks.lock(request);
+
+      assertThat(Calls.range(node, "e/2").getKvs(0).getValue()).isEqualTo(bytes("host"));
+    }
+  }
+
+  /// A sick member's write may reach the log after those that its client has made elsewhere.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("nightly")
+  void lateWriteOfAnAbandonedCall_leavesTheKeyAlone(boolean waits, @TempDir Path directory) {
+    try (var cluster = LocalCluster.startedWithSteadyLeader(directory, 2)) {
+      LocalCluster.Node leader = cluster.leader();
+      LocalCluster.Node follower = cluster.follower();
+      var _ = lockWithLease2(leader);
+      Calls.put(leader, waits ? "e/1" : "other", "owner");
+      var _ = leader.kv().put(Calls.putRequest("e/2", "new").toBuilder().setLease(2).build());
+      var before = Calls.range(leader, "e/2").getKvsList();
+      var late =
+          CampaignRequest.newBuilder()
+              .setName(bytes("e"))
+              .setLease(2)
+              .setValue(bytes("old"))
+              .build();
+      var elections = ElectionGrpc.newBlockingStub(leader.channel());
+      follower.kill();
+
+      assertThatThrownBy(() -> elections.withDeadlineAfter(Duration.ofSeconds(1)).campaign(late))
+          .hasMessageContaining("DEADLINE_EXCEEDED");
+      follower.resume();
+      follower.awaitOpen();
+      Calls.put(leader, "other", "follows the late write");
+
+      assertThat(Calls.range(leader, "e/2").getKvsList()).isEqualTo(before);
     }
   }
 

@@ -19,6 +19,7 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
+import java.util.Optional;
 
 /// The Election service. The owner of the oldest key under a name is the leader while its lease
 /// lives. The key's value is the leader's proclaimed value.
@@ -42,7 +43,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     long lease = SessionLeases.orGranted(store, request.getLease());
     WaitQueue.Turn turn =
         new WaitQueue(store, request.getName())
-            .acquire(lease, request.getValue(), ApiError.NOT_ELECTION_LEADER);
+            .acquire(lease, Optional.of(request.getValue()), ApiError.NOT_ELECTION_LEADER);
     var leader =
         LeaderKey.newBuilder()
             .setName(request.getName())

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.lock;
 
-import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.lock.LockRequest;
@@ -8,6 +7,7 @@ import io.kvorum.node.proto.lock.LockResponse;
 import io.kvorum.node.proto.lock.UnlockRequest;
 import io.kvorum.node.proto.lock.UnlockResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
+import java.util.Optional;
 
 /// The Lock service. The owner of the oldest key under a name holds the lock while its lease lives.
 final class LockService extends LockGrpc.LockImplBase {
@@ -30,7 +30,7 @@ final class LockService extends LockGrpc.LockImplBase {
     long lease = SessionLeases.orGranted(store, request.getLease());
     WaitQueue.Turn turn =
         new WaitQueue(store, request.getName())
-            .acquire(lease, ByteString.EMPTY, ApiError.LOCK_SESSION_EXPIRED);
+            .acquire(lease, Optional.empty(), ApiError.LOCK_SESSION_EXPIRED);
     return LockResponse.newBuilder().setHeader(turn.won()).setKey(turn.key()).build();
   }
 

@@ -20,6 +20,7 @@ import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.watch.LocalWatch;
+import java.util.Optional;
 
 /// The queue for one lock or election. Each waiter has a key under `<name>/`, named after its
 /// lease. The oldest key is the owner.
@@ -59,28 +60,50 @@ final class WaitQueue {
   ///
   /// If the call fails or is cancelled, it withdraws the key before the caller hears of it.
   ///
+  /// @param value empty to keep the value that the key has
   /// @param lost the error if the key was deleted meanwhile
-  Turn acquire(long lease, ByteString value, ApiError lost) throws InterruptedException {
+  Turn acquire(long lease, Optional<ByteString> value, ApiError lost) throws InterruptedException {
     ByteString key = key(lease);
-    TxnResponse entered =
-        store.txn(
-            TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, value, lease)))
-                .addSuccess(RequestOp.newBuilder().setRequestRange(keysOf(only(key))))
-                .addSuccess(RequestOp.newBuilder().setRequestRange(keysOf(first())))
-                .build());
+    TxnResponse entered = store.txn(entering(lease, value, 0));
+    while (!entered.getSucceeded()) {
+      // The write may have been late. An abandoned call must not change its successor's key.
+      requireCaller();
+      RangeResponse found = entered.getResponses(0).getResponseRange();
+      long created = found.getKvsCount() == 0 ? 0 : found.getKvs(0).getCreateRevision();
+      entered = store.txn(entering(lease, value, created));
+    }
     KeyValue own = entered.getResponses(1).getResponseRange().getKvs(0);
     boolean isFirst = entered.getResponses(2).getResponseRange().getKvs(0).equals(own);
     try {
       ResponseHeader won = isFirst ? entered.getHeader() : awaitTurn(own, lost);
-      if (Context.current().isCancelled()) {
-        throw new InterruptedException();
-      }
+      requireCaller();
       return new Turn(key, own.getCreateRevision(), entered.getHeader(), won);
     } catch (InterruptedException | RuntimeException ended) {
       store.txn(withdrawing(own));
       throw ended;
     }
+  }
+
+  private static void requireCaller() throws InterruptedException {
+    if (Context.current().isCancelled()) {
+      throw new InterruptedException();
+    }
+  }
+
+  /// Writes the key if it has this create revision, which is 0 if it does not exist.
+  private TxnRequest entering(long lease, Optional<ByteString> value, long createRevision) {
+    ByteString key = key(lease);
+    var write =
+        put(key, value.orElse(ByteString.EMPTY), lease).toBuilder()
+            .setIgnoreValue(value.isEmpty() && createRevision != 0);
+    var read = RequestOp.newBuilder().setRequestRange(keysOf(only(key)));
+    return TxnRequest.newBuilder()
+        .addCompare(createdAt(key, createRevision))
+        .addSuccess(RequestOp.newBuilder().setRequestPut(write))
+        .addSuccess(read)
+        .addSuccess(RequestOp.newBuilder().setRequestRange(keysOf(first())))
+        .addFailure(read)
+        .build();
   }
 
   /// Whether a key is still the one that was created at a revision.
