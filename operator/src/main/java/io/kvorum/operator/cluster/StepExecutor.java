@@ -241,6 +241,7 @@ public final class StepExecutor {
       rejectedSince.put(step.member(), since);
       // A server error counts only if it depends on the settings, as with a dead sidecar injector.
       if (!new Situation(settings.desired(), view.observed())
+              .canary()
               .givesUpOldSettings(step.member(), since)
           || (e.getCode() >= HttpURLConnection.HTTP_INTERNAL_ERROR
               && !new PodDryRun(client).acceptsOnly(settings, used))) {

@@ -59,20 +59,11 @@ public final class RecordRules {
   public static Stream<Step> rememberLastSeen(Situation s) {
     ClusterRecord.LastSeen before = s.clusterRecord().lastSeen();
     int replicas = s.desired().replicas();
-    // New settings may be why a member finds no leader, unless the others find none either.
-    boolean areAllCutOff = s.observed().members().stream().allMatch(ObservedMember::isCutOff);
-    boolean runsAsDesired =
-        s.observed().refused().acceptsPod()
-            && s.observed().members().stream()
-                .anyMatch(m ->
-                    (m.seesLeader() || areAllCutOff)
-                        && m.pod() instanceof PodState.Present pod
-                        && !s.isOutdated(m, pod));
     var seen =
         new ClusterRecord.LastSeen(
             s.listKnown() ? s.voters().size() : before.voters(),
             replicas > 0 && (before.complete() || (s.hasQuorum() && s.healthyVoters() >= replicas)),
-            runsAsDesired ? s.desired().podSettings() : before.podSettings(),
+            s.canary().provesNewSettings() ? s.desired().podSettings() : before.podSettings(),
             clientTls(s),
             s.hasQuorum() || s.observed().members().stream().anyMatch(ObservedMember::seesLeader)
                 ? before.highestRevision()
@@ -84,12 +75,17 @@ public final class RecordRules {
                 s.clusterRecord().seeing(seen), "recording what the members report"));
   }
 
-  /// A member's entry follows the spec once the member runs with it.
+  /// A member's entry follows the spec once the member runs with it. In a cluster that wakes it
+  /// gets stricter at once, so that it also holds for a Pod with the old settings.
   private static Map<String, TlsSpec.ClientAuth> clientTls(Situation s) {
     var all = new TreeMap<>(s.clusterRecord().lastSeen().clientTls());
     all.keySet().removeIf(name -> s.listKnown() && s.member(name) == null);
     for (ObservedMember m : s.observed().members()) {
-      if (m.answers() && m.pod() instanceof PodState.Present pod && !s.isOutdated(m, pod)) {
+      boolean wakesStricter =
+          !s.clusterRecord().lastSeen().complete() && s.desired().isStricterThan(all.get(m.name()));
+      if (m.pod() instanceof PodState.Present pod
+          ? m.answers() && !s.isOutdated(m, pod)
+          : wakesStricter) {
         all.compute(m.name(), (_, _) -> s.desired().clientTls());
       }
     }
@@ -101,7 +97,7 @@ public final class RecordRules {
   static Stream<Step> withClientTlsRecorded(Situation s, Step step) {
     ClusterRecord.LastSeen old = s.clusterRecord().lastSeen();
     if (!(step instanceof Step.CreatePod)
-        || s.getsOldSettings(step.member())
+        || s.canary().getsOldSettings(step.member())
         || !s.desired().isStricterThan(old.clientTls().get(step.member()))) {
       return Stream.of(step);
     }

@@ -5,7 +5,6 @@ import io.kvorum.crds.MemberPhase;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ListedMember;
-import io.kvorum.operator.model.MemberDiagnosis;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.ReadResult;
@@ -130,17 +129,12 @@ public final class RepairRules {
       return delete(member, pod, "it may now share a node with another member");
     }
     boolean down = !member.answers() && !pod.ready();
-    boolean retries = s.needsNewPod(member, pod) && !s.awaitsCanary(member.name());
+    boolean retries = s.needsNewPod(member, pod) && !s.canary().isAwaitedBy(member.name());
     if (down && retries) {
       return delete(member, pod, "it is down; retrying with the current Pod spec");
     }
-    // The update of another member would wait for this one for ever.
-    boolean isStranded =
-        member.isCutOff()
-            && !s.operationIs(ChangeType.UPDATE_MEMBER, member.name())
-            && s.outlook(member).diagnosis().remedy() == MemberDiagnosis.Remedy.OWNER;
-    if ((down || isStranded)
-        && s.failsWithOldSettings(member, pod)
+    if (s.canary().failsWithOldSettings(member, pod)
+        && !s.operationIs(ChangeType.UPDATE_MEMBER, member.name())
         && !restartsAnother(s)
         && !changesMembers(s)) {
       return Optional.of(
@@ -185,16 +179,18 @@ public final class RepairRules {
                     : DataSafety.hasData(other)));
   }
 
-  /// Whether the member has no leader although no other member is down or restarting.
+  /// Whether the member has no leader although no voter is down or restarting.
   private static boolean isCutOffByItsPod(Situation s, ObservedMember member) {
     boolean anotherRestarts =
         s.operation()
             .filter(o -> o.type() == ChangeType.UPDATE_MEMBER)
             .filter(o -> !o.target().equals(member.name()))
+            .map(o -> s.member(o.target()))
+            .filter(other -> !s.canary().worksWithNewSettings(other))
             .isPresent();
     return member.isCutOff()
         && !anotherRestarts
-        && (s.listKnown() || s.observed().members().stream().allMatch(RepairRules::stays));
+        && (s.listKnown() || s.spread().voters().stream().allMatch(RepairRules::stays));
   }
 
   private static boolean stays(ObservedMember member) {

@@ -1,11 +1,9 @@
 package io.kvorum.operator.model;
 
 import io.kvorum.crds.ChangeType;
-import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.OperationType;
 import io.kvorum.crds.Reason;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -22,11 +20,6 @@ public final class Situation {
 
   /// How long a voter's new Pod waits for a node of its own, unless its node is being drained.
   private static final Duration OWN_NODE_LIMIT = Duration.ofSeconds(30);
-
-  /// A voter that is down for this long with the old settings may need the new ones.
-  private static final Duration OLD_SETTINGS_LIMIT = Duration.ofMinutes(2);
-
-  private static final Duration REJECTION_LIMIT = Duration.ofMinutes(2);
 
   private final DesiredState desired;
   private final ObservedState observed;
@@ -420,93 +413,8 @@ public final class Situation {
     return isOutdated(member, pod) && observed.refused().acceptsPod();
   }
 
-  /// Whether the member's next Pod is built from the last settings that worked.
-  public boolean getsOldSettings(String name) {
-    return !observed.refused().acceptsPod() || awaitsCanary(name);
-  }
-
-  /// Whether a voter keeps the settings that others run with, because another member does not run
-  /// with the new ones yet. Otherwise a wrong image and one lost Pod would cost the quorum for
-  /// good.
-  public boolean awaitsCanary(String name) {
-    ObservedMember member = member(name);
-    String proven = clusterRecord().lastSeen().podSettings();
-    if (member == null
-        || !member.record().phase().votes()
-        || proven == null
-        || proven.equals(desired.podSettings())
-        || operationIs(ChangeType.UPDATE_MEMBER, name)) {
-      return false;
-    }
-    // A cluster that wakes, or has left its nodes, starts with the spec until that is seen to fail.
-    if ((!clusterRecord().lastSeen().complete() || isDrained(member))
-        && observed.members().stream()
-            .noneMatch(each -> each.answers() || failsWithNewSettings(each))) {
-      return false;
-    }
-    // A successor is the canary even while it has no Pod. Without a quorum none may ever begin.
-    ClusterRecord.Replacement latest = clusterRecord().lastReplacement();
-    boolean awaitsSuccessor =
-        latest != null
-            && (hasQuorum()
-                || operation().isPresent()
-                || observed.now().isBefore(latest.at().plus(OLD_SETTINGS_LIMIT)))
-            && !wasReplaced(name)
-            && (spread().voters().size() < desired.replicas()
-                || operation().filter(o -> o.type() == ChangeType.REPLACE_MEMBER).isPresent());
-    return awaitsSuccessor
-        || observed.members().stream()
-            .anyMatch(other -> !other.equals(member) && mayBeCanary(other, member));
-  }
-
-  /// An outdated Pod that is down, or was cut off first, may be the canary of an earlier edit. Two
-  /// drained members would wait for each other for ever.
-  private boolean mayBeCanary(ObservedMember other, ObservedMember waiting) {
-    boolean fails =
-        other.answers()
-            ? other.record().phase() == MemberPhase.UNREACHABLE
-                && waiting.record().phase() != MemberPhase.UNREACHABLE
-            : !(isDrained(other) && isDrained(waiting));
-    return operationIs(ChangeType.UPDATE_MEMBER, other.name())
-        || (other.pod() instanceof PodState.Present pod && (!isOutdated(other, pod) || fails));
-  }
-
-  /// Whether a member tries the new settings, because a policy keeps rejecting its Pod with the old
-  /// ones. A quota may do so briefly, while it still counts the lost Pod.
-  public boolean givesUpOldSettings(String name, Instant rejectedSince) {
-    return awaitsCanary(name)
-        && observed.refused().acceptsPod()
-        && !isNodeDown(Objects.requireNonNull(member(name)))
-        && !observed.now().isBefore(rejectedSince.plus(REJECTION_LIMIT));
-  }
-
-  /// Whether a member that is down may need the new settings. One that waits for its node does not,
-  /// if they fail on a node that works. No outage is timed without a quorum.
-  public boolean failsWithOldSettings(ObservedMember member, PodState.Present pod) {
-    StoreMemberRecord.Outage outage = member.record().outage();
-    boolean awaitsNode =
-        isNodeDown(member)
-            && observed.members().stream()
-                .anyMatch(
-                    other -> !other.answers() && !isNodeDown(other) && failsWithNewSettings(other));
-    return needsNewPod(member, pod)
-        && (pod.trouble() != PodState.Trouble.NONE || isCrashLooping(member))
-        && !isDrained(member)
-        && !awaitsNode
-        && (!hasQuorum()
-            || (outage != null
-                && !observed.now().isBefore(outage.since().plus(OLD_SETTINGS_LIMIT))));
-  }
-
-  public boolean isNodeDown(ObservedMember member) {
-    NodeView node = observed.nodes().get(member.node());
-    return node != null && !node.ready();
-  }
-
-  private boolean failsWithNewSettings(ObservedMember member) {
-    return member.pod() instanceof PodState.Present pod
-        && !isOutdated(member, pod)
-        && (pod.trouble() != PodState.Trouble.NONE || pod.restarts() > 0);
+  public Canary canary() {
+    return new Canary(this);
   }
 
   /// Why the step is blocked; empty if it is not.

@@ -130,7 +130,7 @@ public final class ClusterSettings {
   /// far as the spec still asks for it.
   public ClusterSettings forPod(ObservedState observed, String member) {
     String proven = observed.clusterRecord().lastSeen().podSettings();
-    if (proven == null || !new Situation(desired(), observed).getsOldSettings(member)) {
+    if (proven == null || !new Situation(desired(), observed).canary().getsOldSettings(member)) {
       return this;
     }
     ClusterSettings earlier = withPodSettings(proven);

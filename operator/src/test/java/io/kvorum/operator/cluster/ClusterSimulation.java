@@ -447,7 +447,7 @@ public final class ClusterSimulation {
     }
     pod.running = true;
     pod.runningSince = now;
-    pod.startedCutOff = volume.cutOff;
+    pod.startedCutOff = isCutOff(name);
     pod.readyAt = now;
   }
 
@@ -564,7 +564,8 @@ public final class ClusterSimulation {
 
   private boolean isCutOff(String name) {
     Volume volume = kubernetes.volumes.get(name);
-    return volume != null && volume.cutOff;
+    Pod pod = kubernetes.pods.get(name);
+    return (volume != null && volume.cutOff) || (pod != null && pod.cutOff);
   }
 
   private boolean isReady(String name, Pod pod) {
@@ -731,7 +732,8 @@ public final class ClusterSimulation {
     assertThat(Duration.between(since, now))
         .as("how long %s was waited for", remove)
         .isGreaterThanOrEqualTo(desired.failurePolicy().replaceAfter());
-    boolean crashes = own != null && own.mounted && (own.restarts > 0 || volume.cutOff);
+    boolean crashes =
+        own != null && own.mounted && (own.restarts > 0 || volume.cutOff || own.cutOff);
     assertThat(
             crashes
                 || kubernetes.pods.entrySet().stream()
@@ -1189,10 +1191,11 @@ public final class ClusterSimulation {
         kubernetes.refused.contains(desired.templates().http()) ? accepted : desired;
     podSpecs.put(spec.podSettings(), spec);
     if (lastObserved != null
-        && new Situation(desired, lastObserved).awaitsCanary(create.member())) {
+        && new Situation(desired, lastObserved).canary().isAwaitedBy(create.member())) {
       if (rejectsOldSettingsSince == null) {
         spec = podSpecs.getOrDefault(lastObserved.clusterRecord().lastSeen().podSettings(), spec);
       } else if (!new Situation(desired, lastObserved)
+          .canary()
           .givesUpOldSettings(create.member(), rejectsOldSettingsSince)) {
         throw new FakeKubernetes.Forbidden("a policy forbids it");
       }

@@ -76,6 +76,9 @@ final class FakeKubernetes {
     /// Its spec makes the member exit at once, with this code; 0 if it does not.
     int exitsWith;
 
+    /// Its spec keeps the member from reaching any other.
+    boolean cutOff;
+
     Pod(String uid, String template, boolean hasFiles, Step.CreatePod step, Instant now) {
       this.uid = uid;
       this.template = template;

@@ -14,9 +14,11 @@ import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
@@ -60,6 +62,13 @@ final class LostPodSimulationTest {
     Rest(String fields) {
       this.fields = fields;
     }
+  }
+
+  private enum Defect {
+    IMAGE,
+    UNSCHEDULABLE,
+    CRASH,
+    CUT_OFF
   }
 
   @Test
@@ -151,6 +160,31 @@ final class LostPodSimulationTest {
   }
 
   @Test
+  void votersCutOffDuringAReplacement_areCuredByAnEdit() {
+    var run = new Run(Clients.TLS, true);
+    Objects.requireNonNull(run.kubernetes.volumes.get("demo-3")).cutOff = true;
+    run.until(() -> run.last instanceof Step.AddLearner);
+    run.until(() -> run.sim.world.runs("demo-4"));
+    run.cutOffVersion("1.0.0");
+    run.withoutOperator();
+    run.edit(Clients.TLS, Rest.NEWER);
+
+    run.until(() -> run.last instanceof Step.Done);
+  }
+
+  @Test
+  void votersCutOffBeforeASuccessorJoins_areCuredByAnEdit() {
+    var run = new Run(Clients.TLS, true);
+    Objects.requireNonNull(run.kubernetes.volumes.get("demo-3")).cutOff = true;
+    run.until(() -> run.last instanceof Step.CreateStoreMember);
+    run.cutOffVersion("1.0.0");
+    run.withoutOperator();
+    run.edit(Clients.TLS, Rest.NEWER);
+
+    run.until(() -> run.last instanceof Step.Done);
+  }
+
+  @Test
   void votersCutOffLongAfterAReplacement_areCuredByAnEditThatAlsoScales() {
     var run = new Run(Clients.TLS, true);
     Objects.requireNonNull(run.kubernetes.volumes.get("demo-3")).cutOff = true;
@@ -174,6 +208,17 @@ final class LostPodSimulationTest {
     run.until(() -> run.last instanceof Step.Done);
   }
 
+  @Test
+  void lastVoterThatIsCutOff_isRestartedAndNotReplaced() {
+    var run = new Run(Clients.TLS, true);
+    run.sim.world.hasWitness = true;
+    run.cutOffVersion("1.0.0");
+    run.edit(Clients.TLS, Rest.NEWER);
+    run.until(() -> run.last instanceof Step.Done);
+
+    assertThat(run.sim.world.members()).containsExactly("demo-1", "demo-2", "demo-3");
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
   void podsOfACordonedPool_followAnEditToAnother(int lost) {
@@ -189,6 +234,20 @@ final class LostPodSimulationTest {
     run.edit(Clients.TLS, Rest.NEWER);
 
     run.until(world::hasQuorum);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void drainsDuringAnEditThatCutsOff_keepTheQuorum(int drained) {
+    var run = new Run(Clients.TLS, true);
+    run.cutOffVersion("1.0.1");
+    run.edit(Clients.TLS, Rest.NEWER);
+    run.pass(Duration.ofMinutes(1));
+    run.sim.world.members().stream().limit(drained).forEach(run::drain);
+    run.pass(Duration.ofMinutes(15));
+    run.uncordon();
+
+    run.until(run.sim.world::hasQuorum);
   }
 
   @Test
@@ -224,15 +283,59 @@ final class LostPodSimulationTest {
           var run = new Run(any(random, List.of(Clients.values())), random.nextBoolean());
           for (int event = 0; event < 14; event++) {
             run.disturb(random);
-            for (int steps = random.nextInt(1 << random.nextInt(6)); steps > 0; steps--) {
-              run.step();
-            }
+            run.steps(random);
           }
           run.heal();
           run.until(() -> run.sim.world.hasQuorum() && run.votersHavePods());
           run.edit(run.asked, Rest.VALID);
           run.until(() -> run.last instanceof Step.Done);
         });
+  }
+
+  @Test
+  @Tag("slow")
+  void brokenOldSettings_areCuredByAnEdit() {
+    Seeds.forEach(
+        Effort.choose(20, 220),
+        random -> {
+          Run run = disturbed(random, "1.0.0", List.of(Rest.values()));
+          run.edit(run.asked, Rest.NEWER);
+          run.until(() -> run.last instanceof Step.Done);
+        });
+  }
+
+  @Test
+  @Tag("slow")
+  void brokenNewSettings_keepTheQuorumAndCanBeUndone() {
+    Seeds.forEach(
+        Effort.choose(20, 220),
+        random -> {
+          Run run =
+              disturbed(
+                  random, "1.0.1", List.of(Rest.NEWER, Rest.NEWER, Rest.WRONG, Rest.REJECTED));
+          run.pass(Duration.ofMinutes(15));
+          run.until(() -> run.wakes || run.sim.world.hasQuorum());
+          run.edit(run.asked, Rest.VALID);
+          run.until(() -> run.last instanceof Step.Done);
+        });
+  }
+
+  private static Run disturbed(RandomGenerator random, String broken, List<Rest> edits) {
+    var run = new Run(any(random, List.of(Clients.values())), true);
+    run.mostWrongPods = Integer.MAX_VALUE;
+    run.sim.world.hasWitness = random.nextBoolean();
+    run.beginChange(random);
+    run.kept.addAll(List.of("demo-1", "demo-2"));
+    if (run.kubernetes.clusterRecord.lastReplacement() == null) {
+      run.kept.add("demo-3");
+    }
+    run.breakVersion(broken, any(random, List.of(Defect.values())));
+    for (int events = random.nextInt(1, 10); events > 0; events--) {
+      run.disturbPods(random, edits);
+      run.steps(random);
+    }
+    run.uncordon();
+    return run;
   }
 
   private static <T> T any(RandomGenerator random, List<T> values) {
@@ -248,6 +351,18 @@ final class LostPodSimulationTest {
     final Map<String, Clients> ran = new HashMap<>();
     final Map<String, Boolean> ranWithPeerTls = new HashMap<>();
     final List<String> history = new ArrayList<>();
+
+    /// The members that must not be replaced.
+    final List<String> kept = new ArrayList<>();
+
+    /// The members that have had no Pod since the cluster hibernated.
+    final Set<String> asleep = new HashSet<>();
+
+    /// Whether the cluster has not been complete since it hibernated.
+    boolean wakes;
+
+    int replicas = 3;
+    int mostWrongPods = 1;
     Clients asked;
     boolean asksForPeerTls;
     Step last = new Step.Wait("");
@@ -267,8 +382,8 @@ final class LostPodSimulationTest {
 
     private JsonNode spec(Rest rest) {
       String text =
-          "spec: {%s, tls: {client: {%s}, peer: {source: %s}}}"
-              .formatted(rest.fields, asked.fields, asksForPeerTls ? "Operator" : "None");
+          "spec: {replicas: %d, %s, tls: {client: {%s}, peer: {source: %s}}}"
+              .formatted(replicas, rest.fields, asked.fields, asksForPeerTls ? "Operator" : "None");
       history.add(text);
       return Serialization.unmarshal(text, JsonNode.class).get("spec");
     }
@@ -298,18 +413,91 @@ final class LostPodSimulationTest {
     }
 
     void cutOffVersion(String version) {
-      sim.world.afterTick =
-          () ->
-              kubernetes.volumes.forEach((name, volume) ->
-                  volume.cutOff =
-                      !kubernetes.pods.containsKey(name)
-                          || sim.pod(name)
-                              .getSpec()
-                              .getContainers()
-                              .getFirst()
-                              .getImage()
-                              .contains(version));
-      sim.world.afterTick.run();
+      heal();
+      breakVersion(version, Defect.CUT_OFF);
+    }
+
+    /// A Pod that runs already needs neither its image nor the scheduler.
+    void breakVersion(String version, Defect defect) {
+      history.add(version + " breaks: " + defect);
+      sim.onNewPod =
+          name -> {
+            var pod = Objects.requireNonNull(kubernetes.pods.get(name));
+            if (sim.pod(name).getSpec().getContainers().getFirst().getImage().contains(version)) {
+              switch (defect) {
+                case IMAGE -> pod.defect = PodState.Trouble.IMAGE;
+                case UNSCHEDULABLE -> pod.defect = PodState.Trouble.UNSCHEDULABLE;
+                case CRASH -> {
+                  pod.exitsWith = 1;
+                  pod.running = false;
+                }
+                case CUT_OFF -> pod.cutOff = true;
+              }
+            }
+          };
+      kubernetes.pods.keySet().forEach(sim.onNewPod);
+      sim.world.tick(Duration.ofSeconds(1));
+    }
+
+    /// Stops at any step of a replacement or of scaling, or does neither.
+    void beginChange(RandomGenerator random) {
+      switch (random.nextInt(3)) {
+        case 0 -> {
+          Objects.requireNonNull(kubernetes.volumes.get("demo-3")).cutOff = true;
+          until(() -> last instanceof Step.CreateStoreMember);
+        }
+        case 1 -> {
+          replicas = 5;
+          edit(asked, Rest.VALID);
+        }
+        default -> {}
+      }
+      steps(random);
+      heal();
+    }
+
+    void disturbPods(RandomGenerator random, List<Rest> edits) {
+      String member = any(random, List.copyOf(kubernetes.volumes.keySet()));
+      switch (random.nextInt(12)) {
+        case 0, 1, 2, 3 -> edit(any(random, List.of(Clients.values())), any(random, edits));
+        case 4, 5, 6 -> lose(member);
+        case 7 -> List.copyOf(kubernetes.pods.keySet()).forEach(this::lose);
+        case 8 -> drain(member);
+        case 9 -> uncordon();
+        case 10 -> pass(Duration.ofMinutes(random.nextInt(1, 15)));
+        default -> {
+          sim.apply(((ObjectNode) spec(any(random, edits))).put("replicas", 0));
+          pass(Duration.ofMinutes(5));
+          if (last instanceof Step.Done) {
+            asleep.addAll(kubernetes.records.keySet());
+          }
+          wakes = true;
+          edit(any(random, List.of(Clients.values())), any(random, edits));
+        }
+      }
+    }
+
+    void drain(String member) {
+      history.add(member + " is drained");
+      kubernetes.cordoned.add(Objects.requireNonNull(kubernetes.volumes.get(member)).node);
+      lose(member);
+    }
+
+    void uncordon() {
+      history.add("no node is cordoned");
+      kubernetes.cordoned.clear();
+      sim.world.tick(Duration.ofSeconds(1));
+    }
+
+    void steps(RandomGenerator random) {
+      for (int steps = random.nextInt(1 << random.nextInt(6)); steps > 0; steps--) {
+        step();
+      }
+    }
+
+    void pass(Duration time) {
+      var end = sim.world.now.plus(time);
+      until(() -> last instanceof Step.Done || sim.world.now.isAfter(end));
     }
 
     void heal() {
@@ -348,6 +536,9 @@ final class LostPodSimulationTest {
       int steps = 0;
       do {
         require(steps++ < MOST_STEPS, "the cluster is stuck");
+        if (steps > 30 && last instanceof Step.Wait) {
+          sim.world.tick(Duration.ofSeconds(30));
+        }
         step();
       } while (!done.getAsBoolean());
     }
@@ -358,6 +549,13 @@ final class LostPodSimulationTest {
       if (!line.equals(history.getLast())) {
         history.add(line);
       }
+      wakes &= !kubernetes.clusterRecord.lastSeen().complete();
+      // A replacement that had begun before may end by removing any voter that is down.
+      var replaced = kubernetes.clusterRecord.lastReplacement();
+      require(
+          kubernetes.volumes.keySet().containsAll(kept)
+              || (replaced != null && !kept.contains(replaced.member())),
+          "a copy is given up");
       if (last instanceof Step.CreatePod && kubernetes.pods.containsKey(last.member())) {
         checkNewPod(last.member());
       }
@@ -367,6 +565,8 @@ final class LostPodSimulationTest {
     private void checkNewPod(String member) {
       Pod pod = sim.pod(member);
       Clients got = Clients.of(pod);
+      history.add("    " + pod.getSpec().getContainers().getFirst().getImage() + " " + got);
+      require(!asleep.remove(member) || got.compareTo(asked) >= 0, "it wakes with weak TLS");
       require(
           got.compareTo(asked) >= 0 || got.compareTo(ran.getOrDefault(member, got)) >= 0,
           "client TLS is weakened");
@@ -378,7 +578,7 @@ final class LostPodSimulationTest {
               .filter(each -> each.role == PodState.Role.VOTER)
               .filter(each -> each.defect == PodState.Trouble.IMAGE)
               .count();
-      require(wrong < 2, "a wrong edit has reached a quorum");
+      require(wrong <= mostWrongPods, "a wrong edit has reached a quorum");
     }
 
     private void noteRunningPods() {

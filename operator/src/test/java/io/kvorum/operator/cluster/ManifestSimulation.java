@@ -53,6 +53,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -92,6 +93,9 @@ final class ManifestSimulation {
 
   /// Whether clients must be able to write after each pass.
   boolean mustServe;
+
+  /// Gets the name of each new Pod before the scheduler sees it.
+  Consumer<String> onNewPod = _ -> {};
 
   /// @param hasCertificates whether real ones are issued and checked, which is slow
   ManifestSimulation(
@@ -460,6 +464,7 @@ final class ManifestSimulation {
         FakeInfrastructure.exitCode(
             real, Objects.requireNonNull(world.recoveries.volume(name)).bytes);
     world.space.quotas.put(pod.uid, MemberArguments.quotaBytes(real));
+    onNewPod.accept(name);
   }
 
   private void create(Step.CreateJob step) {

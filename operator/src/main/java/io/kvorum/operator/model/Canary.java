@@ -1,0 +1,151 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.ChangeType;
+import io.kvorum.crds.MemberPhase;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+
+/// Chooses between the old Pod settings, which last worked, and the new ones of the spec. Either
+/// may be the broken ones.
+///
+/// 1. New settings are proven once a member has a leader with them. Then every Pod gets them.
+/// 2. Until then one member, the canary, tries them. The other voters get the old ones, or a wrong
+///    image and one lost Pod would cost the quorum for good.
+/// 3. A voter that fails with the old ones becomes a canary too, through an `UpdateMember`. So rule
+///    2 may wait for a canary that never comes.
+///
+/// A cluster that wakes has no quorum to lose. It starts with the spec until that is seen to fail.
+public record Canary(Situation s) {
+  /// How long the old settings may fail or be rejected before a voter tries the new ones.
+  private static final Duration OLD_SETTINGS_LIMIT = Duration.ofMinutes(2);
+
+  /// Rule 1.
+  public boolean provesNewSettings() {
+    return s.observed().refused().acceptsPod()
+        && members().stream().anyMatch(this::worksWithNewSettings);
+  }
+
+  public boolean worksWithNewSettings(ObservedMember member) {
+    return member.seesLeader() && hasNewSettings(member);
+  }
+
+  /// Whether the member's next Pod is built from the old settings.
+  public boolean getsOldSettings(String name) {
+    return !s.observed().refused().acceptsPod() || isAwaitedBy(name);
+  }
+
+  /// Rule 2.
+  public boolean isAwaitedBy(String name) {
+    ObservedMember member = s.member(name);
+    String proven = s.clusterRecord().lastSeen().podSettings();
+    if (member == null
+        || !member.record().phase().votes()
+        || proven == null
+        || proven.equals(s.desired().podSettings())
+        || s.operationIs(ChangeType.UPDATE_MEMBER, name)
+        || wakes()) {
+      return false;
+    }
+    return (expectsSuccessor() && !s.wasReplaced(name))
+        || members().stream()
+            .anyMatch(other -> !other.equals(member) && mayBeCanary(other, member));
+  }
+
+  private boolean wakes() {
+    return !s.clusterRecord().lastSeen().complete()
+        && members().stream().noneMatch(each -> each.answers() || failsWithNewSettings(each));
+  }
+
+  /// A successor is the canary even while it has no Pod.
+  private boolean expectsSuccessor() {
+    return s.clusterRecord().lastReplacement() != null
+        && (s.spread().voters().size() < s.desired().replicas()
+            || s.operation().filter(o -> o.type() == ChangeType.REPLACE_MEMBER).isPresent());
+  }
+
+  /// An outdated Pod that is down, or was cut off first, may be the canary of an earlier edit.
+  private boolean mayBeCanary(ObservedMember other, ObservedMember waiting) {
+    boolean fails =
+        !other.answers()
+            || (other.record().phase() == MemberPhase.UNREACHABLE
+                && waiting.record().phase() != MemberPhase.UNREACHABLE);
+    return s.operationIs(ChangeType.UPDATE_MEMBER, other.name())
+        || hasNewSettings(other)
+        || (other.pod() instanceof PodState.Present && fails);
+  }
+
+  /// Rule 3. No outage is timed without a quorum.
+  public boolean failsWithOldSettings(ObservedMember member, PodState.Present pod) {
+    StoreMemberRecord.Outage outage = member.record().outage();
+    return s.needsNewPod(member, pod)
+        && (pod.trouble() != PodState.Trouble.NONE || s.isCrashLooping(member))
+        && (member.answers() ? isStranded(member) : !pod.ready() && !awaitsNode(member))
+        && (!s.hasQuorum() || (outage != null && isOverdue(outage.since())));
+  }
+
+  /// Whether nothing but its settings explains why a member has no leader. A voter that is away, or
+  /// has only just returned, would explain it.
+  private boolean isStranded(ObservedMember member) {
+    return member.isCutOff()
+        && (s.outlook(member).diagnosis().remedy() == MemberDiagnosis.Remedy.OWNER
+            || (member.record().phase().votes()
+                && s.spread().voters().stream()
+                    .allMatch(voter ->
+                        voter.isCutOff()
+                            && DataSafety.pinsVolume(voter.pod())
+                            && (hasNewSettings(voter) || voter.has(PodState.Trouble.UNREADY)))));
+  }
+
+  /// Whether the member's node explains why it is down. But the edit may lead to other nodes, so
+  /// drained voters follow it if the quorum needs them and every canary runs on another node.
+  private boolean awaitsNode(ObservedMember member) {
+    if (s.isDrained(member)) {
+      List<ObservedMember> voters = s.spread().voters();
+      return !s.spread().isFatal((int) voters.stream().filter(s::isDrained).count())
+          || voters.stream().anyMatch(voter -> hasNewSettings(voter) && !hasMoved(voter));
+    }
+    return isNodeDown(member)
+        && members().stream()
+            .anyMatch(
+                other -> !other.answers() && !isNodeDown(other) && failsWithNewSettings(other));
+  }
+
+  /// No node is recorded without a quorum.
+  private static boolean hasMoved(ObservedMember voter) {
+    return voter.answers() && !voter.node().equals(voter.record().node());
+  }
+
+  /// Rule 3 for a Pod that a policy keeps rejecting. A quota may do so briefly, while it still
+  /// counts the lost Pod.
+  public boolean givesUpOldSettings(String name, Instant rejectedSince) {
+    return isAwaitedBy(name)
+        && s.observed().refused().acceptsPod()
+        && !isNodeDown(Objects.requireNonNull(s.member(name)))
+        && isOverdue(rejectedSince);
+  }
+
+  private boolean isOverdue(Instant since) {
+    return !s.observed().now().isBefore(since.plus(OLD_SETTINGS_LIMIT));
+  }
+
+  private boolean isNodeDown(ObservedMember member) {
+    NodeView node = s.observed().nodes().get(member.node());
+    return node != null && !node.ready();
+  }
+
+  private boolean hasNewSettings(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod && !s.isOutdated(member, pod);
+  }
+
+  private boolean failsWithNewSettings(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod
+        && !s.isOutdated(member, pod)
+        && (pod.trouble() != PodState.Trouble.NONE || pod.restarts() > 0);
+  }
+
+  private List<ObservedMember> members() {
+    return s.observed().members();
+  }
+}
