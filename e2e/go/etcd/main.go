@@ -23,6 +23,8 @@ func main() {
 		ctlv3.MustStart()
 	case "etcdutl":
 		runEtcdutl()
+	case "clouddisk":
+		runCloudDisk(os.Args[1])
 	case "goclient":
 		if len(os.Args) > 1 && os.Args[1] == "steady" {
 			runSteady(os.Args[2:])
@@ -36,7 +38,7 @@ func main() {
 			runClient()
 		}
 	default:
-		log.Fatalf("call this program as etcd, etcdctl, etcdutl or goclient, not as %s", name)
+		log.Fatalf("call this program as etcd, etcdctl, etcdutl, goclient or clouddisk, not as %s", name)
 	}
 }
 

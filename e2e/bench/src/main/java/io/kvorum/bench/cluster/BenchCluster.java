@@ -17,6 +17,7 @@ import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -50,7 +51,7 @@ public final class BenchCluster implements AutoCloseable {
   private static final long QUOTA_BYTES = 32L << 30;
 
   private static final Duration POLL_PAUSE = Duration.ofMillis(5);
-  private static final Duration POLL_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration POLL_TIMEOUT = Duration.ofMinutes(15);
   private static final Duration SHORT_CALL = Duration.ofSeconds(2);
   private static final Duration LONG_CALL = Duration.ofMinutes(1);
   private static final ByteString KEY = ByteString.copyFromUtf8("ready");
@@ -213,7 +214,9 @@ public final class BenchCluster implements AutoCloseable {
             "--data-dir=" + folder.resolve("m0"),
             "--initial-cluster=m0=" + peers.getFirst(),
             "--initial-advertise-peer-urls=" + peers.getFirst()));
-    return secondsToRun(command) + restart(0);
+    double seconds = secondsToRun(command) + restart(0);
+    delete(folder.resolve("snapshot.db"));
+    return seconds;
   }
 
   private double secondsToRun(List<String> command) {
@@ -225,14 +228,15 @@ public final class BenchCluster implements AutoCloseable {
     return secondsSince(begun);
   }
 
-  /// Adds a member and starts it. Returns the seconds until it has applied everything that the
+  /// Adds a learner and starts it. Returns the seconds until it has applied everything that the
   /// leader had. A client writes meanwhile: in an idle cluster, a member of etcd 3.6 that joins by
   /// a snapshot never begins to serve.
   public double addMember() {
     int leader = indexOfLeader();
     long wanted = call(leader, BenchCluster::status).getRaftAppliedIndex();
     peers.add(system.peerUrl(freePort()));
-    var request = MemberAddRequest.newBuilder().addPeerURLs(peers.getLast()).build();
+    var request =
+        MemberAddRequest.newBuilder().addPeerURLs(peers.getLast()).setIsLearner(true).build();
     // A cluster refuses new members until its own have been connected for a few seconds.
     long begun =
         await(
@@ -272,9 +276,8 @@ public final class BenchCluster implements AutoCloseable {
   /// The number of keys that the member has.
   public static long countKeys(Channel channel) {
     ByteString all = ByteString.copyFrom(new byte[1]);
-    return kv(channel, LONG_CALL)
-        .range(RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true).build())
-        .getCount();
+    var request = RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true);
+    return kv(channel, LONG_CALL).range(request.setSerializable(true).build()).getCount();
   }
 
   private static boolean put(Channel channel) {
@@ -297,7 +300,8 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Polls a member until the condition holds. Returns `System.nanoTime` of the last poll's start.
   private long await(int number, String what, Predicate<Channel> condition) {
-    long deadline = System.nanoTime() + POLL_TIMEOUT.toNanos();
+    long begun = System.nanoTime();
+    long deadline = begun + POLL_TIMEOUT.toNanos();
     String last = "no success";
     for (long now = System.nanoTime(); now < deadline; now = System.nanoTime()) {
       members.get(number).checkAlive();
@@ -309,7 +313,8 @@ public final class BenchCluster implements AutoCloseable {
       } catch (IOException | StatusRuntimeException e) {
         last = e.toString();
       }
-      LockSupport.parkNanos(POLL_PAUSE.toNanos());
+      // A poll takes CPU time from the member, so a long wait is exact only to a percent.
+      LockSupport.parkNanos(Math.max(POLL_PAUSE.toNanos(), (now - begun) / 100));
     }
     throw members.get(number).failure("waited in vain for %s: %s".formatted(what, last));
   }
@@ -406,6 +411,19 @@ public final class BenchCluster implements AutoCloseable {
 
   public double residentMegabytes() {
     return members.stream().mapToDouble(ServerProcess::residentMegabytes).sum();
+  }
+
+  /// The size of all members' files.
+  public long diskBytes() {
+    return size(folder.toFile());
+  }
+
+  /// A file that has just been deleted counts as empty.
+  private static long size(File file) {
+    File[] children = file.listFiles();
+    return children == null
+        ? file.length()
+        : Stream.of(children).mapToLong(BenchCluster::size).sum();
   }
 
   /// Waits until the members are idle, or for 20 seconds.

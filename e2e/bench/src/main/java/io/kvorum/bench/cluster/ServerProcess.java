@@ -15,11 +15,11 @@ import java.util.stream.Stream;
 public final class ServerProcess {
 
   private static final int LOG_LINES_SHOWN = 15;
-  private static final long EXIT_TIMEOUT_SECONDS = 300;
+  private static final long EXIT_TIMEOUT_SECONDS = 1_800;
 
   private static final Duration IDLE_WINDOW = Duration.ofMillis(4);
   private static final double IDLE_CPU_SECONDS = 0.0005;
-  private static final int MAX_IDLE_POLLS = 5_000;
+  private static final int MAX_IDLE_POLLS = 30_000;
   private static final int PAGE_BYTES = 4096;
 
   private final ProcessBuilder builder;
@@ -111,7 +111,7 @@ public final class ServerProcess {
     return CpuClock.seconds(ProcessHandle.current().pid());
   }
 
-  /// Waits for that long, and then until its background work is done, or for about 20 seconds.
+  /// Waits for that long, and then until its background work is done, or for about two minutes.
   public void awaitIdle(Duration least) {
     boolean _ = endsWithin(least);
     for (int poll = 0; poll < MAX_IDLE_POLLS; poll++) {

@@ -12,12 +12,16 @@ enum BenchMetric {
   /// CPU seconds of all server processes per 1,000 requests.
   CPU("server cpu s/1k", "%.4f"),
 
-  /// CPU seconds of all server processes since they started.
+  /// CPU seconds of all server processes since they started, or for one step.
   START_CPU("server cpu s", "%.2f"),
 
   /// Memory of all server processes together, at the end.
   RESIDENT("rss MB", "%,.0f"),
 
+  /// What the server has written to files.
+  WRITTEN("written MB", "%,.0f"),
+  /// The size of its files, at the end.
+  DISK("disk MB", "%,.0f"),
   /// The maximum, where there are too few samples for a percentile.
   LONGEST("longest s", "%.2f"),
 

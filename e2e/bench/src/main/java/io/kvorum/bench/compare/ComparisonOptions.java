@@ -29,7 +29,9 @@ public final class ComparisonOptions {
     ROLL,
     START,
     RETURN,
-    MEMORY
+    MEMORY,
+    LARGE,
+    DISK
   }
 
   @Option(names = "--tls", description = "Use TLS with certificates for clients and peers.")
@@ -39,13 +41,22 @@ public final class ComparisonOptions {
   List<Integer> members = List.of(1, 3);
 
   @Option(names = "--cases", split = ",", paramLabel = "CASE", description = "Cases to run.")
-  Set<Kind> cases = EnumSet.complementOf(EnumSet.of(Kind.MEMORY));
+  Set<Kind> cases = EnumSet.complementOf(EnumSet.of(Kind.MEMORY, Kind.LARGE, Kind.DISK));
 
   @Option(names = "--clients", split = ",", paramLabel = "N", description = "Numbers of clients.")
   List<Integer> clients = List.of(1, 100, 1_000);
 
   @Option(names = "--loaded-keys", paramLabel = "N", description = "Keys for 'loaded' and 'join'.")
   int loadedKeys = 1_000_000;
+
+  @Option(names = "--large-objects", paramLabel = "N", description = "Objects for 'large'.")
+  int largeObjects = 2_500_000;
+
+  @Option(names = "--compactions", paramLabel = "N", description = "Compactions for 'large'.")
+  int compactions = 10;
+
+  @Option(names = "--disk-memory", paramLabel = "N", description = "MiB of memory for 'disk'.")
+  int diskMemoryMebibytes = 1_024;
 
   @Option(names = "--watchers", paramLabel = "N", description = "Watchers for 'watch'.")
   int watchers = 1_000;
@@ -79,7 +90,16 @@ public final class ComparisonOptions {
 
   void check() {
     Stream<Integer> counts =
-        Stream.of(loadedKeys, watchers, returningClients, rollRate, rounds, trials);
+        Stream.of(
+            loadedKeys,
+            largeObjects,
+            compactions,
+            diskMemoryMebibytes,
+            watchers,
+            returningClients,
+            rollRate,
+            rounds,
+            trials);
     if (Stream.concat(counts, Stream.concat(members.stream(), clients.stream()))
         .anyMatch(count -> count < 1)) {
       throw new IllegalArgumentException("every option that takes N needs 1 or more");

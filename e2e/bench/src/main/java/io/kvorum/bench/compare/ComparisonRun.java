@@ -41,6 +41,8 @@ public final class ComparisonRun {
           size -> scenarios.add(new Scenario("requests", size, RequestCases::measureAll)));
     }
     plan(Kind.LOADED, List.of(1), RestartCases::loaded);
+    plan(Kind.LARGE, List.of(1), LargeCases::life);
+    plan(Kind.DISK, List.of(1), LargeCases::cloudDisk);
     plan(Kind.JOIN, List.of(3), RestartCases::join);
     plan(Kind.FAILOVER, List.of(3), FailoverCase::measure);
     plan(Kind.ROLL, List.of(3), RollCase::measure);

@@ -121,6 +121,14 @@ class CompareCommandIT {
   }
 
   @Test
+  void lifeOfALargeStore() throws Exception {
+    JsonNode results = compare(SYSTEMS, "--cases=large", "--large-objects=1000", "--compactions=1");
+
+    assertThat(names(results)).hasSize(8).endsWith("large: new member caught up");
+    assertThat(results.at("/cases/0/figures/disk MB/etcd/median").asDouble()).isGreaterThan(4);
+  }
+
+  @Test
   void aSystemThatFailsLeavesTheResultsOfTheOthers(@TempDir Path programs) throws Exception {
     // It prints its version as Kvorum does, and serves nothing.
     Path broken = programs.resolve("broken");
