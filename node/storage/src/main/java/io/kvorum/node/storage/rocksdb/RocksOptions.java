@@ -59,6 +59,10 @@ final class RocksOptions implements AutoCloseable {
 
   private static final int BACKGROUND_JOBS = 2;
 
+  /// A flush or a merge hands the disk this much, and waits for it before the next piece. So the
+  /// log's sync never queues behind a whole file, and a faster disk still merges faster.
+  private static final long IO_BYTES = 512 << 10;
+
   /// The sizes of files and levels are meant for a disk of this size or more. On a smaller one they
   /// shrink with it, because a merge needs room for a copy of all the files that it reads.
   static final long LARGE_DISK_BYTES = 4L << 30;
@@ -84,10 +88,11 @@ final class RocksOptions implements AutoCloseable {
   private static final long DELETION_TRIGGER = 512;
   private static final double DELETION_RATIO = 0.5;
 
-  /// RocksDB rewrites a file of the lowest level once no snapshot is older than its rows. Every
-  /// batch releases a snapshot, and new history overlaps no file, so all of it would be written
-  /// twice. After this delay, most such files are already compacted away.
-  private static final int HISTORY_REWRITE_DELAY_SECONDS = 900;
+  /// Each level of HISTORY is this many times as large as the one above, see [#lazyHistory].
+  private static final double HISTORY_LEVEL_RATIO = 3;
+
+  /// The size of its first level, and of its largest merge. Such a merge fits the disk's margin.
+  private static final int HISTORY_MERGE_FILES = 8;
 
   /// RocksDB's limit on the size of all files fails a flush too, and only merges count a buffer
   /// against it. So both are raised by far more than any disk holds.
@@ -113,6 +118,10 @@ final class RocksOptions implements AutoCloseable {
             .setDbWriteBufferSize(settings.unflushedBytes())
             .setAvoidFlushDuringShutdown(true)
             .setMaxBackgroundJobs(BACKGROUND_JOBS)
+            .setBytesPerSync(IO_BYTES)
+            .setStrictBytesPerSync(true)
+            .setWritableFileMaxBufferSize(IO_BYTES)
+            .setCompactionReadaheadSize(IO_BYTES)
             .setMaxOpenFiles(settings.maxOpenFiles())
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setKeepLogFileNum(KEPT_LOG_FILES)
@@ -122,12 +131,14 @@ final class RocksOptions implements AutoCloseable {
     families.add(
         new ColumnFamilyDescriptor(
             RocksDB.DEFAULT_COLUMN_FAMILY,
-            family(settings, CompressionType.NO_COMPRESSION, 0, DELETION_TRIGGER)));
+            family(settings, CompressionType.NO_COMPRESSION, eager(DELETION_TRIGGER))));
     for (Space space : Space.values()) {
       // Only a compaction deletes history, and a few of its deletions may free large values.
       long deletions = space == Space.HISTORY ? 1 : DELETION_TRIGGER;
       ColumnFamilyOptions family =
-          family(settings, compression(space), rewriteDelaySeconds(space, settings), deletions);
+          space == Space.HISTORY && settings.diskBytes() >= LARGE_DISK_BYTES
+              ? lazyHistory(settings)
+              : family(settings, compression(space), eager(deletions));
       if (space == Space.HISTORY) {
         // Only rows that exist are looked up, and the files hardly overlap.
         var table = (BlockBasedTableConfig) family.tableFormatConfig();
@@ -200,18 +211,24 @@ final class RocksOptions implements AutoCloseable {
     };
   }
 
-  /// On a small disk, the rewrite must soon free the space that a snapshot has kept.
-  private static int rewriteDelaySeconds(Space space, StoreSettings settings) {
-    return space == Space.HISTORY && settings.diskBytes() >= LARGE_DISK_BYTES
-        ? HISTORY_REWRITE_DELAY_SECONDS
-        : 0;
+  /// Lets deletions wait in the upper levels until rewriting the files below them pays.
+  ///
+  /// RocksDB moves down the file that overlaps least. New rows overlap nothing, so they sink
+  /// without being copied, and the deletions stay. Each counts as two rows of average size. So the
+  /// ratio of the levels sets the share of dead rows. [DeadHistory] bounds it.
+  private ColumnFamilyOptions lazyHistory(StoreSettings settings) {
+    ColumnFamilyOptions family =
+        family(settings, compression(Space.HISTORY), namedOptions(Integer.MAX_VALUE));
+    long fileBytes = Math.min(family.targetFileSizeBase(), settings.unflushedBytes());
+    return family
+        .setTargetFileSizeBase(fileBytes)
+        .setMaxBytesForLevelBase(HISTORY_MERGE_FILES * fileBytes)
+        .setMaxBytesForLevelMultiplier(HISTORY_LEVEL_RATIO)
+        .setMaxCompactionBytes(HISTORY_MERGE_FILES * fileBytes);
   }
 
   private ColumnFamilyOptions family(
-      StoreSettings settings,
-      CompressionType compression,
-      int rewriteDelaySeconds,
-      long deletions) {
+      StoreSettings settings, CompressionType compression, ColumnFamilyOptions family) {
     var table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
@@ -223,9 +240,7 @@ final class RocksOptions implements AutoCloseable {
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)));
     long fileBytes = Math.min(settings.diskBytes(), LARGE_DISK_BYTES) / FILES_PER_DISK;
-    ColumnFamilyOptions family =
-        own(new ColumnFamilyOptions(
-                withDeletionTrigger(namedOptions(rewriteDelaySeconds), deletions)))
+    family
             .setTableFormatConfig(table)
             .setCompressionType(compression)
             .setWriteBufferSize(settings.unflushedBytes())
@@ -242,14 +257,14 @@ final class RocksOptions implements AutoCloseable {
 
   /// Only `Options` has a setter for the trigger, so the column family's options are derived from
   /// it.
-  private Options withDeletionTrigger(ColumnFamilyOptions family, long deletions) {
+  private ColumnFamilyOptions eager(long deletions) {
     TablePropertiesCollectorFactory trigger =
         own(
             TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
                 DELETION_WINDOW, deletions, DELETION_RATIO));
-    var options = own(new Options(db, family));
+    var options = own(new Options(db, namedOptions(0)));
     options.setTablePropertiesCollectorFactory(List.of(trigger));
-    return options;
+    return own(new ColumnFamilyOptions(options));
   }
 
   /// The options that the Java API can set only by name.
@@ -260,6 +275,7 @@ final class RocksOptions implements AutoCloseable {
     // Evicts the blocks of deleted files from the cache; otherwise writes alone would fill it. A
     // higher number makes RocksDB search longer for such blocks.
     named.setProperty("uncache_aggressiveness", "300");
+    // After this delay, RocksDB rewrites each file that has sunk to the last level unchanged.
     named.setProperty("bottommost_file_compaction_delay", Integer.toString(rewriteDelaySeconds));
     return own(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(named));
   }

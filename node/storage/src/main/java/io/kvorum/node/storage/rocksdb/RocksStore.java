@@ -103,8 +103,9 @@ public final class RocksStore implements KvStore {
       new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
   private final ReadOptions persisted = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
   private final RocksReader latest;
+  private final DeadHistory deadHistory = new DeadHistory(this);
   private final AtomicLong backgroundErrors = new AtomicLong();
-  private final AtomicBoolean isMerging = new AtomicBoolean();
+  private volatile boolean isMerging;
   private volatile long mergeLimitBytes;
 
   private RocksStore(
@@ -361,15 +362,21 @@ public final class RocksStore implements KvStore {
   }
 
   /// Starts no merge that needs more disk space than this. It would take the space of a flush. If
-  /// that has stopped a merge since the last call, smaller ones are tried in the background.
+  /// that has stopped a merge since the last call, smaller ones are tried in the background. So is
+  /// [DeadHistory] reclaimed. Only one thread calls this.
   public void limitMerges(long bytes) {
     users.enter();
     try {
       options.limitMerges(bytes);
       mergeLimitBytes = bytes;
+      if (isMerging) {
+        return;
+      }
       long errors = db.getLongProperty("rocksdb.background-errors");
-      if (errors != backgroundErrors.getAndSet(errors) && isMerging.compareAndSet(false, true)) {
-        Thread.ofPlatform().name("small-merges").daemon().start(this::mergeInPieces);
+      if (errors != backgroundErrors.getAndSet(errors)) {
+        startMerging(this::mergeInPieces);
+      } else if (events.mergesMayWait && deadHistory.mayExceedLimit(bytes)) {
+        startMerging(deadHistory::reclaim);
       }
     } catch (RocksDBException e) {
       throw failed("ask for failed merges", e);
@@ -378,19 +385,30 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  private void mergeInPieces() {
-    if (!users.maybeEnter()) {
-      return;
+  private void startMerging(Write merges) {
+    if (users.maybeEnter()) {
+      isMerging = true;
+      Thread.ofPlatform().name("merges").daemon().start(() -> merge(merges));
     }
+  }
+
+  private void merge(Write merges) {
     try {
-      for (ColumnFamilyHandle family : families) {
-        SmallMerges.run(db, family, this::maybeMakeRoomForMerge, events::merged);
-      }
+      merges.run();
     } catch (RocksDBException e) {
-      var _ = failed("merge a file", e);
+      // Otherwise the disk is full or the store is closing. A failed disk stops the next write.
+      if (e.getStatus() != null && e.getStatus().getCode() == Status.Code.Corruption) {
+        var _ = failed("merge a file", e);
+      }
     } finally {
-      isMerging.set(false);
+      isMerging = false;
       users.leave();
+    }
+  }
+
+  private void mergeInPieces() throws RocksDBException {
+    for (ColumnFamilyHandle family : families) {
+      SmallMerges.run(db, family, this::maybeMakeRoomForMerge, events::merged);
     }
   }
 
@@ -480,6 +498,7 @@ public final class RocksStore implements KvStore {
   /// Waits until the store has no users, then releases it; false on timeout. It is meant for a
   /// store that gets no new users. Does not flush.
   public boolean maybeClose(long timeoutMillis) {
+    deadHistory.cancel();
     if (!users.endWhenIdle(timeoutMillis)) {
       return false;
     }
@@ -490,6 +509,7 @@ public final class RocksStore implements KvStore {
   /// Refuses new readers, waits for the active ones, and releases the store. Does not flush.
   @Override
   public void close() {
+    deadHistory.cancel();
     if (!users.end(CLOSE_TIMEOUT_MILLIS)) {
       throw new StoreFailure(
           StoreFailure.Kind.MISUSED,
@@ -507,12 +527,17 @@ public final class RocksStore implements KvStore {
     writeOptions.close();
     withoutStall.close();
     persisted.close();
+    deadHistory.close();
     options.close();
     events.close();
   }
 
   RocksDB db() {
     return db;
+  }
+
+  List<ColumnFamilyHandle> families() {
+    return families;
   }
 
   UseCount users() {
@@ -589,7 +614,7 @@ public final class RocksStore implements KvStore {
     @Override
     public void onCompactionBegin(RocksDB db, CompactionJobInfo info) {
       // Such a merge runs on RocksDB's own thread, which keeps the priority.
-      if (mergesMayWait && info.compactionReason() == CompactionReason.kFilesMarkedForCompaction) {
+      if (mergesMayWait && info.compactionReason() != CompactionReason.kLevelL0FilesNum) {
         ThreadPriority.lowerCurrent();
       }
       beforeWriting.accept(
