@@ -10,6 +10,7 @@ import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.storage.rocksdb.ThreadPriority;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -23,6 +24,9 @@ public final class StateHashes implements AutoCloseable {
 
   /// More than a cluster's members request at once.
   private static final int MAX_WAITING = 16;
+
+  /// The hash of such a state takes seconds, so it leaves the CPU to clients.
+  private static final long LARGE_STATE_BYTES = 256 << 20;
 
   private final Backend backend;
   private final ThreadPoolExecutor reader =
@@ -90,7 +94,12 @@ public final class StateHashes implements AutoCloseable {
   private void compute(SharedHash hash) {
     long began = System.nanoTime();
     try (ReadView view = backend.retainView()) {
-      if (view.hash(hash.revision) instanceof Outcome.Hashed found) {
+      if (view.bytesInUse() >= LARGE_STATE_BYTES) {
+        ThreadPriority.lowerCurrent();
+      }
+      // The store cannot close while the view is open.
+      if (view.hash(hash.revision, () -> !reader.isShutdown()).orElse(null)
+          instanceof Outcome.Hashed found) {
         hash.computed(began, System.nanoTime());
         hash.result.complete(found);
       } else {

@@ -299,13 +299,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                     0,
                     () -> {
                       try (view) {
-                        if (!isOpen()) {
-                          return;
-                        }
                         long began = System.nanoTime();
-                        Outcome outcome = view.hash(revision);
-                        timings.took(System.nanoTime() - began);
-                        finish(outcome);
+                        view.hash(revision, this::isOpen)
+                            .ifPresent(outcome -> finish(outcome, System.nanoTime() - began));
                       }
                     });
             if (!offered) {
@@ -313,7 +309,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             }
           }
 
-          private void finish(Outcome outcome) {
+          private void finish(Outcome outcome, long nanos) {
+            timings.took(nanos);
             switch (outcome) {
               case Outcome.Hashed hashed -> respond(response.apply(this, hashed));
               case Outcome.Failure failure -> fail(ApiErrors.of(failure));

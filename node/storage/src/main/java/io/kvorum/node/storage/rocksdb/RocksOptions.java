@@ -241,10 +241,10 @@ final class RocksOptions implements AutoCloseable {
             .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)));
     long fileBytes = Math.min(settings.diskBytes(), LARGE_DISK_BYTES) / FILES_PER_DISK;
     family
-            .setTableFormatConfig(table)
-            .setCompressionType(compression)
-            .setWriteBufferSize(settings.unflushedBytes())
-            .setTargetFileSizeBase(fileBytes);
+        .setTableFormatConfig(table)
+        .setCompressionType(compression)
+        .setWriteBufferSize(settings.unflushedBytes())
+        .setTargetFileSizeBase(fileBytes);
     if (settings.diskBytes() < LARGE_DISK_BYTES) {
       family
           .setMaxBytesForLevelBase(FILES_OF_FIRST_LEVEL * fileBytes)

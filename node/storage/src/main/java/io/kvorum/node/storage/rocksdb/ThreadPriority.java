@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /// Lowers the priority of a thread on Linux. The JVM ignores Java's own priorities there, and
 /// RocksDB offers only the lowest one, at which a busy machine would starve the thread.
-final class ThreadPriority {
+public final class ThreadPriority {
   private static final Logger LOG = LoggerFactory.getLogger(ThreadPriority.class);
 
   /// A thread with this nice value gets a tenth of the time of a normal one, if both want it.
@@ -18,7 +18,7 @@ final class ThreadPriority {
   private ThreadPriority() {}
 
   @SuppressWarnings("restricted") // The launcher lets this program call native code.
-  static void lowerCurrent() {
+  public static void lowerCurrent() {
     Linker linker = Linker.nativeLinker();
     try {
       var _ =

@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -187,6 +188,16 @@ final class ReadWorkTest {
     assertThat(store.isSlowedByDeadRows()).isTrue();
     store.requestFlush();
     assertThat(store.isSlowedByDeadRows()).isFalse();
+  }
+
+  @Test
+  void hash_endsWhenItIsNotWantedAnyMore() {
+    putAll(100, 10);
+    var asked = new AtomicInteger();
+    try (ReadView view = kv.view()) {
+      assertThat(view.hash(0, () -> asked.incrementAndGet() < 10)).isEmpty();
+    }
+    assertThat(asked).hasValue(10);
   }
 
   private Work read(RangeQuery query, long count) {

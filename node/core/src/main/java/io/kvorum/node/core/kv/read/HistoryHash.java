@@ -4,6 +4,8 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
 /// The checksum of all retained versions in revision order. It covers the same bytes as etcd's
@@ -18,18 +20,21 @@ record HistoryHash(ReadView view, long upTo, long visibleAt) {
 
   private static final byte[] BUCKET = "key".getBytes(StandardCharsets.US_ASCII);
 
-  static int of(ReadView view, long upTo) {
+  static Optional<Integer> of(ReadView view, long upTo, BooleanSupplier isWanted) {
     boolean isPast = upTo < view.revision();
     boolean empty = isPast ? !view.hasKeys(KeyRange.ALL, upTo) : view.keys() == 0;
-    return new HistoryHash(view, upTo, empty ? view.compactRevision() : upTo).compute();
+    return new HistoryHash(view, upTo, empty ? view.compactRevision() : upTo).compute(isWanted);
   }
 
-  private int compute() {
+  private Optional<Integer> compute(BooleanSupplier isWanted) {
     var hash = new CRC32C();
     hash.update(BUCKET);
     var row = new byte[0];
     try (HistoryWalk walk = HistoryWalk.from(view.reader(), 0, 0)) {
       while (walk.next() && walk.main() <= upTo) {
+        if (!isWanted.getAsBoolean()) {
+          return Optional.empty();
+        }
         StoredVersion live = walk.isDeletion() ? null : view.present().head(walk.key());
         // Reads get a small value from LIVE, so damage there must change the hash too.
         if (live != null
@@ -51,6 +56,6 @@ record HistoryHash(ReadView view, long upTo, long visibleAt) {
         }
       }
     }
-    return (int) hash.getValue();
+    return Optional.of((int) hash.getValue());
   }
 }

@@ -36,6 +36,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -331,13 +332,18 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   /// A checksum over the history up to a revision (0: the current one), equal on all members that
   /// have it: `Hashed`, `RevisionCompacted` or `FutureRevision`. Reads everything: slow.
   public Outcome hash(long revision) {
+    return hash(revision, () -> true).orElseThrow();
+  }
+
+  /// As above, but gives up as soon as the hash is not wanted any more.
+  public Optional<Outcome> hash(long revision, BooleanSupplier isWanted) {
     Outcome.Failure refusal = readable().refusal(revision);
     if (refusal != null) {
-      return refusal;
+      return Optional.of(refusal);
     }
     long upTo = revision <= 0 ? revision() : revision;
-    int hash = HistoryHash.of(this, upTo);
-    return new Outcome.Hashed(revision(), upTo, compactRevision(), hash);
+    return HistoryHash.of(this, upTo, isWanted)
+        .map(hash -> new Outcome.Hashed(revision(), upTo, compactRevision(), hash));
   }
 
   @Override
