@@ -20,8 +20,12 @@ import org.rocksdb.WriteOptions;
 /// ```
 final class RocksBatch implements KvStore.Batch {
 
-  /// A larger batch is passed row by row, which saves two copies of it.
-  private static final int MAX_SERIALIZED_BYTES = 1 << 20;
+  /// A larger batch is passed row by row, which saves three copies of it.
+  private static final int MAX_SERIALIZED_BYTES = 128 << 10;
+
+  /// A native batch of this size is used again. The kernel would map new pages for each, which
+  /// costs more than the write.
+  private static final int REUSED_BYTES = 4 << 20;
 
   private static final int HEADER_BYTES = 12;
 
@@ -62,9 +66,17 @@ final class RocksBatch implements KvStore.Batch {
 
   /// Returns the number of bytes written.
   int writeTo(RocksStore store, WriteOptions how) throws RocksDBException {
-    boolean isLarge = serializedBytes > MAX_SERIALIZED_BYTES;
-    try (var rows = isLarge ? new WriteBatch(serializedBytes) : new WriteBatch(serialized())) {
-      for (Change change : isLarge ? changes : List.<Change>of()) {
+    if (serializedBytes <= MAX_SERIALIZED_BYTES) {
+      try (var rows = new WriteBatch(serialized())) {
+        store.db().write(how, rows);
+      }
+      return serializedBytes;
+    }
+    boolean isReused = serializedBytes <= REUSED_BYTES;
+    WriteBatch spare = isReused ? store.spareBatches.poll() : null;
+    var rows = spare != null ? spare : new WriteBatch(Math.max(serializedBytes, REUSED_BYTES));
+    try {
+      for (Change change : changes) {
         if (change.value() == null) {
           rows.delete(store.family(change.space()), change.key());
         } else {
@@ -72,6 +84,11 @@ final class RocksBatch implements KvStore.Batch {
         }
       }
       store.db().write(how, rows);
+    } finally {
+      rows.clear();
+      if (!isReused || !store.spareBatches.offer(rows)) {
+        rows.close();
+      }
     }
     return serializedBytes;
   }

@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,6 +40,7 @@ import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.Status;
+import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -107,6 +110,7 @@ public final class RocksStore implements KvStore {
   private final AtomicLong backgroundErrors = new AtomicLong();
   private volatile boolean isMerging;
   private volatile long mergeLimitBytes;
+  final Queue<WriteBatch> spareBatches = new ArrayBlockingQueue<>(1);
 
   private RocksStore(
       RocksOptions options,
@@ -528,6 +532,7 @@ public final class RocksStore implements KvStore {
     withoutStall.close();
     persisted.close();
     deadHistory.close();
+    spareBatches.forEach(WriteBatch::close);
     options.close();
     events.close();
   }

@@ -71,6 +71,16 @@ final class RocksStoreTest {
     store.close();
   }
 
+  @Test
+  void largeBatch_repeatsNoRowOfTheOneBefore() {
+    RocksStore store = open();
+    put(store, "a", "x".repeat(200_000));
+    put(store, "a", "newer");
+    put(store, "b", "x".repeat(200_000));
+    assertThat(store.latest().get(Space.LIVE, bytes("a"))).isEqualTo(bytes("newer"));
+    store.close();
+  }
+
   /// The changes fill many runs, and meet their keys again in the same run, the next and later
   /// ones.
   @Test
