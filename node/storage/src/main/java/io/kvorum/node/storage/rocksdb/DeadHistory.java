@@ -21,8 +21,8 @@ import org.rocksdb.TableProperties;
 final class DeadHistory implements AutoCloseable {
   private static final long MIN_BYTES = 4 << 20;
 
-  /// Twice the disk's margin, so dead rows go before they can raise NOSPACE.
-  private static final long MIN_FREE_BYTES = 1 << 30;
+  /// NOSPACE ends with less free space than this, so dead rows never keep it raised.
+  private static final long MIN_FREE_BYTES = 2L << 30;
 
   private final RocksStore store;
   private final CompactRangeOptions how =

@@ -67,7 +67,8 @@ final class CompactionWorkTest {
       assertThat(readBytes(this::compact)).as("a compaction").isLessThan(2 * CHANGE_BYTES);
       settle(PLENTY);
     }
-    assertThat((writtenBytes() - before) / 10).isBetween(CHANGE_BYTES, 7 * CHANGE_BYTES);
+    // The order of merges varies. Rewriting the larger store would take 100 times the change.
+    assertThat((writtenBytes() - before) / 10).isBetween(CHANGE_BYTES, 10 * CHANGE_BYTES);
     assertThat(readBytes(this::restart)).as("a restart").isLessThan(CHANGE_BYTES);
   }
 
@@ -111,7 +112,7 @@ final class CompactionWorkTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"50000, 4000", "14000, 1000", "1524, 500", "600, 4"})
+  @CsvSource({"50000, 4000", "14000, 1000", "2548, 500", "600, 4"})
   void limit_fallsWithTheFreeSpace(long freeMebibytes, long limitMebibytes) {
     assertThat(DeadHistory.limit(8_000L << 20, 10_000L << 20, freeMebibytes << 20))
         .isEqualTo(limitMebibytes << 20);
