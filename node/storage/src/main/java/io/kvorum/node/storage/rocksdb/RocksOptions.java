@@ -140,13 +140,10 @@ final class RocksOptions implements AutoCloseable {
               ? lazyHistory(settings)
               : family(settings, compression(space), eager(deletions));
       if (space == Space.HISTORY) {
-        // Only rows that exist are looked up, and the files hardly overlap.
+        // Only rows that exist are looked up. Filters let a read pass the files of deletions.
+        family.setOptimizeFiltersForHits(true);
         var table = (BlockBasedTableConfig) family.tableFormatConfig();
-        family.setTableFormatConfig(
-            table
-                .setFilterPolicy(null)
-                .setPartitionFilters(false)
-                .setBlockSize(HISTORY_BLOCK_BYTES));
+        family.setTableFormatConfig(table.setBlockSize(HISTORY_BLOCK_BYTES));
       }
       if (space == Space.LIVE) {
         // Every put looks for the key's previous version, which is often in a file or nowhere.
