@@ -50,7 +50,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
@@ -116,6 +118,12 @@ final class ClusterReconcilerTest {
         return failure(409);
       }
       return line.startsWith("PATCH") ? failure(422) : super.dispatch(request);
+    }
+
+    /// The mock would find nothing by this field.
+    @Override
+    public MockResponse handleGet(String path) {
+      return super.handleGet(path.replaceFirst("fieldSelector=spec[^&]*&", ""));
     }
 
     /// A watch tells the cluster as it is, and ends.
@@ -312,6 +320,51 @@ final class ClusterReconcilerTest {
                                 line.matches(
                                     ".*reconcile_duration_seconds_count.*demo.* ([3-9]|\\d\\d).*"))));
     return List.copyOf(patches);
+  }
+
+  /// More of them hang than may start at once, and they began first.
+  @Test
+  void clustersWhosePassesHang_holdUpNoOther() {
+    int blocked = 5;
+    var held = new AtomicInteger();
+    var released = new CompletableFuture<Boolean>();
+    Interceptor hold =
+        new Interceptor() {
+          @Override
+          public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
+            if (request.uri().getPath().contains("/secrets/blocked")) {
+              held.incrementAndGet();
+              released.join();
+            }
+          }
+        };
+    server.init();
+    try (KubernetesClient client =
+        server.createClient(builder ->
+            builder.withHttpClientBuilderConsumer(
+                http -> http.addOrReplaceInterceptor("hold", hold)))) {
+      client.getConfiguration().setOnlyHttpWatches(true);
+      client.getConfiguration().setWatchReconnectInterval(200);
+      for (int i = 0; i < blocked; i++) {
+        StoreCluster cluster = Demo.cluster("");
+        cluster.getMetadata().setName("blocked" + i);
+        client.resource(cluster).create();
+      }
+      Operator operator = start(client, metrics);
+      try {
+        Await.until("all passes hang", BOUND, () -> held.get() == blocked);
+        client.resource(Demo.cluster("")).create();
+        Await.until("the other has a status", BOUND, () -> statusOf(client).health() != null);
+        var threads = operator.getConfigurationService().getExecutorService();
+        assertThat(((ThreadPoolExecutor) threads).getMaximumPoolSize())
+            .isEqualTo(Integer.MAX_VALUE);
+      } finally {
+        released.complete(true);
+        operator.stop();
+      }
+    } finally {
+      server.destroy();
+    }
   }
 
   @Test

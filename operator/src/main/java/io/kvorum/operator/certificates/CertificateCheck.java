@@ -1,8 +1,13 @@
 package io.kvorum.operator.certificates;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import io.kvorum.node.net.tls.KeyMatch;
 import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -17,6 +22,11 @@ import javax.security.auth.x500.X500Principal;
 final class CertificateCheck {
 
   private static final String KEY_TYPE = "UNKNOWN";
+
+  /// The hashes of the pairs of certificate and key that match. Signing and verifying would take
+  /// more CPU time than all else that a stable cluster needs.
+  private static final Cache<HashCode, Boolean> MATCHING =
+      CacheBuilder.newBuilder().maximumSize(4_096).build();
 
   private CertificateCheck() {}
 
@@ -35,7 +45,7 @@ final class CertificateCheck {
     try {
       requireTrust(own.chain("ca.crt"), own, asClient);
       X509Certificate leaf = own.chain("tls.crt").getFirst();
-      if (!new KeyMatch(own.privateKey(), leaf.getPublicKey()).holds()) {
+      if (!keyMatches(own, leaf)) {
         return Optional.of("Secret %s: tls.key does not match tls.crt".formatted(own.secret()));
       }
       return hosts.stream()
@@ -49,6 +59,22 @@ final class CertificateCheck {
     } catch (GeneralSecurityException e) {
       return Optional.of("Secret %s: %s".formatted(own.secret(), e.getMessage()));
     }
+  }
+
+  private static boolean keyMatches(Certificates own, X509Certificate leaf)
+      throws GeneralSecurityException {
+    HashCode pair =
+        Hashing.sha256()
+            .newHasher()
+            .putBytes(leaf.getEncoded())
+            .putString(own.pem("tls.key"), StandardCharsets.UTF_8)
+            .hash();
+    if (MATCHING.getIfPresent(pair) == null
+        && !new KeyMatch(own.privateKey(), leaf.getPublicKey()).holds()) {
+      return false;
+    }
+    MATCHING.put(pair, true);
+    return true;
   }
 
   /// The earliest expiry of the certificate, its chain and its CA, which may be in the past. Empty

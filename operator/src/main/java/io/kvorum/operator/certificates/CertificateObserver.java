@@ -1,5 +1,6 @@
 package io.kvorum.operator.certificates;
 
+import com.google.common.collect.Comparators;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +40,14 @@ public final class CertificateObserver {
   /// How long a result is reused when there is no fault and no rotation.
   private static final Duration STABLE_CACHE_TTL = Duration.ofSeconds(10);
 
+  /// Beyond 40 clusters that time grows, so that together they cause four checks a second.
+  private static final Duration STABLE_CACHE_TTL_PER_CLUSTER = Duration.ofMillis(250);
+
   /// How long cert-manager may take before the delay is reported as a fault.
   private static final Duration ISSUING = Duration.ofSeconds(45);
 
   private final KubernetesClient client;
+  private final IntSupplier clusters;
 
   /// The last check: its spec, when that last changed, when it ran, what it read, and its result.
   private @Nullable StoreClusterSpec spec;
@@ -54,7 +60,9 @@ public final class CertificateObserver {
   /// The certificate for clients whose names no member was seen to lack.
   private @Nullable String namesArrivedOf;
 
-  public CertificateObserver(KubernetesClient client) {
+  /// @param clusters how many the operator manages
+  public CertificateObserver(KubernetesClient client, IntSupplier clusters) {
+    this.clusters = clusters;
     this.client = client;
   }
 
@@ -90,10 +98,20 @@ public final class CertificateObserver {
     return found;
   }
 
+  /// The Secrets as the last check read them. Any thread may call it.
+  public Secrets secrets(ClusterSettings settings) {
+    return Objects.requireNonNullElseGet(secrets, () -> new Secrets(client, settings));
+  }
+
+  /// Makes the next check read the Secrets again.
+  public void invalidate() {
+    secrets = null;
+  }
+
   /// The Secrets as the last check read them, for a step to write. The next check reads them again.
   public CertificateSteps steps(ClusterSettings settings) {
     Secrets read = Objects.requireNonNull(secrets);
-    secrets = null;
+    invalidate();
     return new CertificateSteps(
         plane -> new PlaneSecrets(client, settings, read, plane, lastChecked));
   }
@@ -106,13 +124,7 @@ public final class CertificateObserver {
   public Map<String, String> forClient(
       ClusterSettings settings, Certificates stored, @Nullable X500Principal holder, Instant now)
       throws GeneralSecurityException {
-    var of =
-        new PlaneSecrets(
-            client,
-            settings,
-            Objects.requireNonNullElseGet(secrets, () -> new Secrets(client, settings)),
-            Plane.CLIENT,
-            now);
+    var of = new PlaneSecrets(client, settings, secrets(settings), Plane.CLIENT, now);
     boolean issues = holder != null && of.hasApplicationSecret();
     if (!of.bundle().missing().isEmpty()
         || (issues && !of.secrets().isStored(of.authority().own(), null))) {
@@ -141,7 +153,8 @@ public final class CertificateObserver {
 
   private Duration cacheTtl() {
     return found.fault() == null && TlsRotationRules.progress(found).isEmpty()
-        ? STABLE_CACHE_TTL
+        ? Comparators.max(
+            STABLE_CACHE_TTL, STABLE_CACHE_TTL_PER_CLUSTER.multipliedBy(clusters.getAsInt()))
         : CACHE_TTL;
   }
 

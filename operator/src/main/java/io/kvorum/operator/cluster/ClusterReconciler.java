@@ -16,6 +16,7 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.operator.cluster.status.ErrorStatus;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -61,6 +63,14 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// Only a restart ends a pass that has been stale this many times over.
   private static final int HANG_FACTOR = 5;
 
+  /// A first pass makes TLS handshakes, which share one thread. After a restart, those of hundreds
+  /// of clusters would time out together, and each cluster would seem to have lost its quorum.
+  private static final int MAX_FIRST_PASSES = 4;
+
+  /// A first pass that takes longer waits for silent members, and no longer counts.
+  private static final long FIRST_PASS_NANOS =
+      TimeUnit.SECONDS.toNanos(CpuLimit.OF_PROCESS.stretch(2));
+
   /// What the reconciler needs to know of the operator's flags and permissions.
   ///
   /// @param identity the operator's name in Events
@@ -73,6 +83,9 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
 
   /// When each running pass began, by `System.nanoTime`.
   private final Map<ResourceID, Long> passes = new ConcurrentHashMap<>();
+
+  /// The same for the first passes that count.
+  private final Map<ResourceID, Long> firstPasses = new ConcurrentHashMap<>();
 
   private final ScheduledThreadPoolExecutor watchdog =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().name("watchdog").daemon().factory());
@@ -94,6 +107,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
             stores,
             new EventRecorder(client, config.identity()),
             metrics,
+            clusters::size,
             Clock.systemUTC());
   }
 
@@ -113,6 +127,13 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
       StoreCluster cluster, Context<StoreCluster> context) {
 
     ResourceID id = ResourceID.fromResource(cluster);
+    if (!clusters.containsKey(id)
+        && !context.isPrimaryResourceDeleted()
+        && !maybeBeginFirstPass(id)) {
+      return UpdateControl.<StoreCluster>noUpdate()
+          .rescheduleAfter(
+              Duration.ofNanos(ThreadLocalRandom.current().nextLong(FIRST_PASS_NANOS)));
+    }
     passes.put(id, System.nanoTime());
     Timers.Timer alarm =
         Timers.every(
@@ -125,7 +146,13 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     } finally {
       alarm.cancel();
       passes.remove(id);
+      firstPasses.remove(id);
     }
+  }
+
+  private synchronized boolean maybeBeginFirstPass(ResourceID id) {
+    firstPasses.values().removeIf(began -> System.nanoTime() - began > FIRST_PASS_NANOS);
+    return firstPasses.size() < MAX_FIRST_PASSES && firstPasses.put(id, System.nanoTime()) == null;
   }
 
   /// Whether a pass has run for so long that the operator should be restarted.

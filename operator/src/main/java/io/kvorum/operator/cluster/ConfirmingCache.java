@@ -5,12 +5,14 @@ import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.kubernetes.Stubs;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.ObjectCache;
+import java.net.HttpURLConnection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -43,16 +45,27 @@ final class ConfirmingCache implements ObjectCache {
     if (!bypassed) {
       return informers.list(type, cluster);
     }
-    return Stubs.paged(
-            client
-                .resources(type)
-                .inNamespace(cluster.namespace())
-                .withLabels(
-                    CustomResource.class.isAssignableFrom(type)
-                        ? Map.of()
-                        : Map.of(Labels.CLUSTER, cluster.cluster())))
-        .filter(object -> Informers.isOf(cluster, object))
-        .toList();
+    return candidates(type, cluster).filter(object -> Informers.isOf(cluster, object)).toList();
+  }
+
+  /// A namespace may have hundreds of clusters, and a StoreMember may have lost its labels.
+  private <T extends HasMetadata> Stream<T> candidates(Class<T> type, Naming cluster) {
+    var all = client.resources(type).inNamespace(cluster.namespace());
+    if (!CustomResource.class.isAssignableFrom(type)) {
+      return Stubs.paged(all.withLabel(Labels.CLUSTER, cluster.cluster()));
+    }
+    try {
+      return Stubs.paged(
+          type == StoreMember.class
+              ? all.withField("spec.clusterRef.name", cluster.cluster())
+              : all);
+    } catch (KubernetesClientException e) {
+      // Kubernetes before 1.31 cannot select by this field.
+      if (e.getCode() == HttpURLConnection.HTTP_BAD_REQUEST) {
+        return Stubs.paged(all);
+      }
+      throw e;
+    }
   }
 
   @Override

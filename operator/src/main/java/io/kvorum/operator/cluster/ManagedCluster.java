@@ -41,6 +41,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +86,7 @@ final class ManagedCluster implements AutoCloseable {
       Supplier<AdminClient> stores,
       EventRecorder events,
       OperatorMetrics metrics,
+      IntSupplier clusters,
       Clock clock) {}
 
   private final Shared shared;
@@ -112,10 +114,11 @@ final class ManagedCluster implements AutoCloseable {
     this.spec = cluster.getSpec();
     this.settings = ClusterSettings.of(cluster, shared.policy());
     this.stores = shared.stores().get();
-    this.certificates = new CertificateObserver(client);
+    this.certificates = new CertificateObserver(client, shared.clusters());
     this.caches = new ConfirmingCache(client, shared.informers(), settings.naming());
     this.observer =
-        new Observer(client, caches, new MemberCalls(client, stores), applied, shared.clock());
+        new Observer(
+            client, caches, new MemberCalls(certificates, stores), applied, shared.clock());
     this.executor =
         new StepExecutor(
             client,
@@ -141,6 +144,7 @@ final class ManagedCluster implements AutoCloseable {
     Decision decision = Planner.next(settings.desired(), view.observed());
     if (AbsenceRules.mustConfirm(
         settings.desired(), view.observed(), decision.step(), cluster.getStatus())) {
+      certificates.invalidate();
       view = caches.bypassed(() -> observe(cluster));
       decision = Planner.next(settings.desired(), view.observed());
     }

@@ -1,13 +1,13 @@
 package io.kvorum.operator.members;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.proto.standby.GetStandbyRequest;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.certificates.Secrets;
 import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.model.ClusterRecord;
@@ -47,11 +47,11 @@ public final class MemberCalls implements MemberStatusSource {
   /// The number of members to ask for the member list before it counts as unknown.
   private static final int LIST_ATTEMPTS = 2;
 
-  private final KubernetesClient client;
+  private final CertificateObserver certificates;
   private final AdminClient stores;
 
-  public MemberCalls(KubernetesClient client, AdminClient stores) {
-    this.client = client;
+  public MemberCalls(CertificateObserver certificates, AdminClient stores) {
+    this.certificates = certificates;
     this.stores = stores;
   }
 
@@ -169,7 +169,7 @@ public final class MemberCalls implements MemberStatusSource {
   private Map<String, MemberEndpoint> endpoints(
       ClusterSettings settings, Map<String, Pod> pods, Map<String, StatusOutcome> silent) {
     var endpoints = new TreeMap<String, MemberEndpoint>();
-    var secrets = new Secrets(client, settings);
+    Secrets secrets = certificates.secrets(settings);
     for (Pod pod : pods.values()) {
       String address = pod.getStatus() == null ? null : pod.getStatus().getPodIP();
       if (address != null && !address.isEmpty()) {
@@ -293,7 +293,7 @@ public final class MemberCalls implements MemberStatusSource {
             place.getPort(),
             place.getHostString(),
             https
-                ? new Secrets(client, settings).read(Plane.CLIENT.bundle(settings.naming()))
+                ? certificates.secrets(settings).read(Plane.CLIENT.bundle(settings.naming()))
                 : null);
     return health(
         clusterRecord, stores.statuses(Map.of(endpoint.host(), endpoint)).get(endpoint.host()));

@@ -86,12 +86,12 @@ final class CertificateStepsIT {
     for (int steps = 0; step(settings, time); steps++) {
       assertThat(steps).isLessThan(MOST_STEPS);
     }
-    return new CertificateObserver(client).observe(settings, List.of(pod().get()), time);
+    return new CertificateObserver(client, () -> 1).observe(settings, List.of(pod().get()), time);
   }
 
   /// Takes the next step, and returns whether there was one.
   private boolean step(ClusterSettings settings, Instant time) {
-    var observer = new CertificateObserver(client);
+    var observer = new CertificateObserver(client, () -> 1);
     ObservedState observed = Demo.observed(observer.observe(settings, List.of(pod().get()), time));
     Optional<Step> next =
         TlsRotationRules.next(new Situation(settings.desired(), observed)).findFirst();
@@ -430,7 +430,7 @@ final class CertificateStepsIT {
     String tls = "{peer: {source: CertManager, issuerRef: {name: team}}}";
     String name = "demo-peer-cert-manager";
     keep(tls, 0);
-    var observer = new CertificateObserver(client);
+    var observer = new CertificateObserver(client, () -> 1);
     assertThat(TlsRotationRules.progress(observer.observe(settings(tls), List.of(), now)))
         .get()
         .asString()

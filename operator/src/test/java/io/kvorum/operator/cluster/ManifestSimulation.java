@@ -82,7 +82,7 @@ final class ManifestSimulation {
   private final boolean hasCertificates;
   private final PodDryRun dryRun = new PodDryRun(api.client);
   private @Nullable List<Pod> checkedPods;
-  private CertificateObserver certificateObserver = new CertificateObserver(api.client);
+  private CertificateObserver certificateObserver = new CertificateObserver(api.client, () -> 1);
   private @Nullable CertificateState certificates;
   private List<Service> services = List.of();
   private Optional<String> podRejection = Optional.empty();
@@ -296,7 +296,7 @@ final class ManifestSimulation {
     followVolumes();
     List<Pod> pods = kubernetes.pods.keySet().stream().map(this::pod).toList();
     if (certificates == null) {
-      certificateObserver = new CertificateObserver(api.client);
+      certificateObserver = new CertificateObserver(api.client, () -> 1);
       certificates =
           hasCertificates
               ? certificateObserver.observe(settings, pods, Instant.now())

@@ -24,6 +24,7 @@ import io.kvorum.crds.StoreOperation;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.operator.Demo;
+import io.kvorum.operator.certificates.CertificateObserver;
 import io.kvorum.operator.cluster.status.Stall;
 import io.kvorum.operator.cluster.status.StepResult;
 import io.kvorum.operator.kubernetes.ConditionList;
@@ -113,7 +114,7 @@ final class ObserverTest {
           new Observer(
               client,
               new Caches(),
-              new MemberCalls(client, stores),
+              new MemberCalls(new CertificateObserver(client, () -> 1), stores),
               new AppliedObjects(),
               Clock.systemUTC());
       return observer.observe(

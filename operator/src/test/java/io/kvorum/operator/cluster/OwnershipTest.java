@@ -66,6 +66,7 @@ final class OwnershipTest {
             () -> new AdminClient(new SeenRevisions(), () -> {}),
             new EventRecorder(client, "test"),
             new OperatorMetrics(Clock.systemUTC()),
+            () -> 1,
             Clock.systemUTC());
     try (var managed = new ManagedCluster(shared, object(whenDeleted))) {
       managed.delete(object(whenDeleted), false);

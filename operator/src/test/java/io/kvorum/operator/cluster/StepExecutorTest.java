@@ -100,7 +100,7 @@ public final class StepExecutorTest {
               stores,
               _ -> {},
               new AppliedObjects(),
-              new CertificateObserver(client),
+              new CertificateObserver(client, () -> 1),
               List::of)
           .perform(settings, view, step);
     }
@@ -394,7 +394,7 @@ public final class StepExecutorTest {
               stores,
               _ -> {},
               new AppliedObjects(),
-              new CertificateObserver(client),
+              new CertificateObserver(client, () -> 1),
               List::of);
       assertThat(executor.perform(edited, besideACanary(0), CREATE_POD))
           .isEqualTo(new StepOutcome.Refused("no"));

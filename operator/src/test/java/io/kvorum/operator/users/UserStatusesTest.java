@@ -108,7 +108,7 @@ final class UserStatusesTest {
         reconciler.attach(
             Demo.cluster(""),
             new AdminClient(new SeenRevisions(), () -> {}),
-            new CertificateObserver(client));
+            new CertificateObserver(client, () -> 1));
     publish("c1");
     // The first call of a JVM can take longer than its deadline.
     ClusterAccounts.Session session = cluster.session().orElseThrow();
@@ -484,7 +484,7 @@ final class UserStatusesTest {
         new ClusterAccounts(
             client,
             new AdminClient(new SeenRevisions(), () -> {}),
-            new CertificateObserver(client),
+            new CertificateObserver(client, () -> 1),
             clock,
             () -> {});
     publish("c1");
