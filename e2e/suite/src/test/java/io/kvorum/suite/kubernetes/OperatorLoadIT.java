@@ -1,0 +1,183 @@
+package io.kvorum.suite.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.ConfigBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Pacing;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// One operator looks after many clusters of [FakeMembers] within the chart's memory limit. The
+/// test prints what that costs, and judges no time. `-Dclusters=N` sets how many.
+@Tag("kubernetes")
+@Tag("nightly")
+final class OperatorLoadIT {
+  private static final int CLUSTERS = Integer.getInteger("clusters", Effort.choose(20, 200));
+  private static final int MEMBERS = 3;
+  private static final int REPAIRS = 15;
+  private static final Duration MEASUREMENT = Duration.ofSeconds(60);
+  private static final Duration BOUND = TrialCluster.SETTLES.plusSeconds(5L * CLUSTERS);
+
+  @Test
+  void operator_repairsOneCluster_whileATenthIsUnreachable(@TempDir Path folder) throws Exception {
+    try (var kubernetes = LocalKubernetes.start(folder.resolve("state"), "--no-sample");
+        var client =
+            new KubernetesClientBuilder()
+                .withConfig(
+                    new ConfigBuilder(Config.empty())
+                        .withMasterUrl(kubernetes.api())
+                        .withHttp2Disable()
+                        .withNamespace(kubernetes.namespace())
+                        .build())
+                .build();
+        var members = new FakeMembers(client)) {
+      long pid = operatorPid(kubernetes);
+      create(kubernetes, 0, 1);
+      // The first repairs run code that is not compiled yet.
+      double _ = medianRepairMillis(kubernetes, members);
+      double alone = medianRepairMillis(kubernetes, members);
+
+      create(kubernetes, 1, CLUSTERS);
+      System.out.printf(
+          "forming %d clusters took %d s of CPU time%n", CLUSTERS, cpu(pid).toSeconds());
+      for (int cluster = 1; cluster <= CLUSTERS / 10; cluster++) {
+        for (int serial = 1; serial <= MEMBERS; serial++) {
+          members.silence("c%d-%d".formatted(cluster, serial));
+        }
+      }
+      awaitHealthy(kubernetes, CLUSTERS - CLUSTERS / 10);
+      printUsage(kubernetes, pid);
+      double among = medianRepairMillis(kubernetes, members);
+      System.out.printf(
+          "from a lost Pod to its successor: %.0f ms alone, %.0f ms among %d; ratio %.2f%n",
+          alone, among, CLUSTERS, among / alone);
+
+      assertThat(operatorPid(kubernetes)).isEqualTo(pid);
+      String limit =
+          kubernetes.podOfOperator().at("/spec/containers/0/resources/limits/memory").asText();
+      assertThat(figure(pid, "VmHWM") << 10)
+          .isLessThan(new Quantity(limit).getNumericalAmount().longValue());
+      restart(kubernetes, members, pid);
+    }
+  }
+
+  private static void restart(Kubernetes kubernetes, FakeMembers members, long pid)
+      throws IOException {
+    List<String> reachable =
+        IntStream.range(CLUSTERS / 10 + 1, CLUSTERS).mapToObj(i -> "c" + i).toList();
+    long begun = System.nanoTime();
+    List<JsonNode> states =
+        kubernetes.statesDuring(
+            reachable,
+            () -> {
+              kubernetes.killOperator();
+              Await.until("the operator has ended", BOUND, () -> ProcessHandle.of(pid).isEmpty());
+              long ended = System.nanoTime();
+              Kubernetes.await(
+                  "all are observed",
+                  BOUND,
+                  () -> members.clustersListedSince(ended) > reachable.size());
+            });
+    System.out.printf(
+        "a restart took %d s, with %d wrong reports of health%n",
+        Duration.ofNanos(System.nanoTime() - begun).toSeconds(),
+        states.stream().filter(each -> !isHealthy(each)).count());
+  }
+
+  private static boolean isHealthy(JsonNode cluster) {
+    return cluster.at("/status/health").asText().equals("Healthy")
+        && cluster.at("/status/votingReplicas").asInt() == MEMBERS;
+  }
+
+  private static void create(Kubernetes kubernetes, int from, int to) {
+    Kubernetes.mustSucceed(
+        kubernetes.launch("create", "-f", "-"),
+        IntStream.range(from, to)
+            .mapToObj(i ->
+                "{apiVersion: kvorum.io/v1beta1, kind: StoreCluster, metadata: {name: c%d}, spec: {%s}}"
+                    .formatted(i, FakeMembers.SPEC))
+            .collect(Collectors.joining("\n---\n", "---\n", "\n")));
+    awaitHealthy(kubernetes, to);
+  }
+
+  private static void awaitHealthy(Kubernetes kubernetes, int count) {
+    Await.until(
+        count + " clusters are healthy",
+        BOUND,
+        Duration.ofSeconds(5),
+        () ->
+            kubernetes
+                    .custom("storeclusters")
+                    .path("items")
+                    .valueStream()
+                    .filter(OperatorLoadIT::isHealthy)
+                    .count()
+                == count);
+  }
+
+  private static double medianRepairMillis(Kubernetes kubernetes, FakeMembers members)
+      throws Exception {
+    var nanos = new long[REPAIRS];
+    for (int i = 0; i < REPAIRS; i++) {
+      nanos[i] = members.nanosToReplace("c0-" + MEMBERS);
+      Pacing.pause(Duration.ofSeconds(1));
+      kubernetes.awaitSettled("c0", MEMBERS, TrialCluster.SETTLES);
+    }
+    Arrays.sort(nanos);
+    return nanos[REPAIRS / 2] / 1e6;
+  }
+
+  private static void printUsage(LocalKubernetes kubernetes, long pid) throws IOException {
+    long requests = requests(kubernetes);
+    Duration cpu = cpu(pid);
+    long end = System.nanoTime() + MEASUREMENT.toNanos();
+    while (end - System.nanoTime() > 0) {
+      Pacing.pause(Duration.ofNanos(end - System.nanoTime()));
+    }
+    System.out.printf(
+        "the operator uses %d millicores, %d MiB (at most %d), %d threads and %.1f API requests a second%n",
+        cpu(pid).minus(cpu).toMillis() / MEASUREMENT.toSeconds(),
+        figure(pid, "VmRSS") >> 10,
+        figure(pid, "VmHWM") >> 10,
+        figure(pid, "Threads"),
+        (double) (requests(kubernetes) - requests) / MEASUREMENT.toSeconds());
+  }
+
+  private static long operatorPid(Kubernetes kubernetes) {
+    return Long.parseLong(Kubernetes.Container.of(kubernetes.podOfOperator()).id());
+  }
+
+  private static Duration cpu(long pid) {
+    return ProcessHandle.of(pid).orElseThrow().info().totalCpuDuration().orElseThrow();
+  }
+
+  /// No other Pod calls the API server.
+  private static long requests(LocalKubernetes kubernetes) throws IOException {
+    try (Stream<String> lines = Files.lines(kubernetes.auditLog())) {
+      return lines.count();
+    }
+  }
+
+  private static long figure(long pid, String name) throws IOException {
+    return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
+        .filter(line -> line.startsWith(name + ":"))
+        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+        .sum();
+  }
+}
