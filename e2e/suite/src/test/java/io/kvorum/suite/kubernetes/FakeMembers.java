@@ -114,6 +114,11 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
         .resource(pod)
         .subresource("status")
         .patch(PatchContext.of(PatchType.JSON_MERGE), RUNNING.formatted(address));
+    // The operator would search the Events of a claim without a volume in each pass.
+    client
+        .persistentVolumeClaims()
+        .withName(name)
+        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\": {\"volumeName\": \"none\"}}");
     awaited.getOrDefault(name, new CompletableFuture<>()).complete(seenNanos);
   }
 

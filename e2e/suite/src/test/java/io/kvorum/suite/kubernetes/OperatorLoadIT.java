@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 final class OperatorLoadIT {
   private static final int CLUSTERS = Integer.getInteger("clusters", Effort.choose(20, 200));
+  private static final int UNREACHABLE = Math.ceilDiv(CLUSTERS, 10);
   private static final int MEMBERS = 3;
   private static final int REPAIRS = 15;
   private static final Duration MEASUREMENT = Duration.ofSeconds(60);
@@ -56,12 +57,12 @@ final class OperatorLoadIT {
       create(kubernetes, 1, CLUSTERS);
       System.out.printf(
           "forming %d clusters took %d s of CPU time%n", CLUSTERS, cpu(pid).toSeconds());
-      for (int cluster = 1; cluster <= CLUSTERS / 10; cluster++) {
+      for (int cluster = 1; cluster <= UNREACHABLE; cluster++) {
         for (int serial = 1; serial <= MEMBERS; serial++) {
           members.silence("c%d-%d".formatted(cluster, serial));
         }
       }
-      awaitHealthy(kubernetes, CLUSTERS - CLUSTERS / 10);
+      awaitHealthy(kubernetes, CLUSTERS - UNREACHABLE);
       printUsage(kubernetes, pid);
       double among = medianRepairMillis(kubernetes, members);
       System.out.printf(
@@ -80,7 +81,7 @@ final class OperatorLoadIT {
   private static void restart(Kubernetes kubernetes, FakeMembers members, long pid)
       throws IOException {
     List<String> reachable =
-        IntStream.range(CLUSTERS / 10 + 1, CLUSTERS).mapToObj(i -> "c" + i).toList();
+        IntStream.range(UNREACHABLE + 1, CLUSTERS).mapToObj(i -> "c" + i).toList();
     long begun = System.nanoTime();
     List<JsonNode> states =
         kubernetes.statesDuring(
@@ -167,10 +168,10 @@ final class OperatorLoadIT {
     return ProcessHandle.of(pid).orElseThrow().info().totalCpuDuration().orElseThrow();
   }
 
-  /// No other Pod calls the API server.
+  /// No other Pod calls the API server. Claims are read only because these Pods have no node.
   private static long requests(LocalKubernetes kubernetes) throws IOException {
     try (Stream<String> lines = Files.lines(kubernetes.auditLog())) {
-      return lines.count();
+      return lines.filter(line -> !line.contains("/persistentvolumeclaims/")).count();
     }
   }
 
