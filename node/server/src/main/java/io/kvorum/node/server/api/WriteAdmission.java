@@ -137,6 +137,11 @@ public final class WriteAdmission implements StateObserver {
     proposeAll(scheduler.tick(allowance, writtenBytes, isServing));
   }
 
+  /// Whether no write needs a tick.
+  public boolean isIdle() {
+    return scheduler.isEmpty();
+  }
+
   /// Ends the writes that wait for their turn. None of them will be applied.
   public void timeOutAll() {
     scheduler.removeIf(_ -> true).forEach(write -> write.fail(ApiError.DEADLINE_EXCEEDED));

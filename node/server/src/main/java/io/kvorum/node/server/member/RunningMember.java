@@ -107,7 +107,8 @@ public final class RunningMember implements Member {
             parts.log.gauges(),
             parts::appliedIndex,
             parts.backend::publish,
-            parts::flush));
+            parts::flush,
+            new LeaderWatch()::look));
     var leaseDriver = new LeaseDriver(parts.raftStage, parts.lessor, parts.ids, parts.backend);
     parts.raftStage.loop().execute(leaseDriver::start);
     parts.v2.start(parts.raftStage.loop());
@@ -139,10 +140,7 @@ public final class RunningMember implements Member {
         Math.clamp(config.timing().watchProgressInterval().toMillis() / 10, 10, 10_000);
     Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, parts.hub::notifyProgress);
     Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.hub::sweep);
-    var watch = new LeaderWatch();
     Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.authentication::sweep);
-    int tickMillis = config.timing().tickMillis();
-    Timers.every(loop, tickMillis, TimeUnit.MILLISECONDS, watch::look);
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);
     new ArchiveDriver(parts.backend, parts.network.leaderClient()).start(loop);
     parts.comparison.start();

@@ -79,12 +79,14 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
             .name("etcd_server_healthcheck")
             .help("Result of the last run of a check: 1 passed, 0 failed.")
             .labelNames("type", "name")
+            .withoutExemplars()
             .register(registry);
     checks =
         Counter.builder()
             .name("etcd_server_healthchecks_total")
             .help("Checks run.")
             .labelNames("type", "name", "status")
+            .withoutExemplars()
             .register(registry);
     registerVersions();
     registerStatusGauges();

@@ -29,7 +29,7 @@ public final class WriteScheduler<T> {
   static final long SHARED_WINDOW_BYTES = 256 << 10;
 
   /// The window stays small for this long after another writer's last write.
-  static final int SHARED_TICKS = 600;
+  public static final int SHARED_TICKS = 600;
 
   /// A window without an answer for this long is emptied. Its writes may have been lost on the way
   /// to the leader, and would block the flow until they time out.
@@ -193,6 +193,11 @@ public final class WriteScheduler<T> {
     Collections.rotate(order, (int) tick);
     order.forEach(flow -> startWaiting(flow, started));
     return started;
+  }
+
+  /// Whether no write waits, is in flight or has left a debt.
+  public synchronized boolean isEmpty() {
+    return flows.isEmpty();
   }
 
   private Flow<T> flow(Key key) {

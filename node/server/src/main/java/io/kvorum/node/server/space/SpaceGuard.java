@@ -39,6 +39,9 @@ public final class SpaceGuard implements WriteAdmission.Space {
   /// A fetched snapshot is on the disk beside the old state for about this long.
   private static final long INSTALLATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /// An idle member measures only once in this many ticks.
+  private static final int TICKS_PER_IDLE_LOOK = 20;
+
   private final Backend backend;
   private final Parts parts;
   private final Alarm own;
@@ -53,6 +56,8 @@ public final class SpaceGuard implements WriteAdmission.Space {
   /// Confined to the timer's thread.
   private long lastWrittenBytes;
 
+  private long lastAppliedIndex;
+  private long idleTicks;
   private long lastLookNanos = System.nanoTime();
   private long lastFetchNanos = System.nanoTime() - INSTALLATION_NANOS;
 
@@ -80,7 +85,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   /// Starts measuring, and tells the admission each time what may be stored.
   public void start(WriteAdmission writes) {
-    Runnable look = () -> reportingFailure(() -> look(writes));
+    Runnable look = () -> reportingFailure(() -> tick(writes));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::recallHistory));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, look);
     Timers.every(timer, WriteScheduler.TICK_MILLIS, TimeUnit.MILLISECONDS, look);
@@ -158,6 +163,24 @@ public final class SpaceGuard implements WriteAdmission.Space {
                     new HistoryPressure.Sample(
                         nowNanos - ageNanos, note.revision(), view.obsoleteBytes() - laterBytes));
               });
+    }
+  }
+
+  /// The scheduler counts time in ticks, so none is skipped before it has forgotten all writers.
+  private void tick(WriteAdmission writes) {
+    long appliedIndex = parts.views().figures().appliedIndex();
+    DiskSpace disk = parts.disk().latest();
+    boolean isIdle =
+        appliedIndex == lastAppliedIndex
+            && writes.isIdle()
+            && !parts.isFetching().getAsBoolean()
+            && disk.spareBytes() > disk.marginBytes();
+    lastAppliedIndex = appliedIndex;
+    idleTicks = isIdle ? idleTicks + 1 : 0;
+    if (idleTicks <= WriteScheduler.SHARED_TICKS || idleTicks % TICKS_PER_IDLE_LOOK == 0) {
+      look(writes);
+    } else {
+      lastLookNanos = System.nanoTime();
     }
   }
 

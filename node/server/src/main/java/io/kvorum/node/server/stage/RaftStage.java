@@ -57,12 +57,15 @@ public final class RaftStage {
   /// @param appliedIndex the apply stage's index; its reports up to there are already posted
   /// @param published called after the inputs and after the replica advances, to publish its state
   /// @param flushed called at the end of a run, to send the queued messages and start applying
+  /// @param ticked called after each tick. A timer of its own would wake an idle member as often
+  ///   again
   public record Running(
       Replica replica,
       Gauges gauges,
       LongSupplier appliedIndex,
       Consumer<Replica> published,
-      Runnable flushed) {}
+      Runnable flushed,
+      Runnable ticked) {}
 
   public RaftStage(EventLoop loop, int tickMillis, Consumer<Throwable> onFailure) {
     this.loop = loop;
@@ -81,7 +84,7 @@ public final class RaftStage {
   public void start(Running with) {
     loop.execute(() -> {
       running = with;
-      scheduleTick(with.gauges());
+      scheduleTick(with);
       run();
     });
   }
@@ -144,7 +147,7 @@ public final class RaftStage {
 
   /// Schedules the next tick. Missed ticks are skipped, so that a paused member does not find all
   /// its timeouts expired.
-  private void scheduleTick(Gauges gauges) {
+  private void scheduleTick(Running with) {
     long dueMillis = Gauges.nowMillis() + tickMillis;
     Timers.after(
         loop,
@@ -152,11 +155,12 @@ public final class RaftStage {
         TimeUnit.MILLISECONDS,
         () -> {
           if (!failed.get()) {
-            scheduleTick(gauges);
+            scheduleTick(with);
             gaps.ticked(System.nanoTime());
             inputs.add(Replica::tick);
-            inputs.add(replica -> replica.judge(gauges.read(dueMillis)));
+            inputs.add(replica -> replica.judge(with.gauges().read(dueMillis)));
             run();
+            with.ticked().run();
           }
         });
   }
