@@ -357,6 +357,8 @@ public final class BenchCluster implements AutoCloseable {
   public Optional<String> page(int number, String path, Duration timeout) {
     try {
       var connection = URI.create(metricsUrls.get(number) + path).toURL().openConnection();
+      // The kubelet opens a connection for each probe.
+      connection.setRequestProperty("Connection", "close");
       connection.setConnectTimeout((int) timeout.toMillis());
       connection.setReadTimeout((int) timeout.toMillis());
       try (var body = connection.getInputStream()) {

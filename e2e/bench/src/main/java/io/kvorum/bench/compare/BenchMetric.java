@@ -15,6 +15,9 @@ enum BenchMetric {
   /// CPU seconds of all server processes since they started.
   START_CPU("server cpu s", "%.2f"),
 
+  /// CPU use of all server processes together.
+  MILLICORES("server millicores", "%.1f"),
+
   /// Memory of all server processes together, at the end.
   RESIDENT("rss MB", "%,.0f"),
 

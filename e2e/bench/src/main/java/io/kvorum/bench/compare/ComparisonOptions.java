@@ -29,6 +29,7 @@ public final class ComparisonOptions {
     ROLL,
     START,
     RETURN,
+    IDLE,
     MEMORY
   }
 

@@ -45,6 +45,7 @@ public final class ComparisonRun {
     plan(Kind.FAILOVER, List.of(3), FailoverCase::measure);
     plan(Kind.ROLL, List.of(3), RollCase::measure);
     plan(Kind.RETURN, List.of(1), RestartCases::returningClients);
+    plan(Kind.IDLE, List.of(3), IdleCase::measure);
     plan(Kind.MEMORY, options.members, RequestCases::memory);
   }
 

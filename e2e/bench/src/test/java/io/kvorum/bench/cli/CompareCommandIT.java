@@ -137,13 +137,14 @@ class CompareCommandIT {
 
   @Test
   void threeMembersLoseOneAndGainOne() throws Exception {
-    JsonNode results = compare(SYSTEMS, "--cases=join,failover,roll");
+    JsonNode results = compare(SYSTEMS, "--cases=join,failover,roll,idle");
 
     assertThat(names(results))
         .containsExactly(
             "50 keys: load",
             "fourth member caught up",
             "failover after kill -9 of the leader",
-            "rolling restart");
+            "rolling restart",
+            "idle");
   }
 }
