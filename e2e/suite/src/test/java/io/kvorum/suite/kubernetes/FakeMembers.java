@@ -56,7 +56,7 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
   private static final int ADMIN_PORT = 2382;
   private static final String RUNNING =
       """
-      {"status": {"phase": "Running", "podIP": "%s", "conditions": [{"type": "Ready", "status": "True"}]}}
+      {"status": {"phase": "Running", "podIP": "ADDRESS", "conditions": [{"type": "Ready", "status": "True"}]}}
       """;
 
   private final KubernetesClient client;
@@ -113,7 +113,7 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
     client
         .resource(pod)
         .subresource("status")
-        .patch(PatchContext.of(PatchType.JSON_MERGE), RUNNING.formatted(address));
+        .patch(PatchContext.of(PatchType.JSON_MERGE), RUNNING.replace("ADDRESS", address));
     // The operator would search the Events of a claim without a volume in each pass.
     client
         .persistentVolumeClaims()
