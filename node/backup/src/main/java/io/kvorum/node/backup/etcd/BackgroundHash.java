@@ -13,6 +13,10 @@ public final class BackgroundHash implements AutoCloseable {
   /// The caller waits once this many pieces do. A leaf of 256 KiB is two pieces.
   private static final int MAX_WAITING = 8;
 
+  /// The JVM uses its fastest SHA-256 only after thousands of calls, however long each is. Whole
+  /// pieces would be hashed at half the speed until then.
+  private static final int SLICE_BYTES = 4 << 10;
+
   private final MessageDigest digest = BackupFile.sha256();
   private final Semaphore room = new Semaphore(MAX_WAITING);
   private final ExecutorService hasher =
@@ -26,8 +30,14 @@ public final class BackgroundHash implements AutoCloseable {
     room.acquireUninterruptibly();
     hashed =
         hashed
-            .thenRunAsync(() -> digest.update(bytes, 0, length), hasher)
+            .thenRunAsync(() -> digest(bytes, length), hasher)
             .whenComplete((_, _) -> room.release());
+  }
+
+  private void digest(byte[] bytes, int length) {
+    for (int from = 0; from < length; from += SLICE_BYTES) {
+      digest.update(bytes, from, Math.min(SLICE_BYTES, length - from));
+    }
   }
 
   /// Waits for all pieces, and returns their hash.

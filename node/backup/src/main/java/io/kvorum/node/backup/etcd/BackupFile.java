@@ -26,7 +26,6 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   private static final int UNIT_BYTES = 512;
 
   public static final int HASH_BYTES = 32;
-  private static final int BUFFER_BYTES = 1 << 20;
 
   private final FileChannel channel;
   private final long databaseBytes;
@@ -77,14 +76,19 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
 
   /// Fails unless the hash is present and correct.
   public void requireHash() throws IOException {
+    requireEqual(storedHash(), hash());
+  }
+
+  /// The hash at the end of the file. Fails if there is none.
+  public byte[] storedHash() {
     if (!hashed) {
       throw new DamagedBackupException(
           "snapshot missing hash but --skip-hash-check=false: the file is truncated,"
               + " or it was copied from a data directory (then use --skip-hash-check)");
     }
     var expected = new byte[HASH_BYTES];
-    readFully(databaseBytes, expected);
-    requireEqual(expected, hash());
+    read(databaseBytes, expected);
+    return expected;
   }
 
   /// Fails unless two hashes are equal.
@@ -105,14 +109,11 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   }
 
   private byte[] hash() throws IOException {
-    MessageDigest digest = sha256();
-    ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
-    for (long at = 0; at < databaseBytes; at += buffer.limit()) {
-      buffer.clear().limit((int) Math.min(BUFFER_BYTES, databaseBytes - at));
-      fill(buffer, at);
-      digest.update(buffer.flip());
+    try (var source = new HashingSource(this)) {
+      return source.hash();
+    } catch (UncheckedIOException e) {
+      throw new IOException(e.getMessage(), e);
     }
-    return digest.digest();
   }
 
   @Override

@@ -48,7 +48,7 @@ record RemoteMember(
     implements LiveStore, AutoCloseable {
 
   /// The limit of a call that reads the whole store. Keepalive pings notice a dead member sooner.
-  private static final Duration LONG_CALL = Duration.ofHours(1);
+  private static final Duration LONG_CALL = Duration.ofHours(6);
 
   /// Reads linearizably, after which the member has every finished write. It also renews the token.
   @Override

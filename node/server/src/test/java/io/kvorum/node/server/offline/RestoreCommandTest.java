@@ -90,6 +90,18 @@ final class RestoreCommandTest {
   }
 
   @Test
+  void alteredValue_isFoundByTheHash_beforeAMemberCanStart() throws IOException {
+    history.add(MemberHistory.put("k", "v".repeat(600_000)));
+    Path backup = history.save(folder.resolve("altered.db"));
+    byte[] bytes = Files.readAllBytes(backup);
+    bytes[bytes.length / 2] ^= 1;
+    Files.write(backup, bytes);
+    OfflineRun.of("restore-snapshot", backup, "--data-dir", folder.resolve("new"))
+        .assertFailed("Damaged", "expected sha256");
+    assertThat(folder.resolve("new/member/IDENTITY")).doesNotExist();
+  }
+
+  @Test
   void keyBeyondTheLimit_isReported_alsoForAStandby() {
     history.add(MemberHistory.put("k".repeat(8_193), "v"));
 
