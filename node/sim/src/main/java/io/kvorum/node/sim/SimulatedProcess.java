@@ -32,6 +32,7 @@ import io.kvorum.node.core.replica.Answers;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.LogRetention;
 import io.kvorum.node.core.replica.LogWork;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.PeerMessage;
@@ -401,7 +402,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
         simulation.bug == PlantedBug.CUTS_LOG_AHEAD_OF_STATE
             ? applyStage.appliedIndex()
             : applyStage.persistedIndex();
-    post(replica -> replica.flushed(flushed, 0));
+    post(replica -> replica.flushed(flushed, LogRetention.Excess.SMALL_STATE));
   }
 
   private void scheduleMaintenance() {
@@ -524,6 +525,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     MemoryStore copy = source.machine.store().checkpoint();
     var session = new Fetch(machine.id);
     source.serving.add(session);
+    source.replica.snapshotOpened(machine.id, offer.snapshot().position().index());
     simulation.timeline.add(machine.id, "fetches a snapshot from", offer.from());
     int delay = random.nextInt(1, MAX_FETCH_DELAY);
     simulation.schedule.in(delay, () -> session.ended = true);

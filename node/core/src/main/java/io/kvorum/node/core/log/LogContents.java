@@ -13,7 +13,7 @@ import java.util.List;
 final class LogContents {
 
   /// Reading an entry scans the records from the preceding mark, for at most about this many bytes.
-  private static final int MARK_DISTANCE_BYTES = 4 << 10;
+  private static final int MARK_DISTANCE_BYTES = 16 << 10;
 
   private final long recentBytesLimit;
 

@@ -64,6 +64,7 @@ public final class Replica {
   private final MembershipAdmission admission;
   private final LeadershipTransfers transfers;
   private final Health health;
+  private final LogRetention retention;
 
   private final Proposals proposals = new Proposals();
   private final PendingReads reads = new PendingReads();
@@ -152,6 +153,7 @@ public final class Replica {
     this.router =
         new ProposalRouter(config, raft, proposals, contacts, outbox, this::answer, session);
     this.commits = new HeldCommits(outbox, config.busyAppends());
+    this.retention = new LogRetention(config.catchUpEntries(), outbox);
     this.admission = new MembershipAdmission(config, raft, contacts);
     this.transfers = new LeadershipTransfers(raft, this::answer);
     this.removed = cluster.isRemoved(config.self());
@@ -334,20 +336,17 @@ public final class Replica {
 
   /// The state is durable up to this index. The log may be compacted there, except for the entries
   /// kept for slow followers.
-  ///
-  /// @param excessIndex the disk has no room for the entries up to here, so they are not kept
-  public void flushed(long index, long excessIndex) {
-    long unwanted = Math.max(applied - config.catchUpEntries(), Math.min(applied, excessIndex));
-    long cut = Math.min(index, unwanted);
-    if (cut > lastCut && !(raft.isLeader() && isSnapshotInProgress())) {
+  public void flushed(long index, LogRetention.Excess excess) {
+    long cut = Math.min(index, retention.releasable(applied, excess, raft.status().peers()));
+    if (cut > lastCut) {
       lastCut = cut;
       stages.log(new LogWork.Cut(cut));
     }
   }
 
-  private boolean isSnapshotInProgress() {
-    return cluster.members().keySet().stream()
-        .anyMatch(id -> !id.equals(config.self()) && outbox.transfersSnapshotTo(id));
+  /// A member begins to fetch a snapshot from this one, which holds at least this index.
+  public void snapshotOpened(MemberId reader, long index) {
+    retention.snapshotOpened(reader, index);
   }
 
   /// A connection to a member is established.

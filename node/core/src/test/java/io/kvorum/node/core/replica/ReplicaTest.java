@@ -60,8 +60,12 @@ final class ReplicaTest {
         }
         log.addAll(entries);
         synced.add(number);
+      } else if (work instanceof LogWork.Cut(long index)) {
+        cut = index;
       }
     }
+
+    long cut;
 
     final List<Long> synced = new ArrayList<>();
 
@@ -337,6 +341,71 @@ final class ReplicaTest {
     replica.receive(THIRD, heartbeat(3, 1));
     run(replica, kept);
     assertThat(kept.forwarded).hasSize(1);
+  }
+
+  private Replica leaderOfThree(Kept kept) {
+    Replica replica = replica(kept, 1, 2, 3);
+    while (!kept.campaigns) {
+      replica.tick();
+      run(replica, kept);
+    }
+    for (Message reply :
+        List.of(
+            new Message.PreVoteReply(1, true, LogPosition.ZERO), new Message.VoteReply(1, true))) {
+      replica.receive(OTHER, new PeerMessage.Consensus(reply));
+      run(replica, kept);
+    }
+    return replica;
+  }
+
+  /// Commits and flushes entries without the third member, and returns where the log is cut.
+  private long writeUpTo(long index, Replica leader, Kept kept, LogRetention.Excess excess) {
+    while (kept.lastIndex() < index) {
+      propose(leader, "p", 1, 0);
+      run(leader, kept);
+      leader.receive(OTHER, accepted(kept.lastIndex()));
+      run(leader, kept);
+      leader.applied(kept.lastIndex());
+    }
+    leader.flushed(index, excess);
+    return kept.cut;
+  }
+
+  private static PeerMessage accepted(long index) {
+    return new PeerMessage.Consensus(new Message.AppendAccepted(1, index));
+  }
+
+  @Test
+  void entriesAfterASnapshot_outlastItsTransfer_untilTheMemberHasCaughtUp() {
+    var kept = new Kept();
+    Replica leader = leaderOfThree(kept);
+    var room = LogRetention.Excess.SMALL_STATE;
+    assertThat(writeUpTo(50, leader, kept, room)).isEqualTo(40);
+    leader.snapshotOpened(THIRD, 50);
+    assertThat(writeUpTo(200, leader, kept, room)).as("it installs").isEqualTo(50);
+    leader.receive(THIRD, accepted(120));
+    assertThat(writeUpTo(250, leader, kept, room)).as("it catches up").isEqualTo(120);
+    leader.receive(THIRD, accepted(250));
+    assertThat(writeUpTo(255, leader, kept, room)).isEqualTo(245);
+    assertThat(writeUpTo(300, leader, kept, room)).as("it is like any other").isEqualTo(290);
+  }
+
+  @Test
+  void entriesAfterASnapshot_doNotFillTheDisk() {
+    var kept = new Kept();
+    Replica leader = leaderOfThree(kept);
+    leader.snapshotOpened(THIRD, 20);
+    assertThat(writeUpTo(100, leader, kept, new LogRetention.Excess(80, 80, 20))).isEqualTo(20);
+    assertThat(writeUpTo(101, leader, kept, new LogRetention.Excess(81, 81, 21))).isEqualTo(91);
+  }
+
+  @Test
+  void entriesOfALaggingFollower_areKeptWhileTheyFit() {
+    var kept = new Kept();
+    Replica leader = leaderOfThree(kept);
+    leader.receive(THIRD, accepted(1));
+    assertThat(writeUpTo(100, leader, kept, new LogRetention.Excess(0, 0, 0))).isEqualTo(1);
+    assertThat(writeUpTo(101, leader, kept, new LogRetention.Excess(0, 2, 0))).isEqualTo(91);
   }
 
   private static Snapshot snapshot(long term, long index) {

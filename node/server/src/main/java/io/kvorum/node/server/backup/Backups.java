@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.server.api.DowngradeJob;
 import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.server.stage.TransferPace;
 import io.kvorum.node.server.status.DurationHistogram;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -29,12 +30,14 @@ public final class Backups {
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
   private final String apiVersion;
+  private final TransferPace pace;
   private final DurationHistogram timings;
   private final Semaphore free = new Semaphore(BackupCall.MAX_STREAMS, true);
 
   /// @param timings records the duration of completed backups
-  public Backups(String apiVersion, DurationHistogram timings) {
+  public Backups(String apiVersion, TransferPace pace, DurationHistogram timings) {
     this.apiVersion = apiVersion;
+    this.pace = pace;
     this.timings = timings;
   }
 
@@ -81,6 +84,7 @@ public final class Backups {
     /// Takes ownership of the array, which is sent without a copy.
     void accept(byte[] bytes, int length) {
       hash.update(bytes, length);
+      pace.await(length);
       for (int from = 0; from < length; from += MAX_MESSAGE_BYTES / 2) {
         int piece = Math.min(MAX_MESSAGE_BYTES / 2, length - from);
         waiting = waiting.concat(UnsafeByteOperations.unsafeWrap(bytes, from, piece));

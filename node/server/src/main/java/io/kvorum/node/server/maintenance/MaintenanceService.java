@@ -40,6 +40,7 @@ import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.backup.Backups;
+import io.kvorum.node.server.stage.TransferPace;
 import io.kvorum.node.server.standby.StandbyMessages;
 import io.kvorum.node.server.status.DurationHistogram;
 import io.kvorum.node.server.status.LocalStatus;
@@ -58,12 +59,13 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
       Backend backend,
       WriteAdmission admission,
       String apiVersion,
+      TransferPace pace,
       Defragmentation defragmentation) {
     this.backend = backend;
     this.admission = admission;
     this.apiVersion = apiVersion;
     this.defragmentation = defragmentation;
-    backups = new Backups(storageVersion(apiVersion), backend.counters().backups);
+    backups = new Backups(storageVersion(apiVersion), pace, backend.counters().backups);
   }
 
   /// The storage version of backups: the API's major.minor with patch 0.

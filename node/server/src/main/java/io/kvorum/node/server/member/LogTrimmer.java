@@ -1,5 +1,6 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.core.replica.LogRetention;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.limits.HeapGrowth;
 import io.kvorum.node.server.snapshot.StateHolder;
@@ -9,6 +10,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Keeps the log short. It tells Raft up to which entry the state is durable, and flushes the state
 /// when the log has grown long, or dead rows slow the reads. It also gives memory back: it flushes
@@ -25,7 +27,7 @@ final class LogTrimmer {
 
   private final StateHolder stateHolder;
   private final RaftStage raftStage;
-  private final LongSupplier excessIndex;
+  private final Supplier<LogRetention.Excess> excessIndex;
   private final LongSupplier appliedIndex;
   private final Consumer<Throwable> onFailure;
   private final ScheduledExecutorService timer =
@@ -41,7 +43,7 @@ final class LogTrimmer {
       StateHolder stateHolder,
       RaftStage raftStage,
       LongSupplier appliedIndex,
-      LongSupplier excessIndex,
+      Supplier<LogRetention.Excess> excessIndex,
       HeapGrowth heap,
       Consumer<Throwable> onFailure) {
     this.stateHolder = stateHolder;
@@ -62,14 +64,14 @@ final class LogTrimmer {
       long persisted = stateHolder.persistedIndex();
       long applied = appliedIndex.getAsLong();
       intervalsSinceFlush = persisted > lastPersisted ? 0 : intervalsSinceFlush + 1;
-      long excess = excessIndex.getAsLong();
-      if (persisted > lastPersisted || applied > lastApplied || excess > 0) {
+      LogRetention.Excess excess = excessIndex.get();
+      if (persisted > lastPersisted || applied > lastApplied || excess.recent() > 0) {
         lastPersisted = persisted;
         lastApplied = applied;
         raftStage.post(replica -> replica.flushed(persisted, excess));
       }
       if (applied - persisted > MAX_UNFLUSHED_ENTRIES
-          || Math.min(excess, applied) > persisted
+          || Math.min(excess.recent(), applied) > persisted
           || stateHolder.isSlowedByDeadRows()
           || (intervalsSinceFlush >= EARLY_FLUSH_INTERVALS && stateHolder.isWorthFlushing())) {
         intervalsSinceFlush = 0;

@@ -67,6 +67,7 @@ import io.kvorum.node.server.stage.LogStage;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.stage.TransferPace;
 import io.kvorum.node.server.standby.StandbyService;
 import io.kvorum.node.server.v2.V2Api;
 import io.kvorum.node.server.watch.WatchHub;
@@ -124,6 +125,7 @@ final class MemberParts {
 
   final RequestIds ids = new RequestIds(random.nextLong());
   final OpenStreams streams = new OpenStreams();
+  private final TransferPace pace = new TransferPace(System.nanoTime());
   private final PeerPort port;
   final RaftStage raftStage;
   final StateHolder stateHolder;
@@ -222,7 +224,8 @@ final class MemberParts {
     }
     memory.count(() -> lessor.size() * LeaseService.LEASE_BYTES);
     snapshotSender =
-        new SnapshotSender(stateHolder, config.folders().received(), backend.counters());
+        new SnapshotSender(
+            stateHolder, config.folders().received(), raftStage, pace, backend.counters());
     departure = new Departure(config, this, front);
     network =
         new PeerNetwork(
@@ -296,6 +299,7 @@ final class MemberParts {
             recovered.log().log(),
             number -> raftStage.post(replica -> replica.synced(number)),
             new Restores(),
+            pace,
             events,
             failed);
     compaction =
@@ -310,7 +314,7 @@ final class MemberParts {
             stateHolder,
             raftStage,
             this::appliedIndex,
-            () -> recovered.log().log().excessIndex(disk.maxLogBytes()),
+            () -> disk.excess(recovered.log().log(), views.figures().bytesInUse()),
             HeapGrowth.ofProcess(() -> memory.usage().reserved()),
             failed);
   }
@@ -334,6 +338,7 @@ final class MemberParts {
 
   private void freeSpace() {
     snapshotSender.endIdleSessions();
+    snapshotFetch.discardUnfinished();
     compaction.checkHolds();
   }
 
@@ -431,6 +436,7 @@ final class MemberParts {
                         backend,
                         admission,
                         config.versions().api(),
+                        pace,
                         new Defragmentation(
                             () -> stateHolder.current().store().defragment(), backend.counters())),
                     new OperatorWitness(

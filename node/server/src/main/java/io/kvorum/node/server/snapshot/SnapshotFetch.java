@@ -7,11 +7,10 @@ import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.SnapshotOffer;
+import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proto.peer.CloseSnapshotRequest;
-import io.kvorum.node.proto.peer.FileChunk;
 import io.kvorum.node.proto.peer.OpenSnapshotRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.proto.peer.ReadFileRequest;
 import io.kvorum.node.proto.peer.SnapshotFile;
 import io.kvorum.node.proto.peer.SnapshotManifest;
 import io.kvorum.node.server.peer.PeerNetwork;
@@ -23,34 +22,38 @@ import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Fetches the leader's state file by file into a separate folder, where it stays until Raft
-/// installs it. After a broken connection the fetch resumes where it stopped.
+/// installs it. The next fetch continues an interrupted one, see [SnapshotFiles].
 public final class SnapshotFetch {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetch.class);
   private static final String PREFIX = "fetched-";
 
-  /// After this many consecutive attempts without progress, the leader is notified and offers
-  /// again.
-  private static final int MAX_ATTEMPTS_WITHOUT_PROGRESS = 5;
+  private static final String UNFINISHED = PREFIX + "partly-";
 
-  private static final long RETRY_MILLIS = 300;
+  /// An unfinished snapshot is deleted if no fetch has continued it for this long.
+  private static final long KEEP_MINUTES = 10;
+
+  /// A start keeps an unfinished snapshot only if the disk has this many of its margins free.
+  private static final int FREE_MARGINS = 4;
+
   private static final long OPEN_SECONDS = 60;
 
   private final StateHolder home;
@@ -83,12 +86,35 @@ public final class SnapshotFetch {
     this.raftStage = raftStage;
     this.counters = counters;
     this.onFailure = onFailure;
-    clear();
+    DiskSpace disk = DiskSpace.of(folder);
+    boolean hasRoom = disk.freeBytes() > FREE_MARGINS * disk.marginBytes();
+    clear(name -> hasRoom && name.startsWith(UNFINISHED));
+    discardLater();
+  }
+
+  private void discardLater() {
+    Thread last = worker;
+    Timers.after(
+        raftStage.loop(),
+        KEEP_MINUTES,
+        TimeUnit.MINUTES,
+        () -> {
+          if (Objects.equals(worker, last) && !closing) {
+            Thread.ofVirtual().name("snapshot-discard").start(this::discardUnfinished);
+          }
+        });
+  }
+
+  /// Deletes what an interrupted fetch has left for the next one.
+  public synchronized void discardUnfinished() {
+    if (!isFetching()) {
+      delete(path -> path.getFileName().toString().startsWith(UNFINISHED));
+    }
   }
 
   /// Deletes the leftovers of earlier fetches. It keeps the snapshot being installed and the newest
   /// waiting one; Raft has rejected the older ones.
-  private synchronized void clear() {
+  private synchronized void clear(Predicate<String> keptNames) {
     fetched.keySet().stream()
         .max(Comparator.comparingLong(snapshot -> snapshot.position().index()))
         .ifPresent(newest -> fetched.keySet().retainAll(Set.of(newest)));
@@ -96,10 +122,14 @@ public final class SnapshotFetch {
     if (taken != null) {
       wanted.add(taken);
     }
+    delete(path -> !wanted.contains(path) && !keptNames.test(path.getFileName().toString()));
+  }
+
+  private void delete(Predicate<Path> which) {
     try (var entries = Files.list(folder)) {
       entries
           .filter(path -> path.getFileName().toString().startsWith(PREFIX))
-          .filter(path -> !wanted.contains(path))
+          .filter(which)
           .toList()
           .forEach(StateFolder::delete);
     } catch (IOException failure) {
@@ -114,7 +144,10 @@ public final class SnapshotFetch {
       raftStage.post(replica -> replica.snapshotFailed(offer));
       return;
     }
-    worker = Thread.ofVirtual().name("snapshot-fetch").start(() -> fetchAll(offer, line.get()));
+    Thread next =
+        Thread.ofVirtual().name("snapshot-fetch").unstarted(() -> fetchAll(offer, line.get()));
+    worker = next;
+    next.start();
   }
 
   private void fetchAll(SnapshotOffer offer, SnapshotLine line) {
@@ -129,6 +162,7 @@ public final class SnapshotFetch {
         onFailure.accept(failure);
       } else if (!closing) {
         LOG.warn("a snapshot could not be fetched from member {}", offer.from(), failure);
+        discardLater();
         raftStage.post(replica -> replica.snapshotFailed(offer));
       }
     } catch (InterruptedException interrupted) {
@@ -147,7 +181,6 @@ public final class SnapshotFetch {
 
   private Snapshot fetch(SnapshotOffer offer, SnapshotLine line)
       throws IOException, InterruptedException {
-    clear();
     PeerGrpc.PeerBlockingStub leader = stub(line.channel(), line);
     LOG.info(
         "fetching a snapshot at {} or later from member {}",
@@ -167,21 +200,29 @@ public final class SnapshotFetch {
               .formatted(manifest.getFormat(), SnapshotSender.FORMAT),
           null);
     }
-    long bytes = manifest.getFilesList().stream().mapToLong(SnapshotFile::getSize).sum();
+    String name = UNFINISHED + Long.toHexString(manifest.getOrigin());
+    // A leader that names no origin cannot be told from another.
+    clear(other -> other.equals(name) && manifest.getOrigin() != 0);
+    var files = new SnapshotFiles(folder.resolve(name), manifest, leader::readFile);
+    List<SnapshotFile> missing = files.prepare();
+    LOG.info(
+        "the snapshot has {} files, of which {} are missing",
+        manifest.getFilesCount(),
+        missing.size());
+    long bytes = missing.stream().mapToLong(SnapshotFile::getSize).sum();
     long room = DiskSpace.of(folder).freeBytes() + reserve.bytes();
     if (bytes > room) {
       closeSession(leader, manifest.getSnapshotId());
       throw new IOException(
-          "the snapshot has %d bytes, but the disk of %s has room for %d; enlarge the volume, or replace the member"
+          "the snapshot needs %d bytes, but the disk of %s has room for %d; enlarge the volume, or replace the member"
               .formatted(bytes, folder, room));
     }
     Path target = folder.resolve(PREFIX + Long.toHexString(manifest.getSnapshotId()));
     reserve.makeRoomFor(bytes);
-    Files.createDirectories(target);
-    for (SnapshotFile file : manifest.getFilesList()) {
-      fetchFile(leader, manifest.getSnapshotId(), file, target);
-    }
-    StateFolder.sync(target);
+    files.fetch(missing);
+    // RocksDB adds tables of its own to what it opens. No crash may leave them to be reused.
+    Files.move(files.folder(), target, StandardCopyOption.ATOMIC_MOVE);
+    StateFolder.sync(folder);
     closeSession(leader, manifest.getSnapshotId());
     return checked(offer, target);
   }
@@ -189,59 +230,6 @@ public final class SnapshotFetch {
   private static PeerGrpc.PeerBlockingStub stub(ManagedChannel channel, SnapshotLine line) {
     return PeerGrpc.newBlockingStub(channel)
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(line.headers()));
-  }
-
-  private void fetchFile(
-      PeerGrpc.PeerBlockingStub leader, long snapshotId, SnapshotFile file, Path target)
-      throws IOException, InterruptedException {
-    Path path = target.resolve(Path.of(file.getName()).getFileName());
-    int fruitless = 0;
-    try (FileChannel channel =
-        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      while (channel.size() < file.getSize()) {
-        long before = channel.size();
-        try {
-
-          receive(leader, snapshotId, file, channel);
-        } catch (StatusRuntimeException broken) {
-          LOG.info("fetching {} failed: {}", file.getName(), broken.getStatus());
-        }
-        fruitless = channel.size() > before ? 0 : fruitless + 1;
-        if (fruitless > MAX_ATTEMPTS_WITHOUT_PROGRESS || closing) {
-          throw new IOException("fetching %s makes no progress".formatted(file.getName()));
-        }
-        if (channel.size() < file.getSize()) {
-          Thread.sleep(RETRY_MILLIS);
-        }
-      }
-      channel.force(true);
-    }
-  }
-
-  private static void receive(
-      PeerGrpc.PeerBlockingStub leader, long snapshotId, SnapshotFile file, FileChannel channel)
-      throws IOException {
-    Iterator<FileChunk> chunks =
-        leader.readFile(
-            ReadFileRequest.newBuilder()
-                .setSnapshotId(snapshotId)
-                .setName(file.getName())
-                .setOffset(channel.size())
-                .build());
-    while (chunks.hasNext()) {
-      FileChunk chunk = chunks.next();
-      if (chunk.getOffset() != channel.size()
-          || SnapshotSender.crc(chunk.getData()) != chunk.getCrc()) {
-        throw new IOException("received a damaged chunk of %s".formatted(file.getName()));
-      }
-      var data = chunk.getData().asReadOnlyByteBuffer();
-      while (data.hasRemaining()) {
-        int written = channel.write(data, channel.size());
-        if (written < 0) {
-          throw new IOException("cannot write to " + file.getName());
-        }
-      }
-    }
   }
 
   private static void closeSession(PeerGrpc.PeerBlockingStub leader, long snapshotId) {

@@ -14,6 +14,8 @@ import io.kvorum.node.proto.peer.ReadFileRequest;
 import io.kvorum.node.proto.peer.SnapshotFile;
 import io.kvorum.node.proto.peer.SnapshotManifest;
 import io.kvorum.node.server.peer.SnapshotCalls;
+import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.stage.TransferPace;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import java.io.IOException;
@@ -35,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Serves snapshots to other members. Each fetch pins a checkpoint of hard links, and reads its
-/// files one by one from any offset. Reads and writes continue meanwhile.
+/// files from any offset. Reads and writes continue meanwhile.
 public final class SnapshotSender implements SnapshotCalls {
   static final int FORMAT = 1;
 
@@ -48,16 +50,19 @@ public final class SnapshotSender implements SnapshotCalls {
   /// A fetch expires after this long without a request.
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  private static final int CHUNK_BYTES = 256 << 10;
+  /// The leader offers again after this long, because the member may have restarted. One that still
+  /// fetches ignores the offer.
+  private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /// The pause between chunks. It limits a fetch to 256 MB/s, which leaves capacity for clients.
-  private static final long PAUSE_MILLIS = 1;
+  private static final int CHUNK_BYTES = 256 << 10;
 
   /// A peer that reads nothing for this long is considered gone.
   private static final long STALL_MILLIS = 30_000;
 
   private final StateHolder home;
   private final Path folder;
+  private final RaftStage raftStage;
+  private final TransferPace pace;
   private final MemberCounters counters;
   private final Map<Long, Session> sessions = new ConcurrentHashMap<>();
 
@@ -94,7 +99,14 @@ public final class SnapshotSender implements SnapshotCalls {
   }
 
   /// @param folder a folder on the state's file system, for checkpoints
-  public SnapshotSender(StateHolder home, Path folder, MemberCounters counters) {
+  public SnapshotSender(
+      StateHolder home,
+      Path folder,
+      RaftStage raftStage,
+      TransferPace pace,
+      MemberCounters counters) {
+    this.raftStage = raftStage;
+    this.pace = pace;
     this.home = home;
     this.folder = folder;
     this.counters = counters;
@@ -111,7 +123,8 @@ public final class SnapshotSender implements SnapshotCalls {
   /// Whether a member is fetching now.
   public boolean isReading(MemberId member) {
     for (Session session : sessions.values()) {
-      if (session.reader.equals(member) && !session.isIdle()) {
+      if (session.reader.equals(member)
+          && System.nanoTime() - session.lastActivityNanos < SILENT_NANOS) {
         return true;
       }
     }
@@ -137,17 +150,20 @@ public final class SnapshotSender implements SnapshotCalls {
           .withDescription("%d members are already fetching snapshots".formatted(MAX_SESSIONS))
           .asRuntimeException();
     }
-    if (home.current().kv().appliedIndex() < atLeast) {
+    StateHolder.Opened state = home.current();
+    if (state.kv().appliedIndex() < atLeast) {
       throw Status.UNAVAILABLE
           .withDescription("this member has not applied entry " + atLeast)
           .asRuntimeException();
     }
     long id = ThreadLocalRandom.current().nextLong();
     Path checkpoint = folder.resolve(PREFIX + Long.toHexString(id));
-    home.current().store().checkpoint(checkpoint);
+    raftStage.post(replica -> replica.snapshotOpened(reader, atLeast));
+    state.store().checkpoint(checkpoint);
     counters.peer(reader.value()).snapshotsSent.increment();
     LOG.info("member {} is fetching a snapshot", reader);
-    var manifest = SnapshotManifest.newBuilder().setSnapshotId(id).setFormat(FORMAT);
+    var manifest =
+        SnapshotManifest.newBuilder().setSnapshotId(id).setFormat(FORMAT).setOrigin(state.id());
     for (Path file : files(checkpoint)) {
       manifest.addFiles(
           SnapshotFile.newBuilder()
@@ -180,14 +196,15 @@ public final class SnapshotSender implements SnapshotCalls {
         client,
         () -> {
           Path file = session.checkpoint.resolve(Path.of(request.getName()).getFileName());
-          if (request.getOffset() == 0 && RocksStore.isTable(file)) {
+          send(file, request.getOffset(), session, call, ready);
+          // Now the file is cached. An earlier check would read it from the disk in one burst.
+          if (RocksStore.isTable(file) && !call.isCancelled()) {
             home.current().store().check(file);
           }
-          send(file, request.getOffset(), session, call, ready);
         });
   }
 
-  private static void send(
+  private void send(
       Path file,
       long from,
       Session session,
@@ -211,8 +228,8 @@ public final class SnapshotSender implements SnapshotCalls {
         call.onNext(
             FileChunk.newBuilder().setOffset(offset).setData(data).setCrc(crc(data)).build());
         offset += data.size();
-        session.doneBytes = before + offset;
-        Thread.sleep(PAUSE_MILLIS);
+        session.doneBytes = Math.max(session.doneBytes, before + offset);
+        pace.await(data.size());
       }
     }
   }

@@ -12,6 +12,7 @@ import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +38,9 @@ public final class StateHolder {
   private volatile Opened current;
 
   /// An open generation.
-  public record Opened(Path path, RocksStore store, KvStateMachine kv) {}
+  ///
+  /// @param id differs each time, because RocksDB may reuse the names of files after a crash
+  public record Opened(long id, Path path, RocksStore store, KvStateMachine kv) {}
 
   public StateHolder(Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
     this.folder = new StateFolder(folder);
@@ -49,7 +52,8 @@ public final class StateHolder {
   private Opened open(Path path, Consumer<StoreFailure> listener) {
     RocksStore store = RocksStore.open(path, settings, listener);
     try {
-      return new Opened(path, store, KvStateMachine.open(store, BOUNDS));
+      return new Opened(
+          new SecureRandom().nextLong(), path, store, KvStateMachine.open(store, BOUNDS));
     } catch (RuntimeException | Error unusable) {
       store.close();
       throw unusable;

@@ -3,6 +3,8 @@ package io.kvorum.node.server.space;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.log.Log;
+import io.kvorum.node.core.replica.LogRetention;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.storage.disk.DiskReserve;
@@ -20,6 +22,15 @@ public final class MemberDisk {
 
   /// The log keeps entries for slow followers in up to one part in this many of its disk.
   private static final int LOGS_PER_DISK = 16;
+
+  /// From this size on, a follower that was restarted should not need a snapshot.
+  private static final long LARGE_STATE_BYTES = 1 << 30;
+
+  /// Applying a log of one part in this many of the state costs about as much as a snapshot.
+  private static final int LOGS_PER_STATE = 4;
+
+  /// The index of such a log takes about a twentieth of the heap.
+  private static final long MAX_LOG_BYTES = 32 * Runtime.getRuntime().maxMemory();
 
   private final Path state;
   private final Path log;
@@ -46,10 +57,19 @@ public final class MemberDisk {
     return latest.usable();
   }
 
-  /// How much of its disk the log may take.
-  public long maxLogBytes() {
+  /// Which entries of the log exceed its share of the disk.
+  ///
+  /// @param stateBytes the size of the state, before compression
+  public LogRetention.Excess excess(Log entries, long stateBytes) {
     DiskSpace disk = DiskSpace.of(log);
-    return Math.min(disk.totalBytes() / LOGS_PER_DISK, disk.freeBytes() / 2);
+    long usual = Math.min(disk.totalBytes() / LOGS_PER_DISK, disk.freeBytes() / 2);
+    long spare = Math.min(disk.spareBytes(), latest().spareBytes());
+    long most = Math.min(Math.max(usual, spare), MAX_LOG_BYTES);
+    long lagging = Math.min(Math.min(usual, most), stateBytes / LOGS_PER_STATE);
+    return new LogRetention.Excess(
+        entries.excessIndex(usual),
+        stateBytes < LARGE_STATE_BYTES ? Long.MAX_VALUE : entries.excessIndex(lagging),
+        entries.excessIndex(most));
   }
 
   /// @param liveBytes the size of the current values, before compression

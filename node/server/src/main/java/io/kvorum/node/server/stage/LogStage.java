@@ -23,6 +23,7 @@ public final class LogStage {
   private final Mailbox<LogWork> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final LongConsumer onSynced;
   private final Restores restores;
+  private final TransferPace pace;
   private final MemberEvents events;
   private final StageThread writer;
   private final Gauges gauges = new Gauges();
@@ -44,11 +45,13 @@ public final class LogStage {
       Log log,
       LongConsumer onSynced,
       Restores restores,
+      TransferPace pace,
       MemberEvents events,
       Consumer<Throwable> onFailure) {
     this.log = log;
     this.onSynced = onSynced;
     this.restores = restores;
+    this.pace = pace;
     this.events = events;
     this.lastHardState = log.recovered().hardState();
     this.writer = new StageThread("log", this::run, onFailure);
@@ -128,6 +131,7 @@ public final class LogStage {
     log.sync();
     long nanos = System.nanoTime() - start;
     gauges.synced();
+    pace.synced(nanos, start + nanos);
     events.logSynced(entries, bytes, nanos);
     if (nanos > SLOW_SYNC_NANOS) {
       LOG.atWarn()
