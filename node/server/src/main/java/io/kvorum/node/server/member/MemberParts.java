@@ -67,6 +67,7 @@ import io.kvorum.node.server.stage.LogStage;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.stage.TransferPace;
 import io.kvorum.node.server.standby.StandbyService;
 import io.kvorum.node.server.v2.V2Api;
 import io.kvorum.node.server.watch.WatchHub;
@@ -124,6 +125,7 @@ final class MemberParts {
 
   final RequestIds ids = new RequestIds(random.nextLong());
   final OpenStreams streams = new OpenStreams();
+  private final TransferPace pace = new TransferPace(System.nanoTime());
   private final PeerPort port;
   final RaftStage raftStage;
   final StateHolder stateHolder;
@@ -222,7 +224,8 @@ final class MemberParts {
     }
     memory.count(() -> lessor.size() * LeaseService.LEASE_BYTES);
     snapshotSender =
-        new SnapshotSender(stateHolder, config.folders().received(), backend.counters());
+        new SnapshotSender(
+            stateHolder, config.folders().received(), raftStage, pace, backend.counters());
     departure = new Departure(config, this, front);
     network =
         new PeerNetwork(
@@ -300,6 +303,7 @@ final class MemberParts {
             recovered.log().log(),
             number -> raftStage.post(replica -> replica.synced(number)),
             new Restores(),
+            pace,
             events,
             failed);
     compaction =
@@ -314,7 +318,7 @@ final class MemberParts {
             stateHolder,
             raftStage,
             this::appliedIndex,
-            () -> recovered.log().log().excessIndex(disk.maxLogBytes()),
+            () -> disk.excess(recovered.log().log(), views.figures().bytesInUse()),
             HeapGrowth.ofProcess(() -> memory.usage().reserved()),
             failed);
   }
@@ -338,6 +342,7 @@ final class MemberParts {
 
   private void freeSpace() {
     snapshotSender.endIdleSessions();
+    snapshotFetch.discardUnfinished();
     compaction.checkHolds();
   }
 
@@ -435,13 +440,14 @@ final class MemberParts {
                         backend,
                         admission,
                         config.versions().api(),
+                        pace,
                         new Defragmentation(
                             () -> stateHolder.current().store().defragment(), backend.counters())),
                     new OperatorWitness(
                         backend,
                         config.auth().hasAdminPort(),
                         () -> raftStage.post(Replica::witnessed)),
-                    new StatusTrailers(Version.product(), backend)),
+                    new StatusTrailers(Version.product(), backend, snapshotSender::progress)),
             new ArchiveService(backend, admission),
             new StandbyService(backend, admission),
             new TenancyService(backend, admission),
