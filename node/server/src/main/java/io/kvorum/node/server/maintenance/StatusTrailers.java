@@ -8,10 +8,15 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.server.status.LocalStatus;
+import java.util.List;
+import java.util.function.Supplier;
 
 /// Answers the request header `kvorum-version` with trailers for what etcd's Status response has no
 /// field for. The version in that response is that of the etcd API, not of the product.
-public record StatusTrailers(String version, LocalStatus member) implements ServerInterceptor {
+///
+/// @param snapshots the progress of the members that fetch a snapshot from this one
+public record StatusTrailers(String version, LocalStatus member, Supplier<List<String>> snapshots)
+    implements ServerInterceptor {
   private static final Metadata.Key<String> VERSION = key("kvorum-version");
 
   /// The class is loaded before the process serves.
@@ -38,6 +43,7 @@ public record StatusTrailers(String version, LocalStatus member) implements Serv
             trailers.put(key("kvorum-live-bytes"), Long.toString(summary.liveBytes()));
             trailers.put(key("kvorum-disk-free-bytes"), Long.toString(summary.diskFreeBytes()));
             trailers.put(key("kvorum-disk-total-bytes"), Long.toString(summary.diskTotalBytes()));
+            snapshots.get().forEach(fetch -> trailers.put(key("kvorum-snapshot"), fetch));
             super.close(status, trailers);
           }
         },

@@ -437,7 +437,7 @@ final class MemberParts {
                         backend,
                         config.auth().hasAdminPort(),
                         () -> raftStage.post(Replica::witnessed)),
-                    new StatusTrailers(Version.product(), backend)),
+                    new StatusTrailers(Version.product(), backend, snapshotSender::progress)),
             new ArchiveService(backend, admission),
             new StandbyService(backend, admission),
             new TenancyService(backend, admission),

@@ -65,11 +65,27 @@ public final class SnapshotSender implements SnapshotCalls {
   private static final class Session {
     final MemberId reader;
     final Path checkpoint;
+    final List<SnapshotFile> files;
     volatile long lastActivityNanos = System.nanoTime();
 
-    Session(MemberId reader, Path checkpoint) {
+    /// The member reads the files in order, so this includes those that it already had.
+    volatile long doneBytes;
+
+    Session(MemberId reader, Path checkpoint, List<SnapshotFile> files) {
       this.reader = reader;
       this.checkpoint = checkpoint;
+      this.files = files;
+    }
+
+    long bytesBefore(Path file) {
+      return files.stream()
+          .takeWhile(other -> !file.endsWith(other.getName()))
+          .mapToLong(SnapshotFile::getSize)
+          .sum();
+    }
+
+    String progress() {
+      return reader + " " + doneBytes + " " + files.stream().mapToLong(SnapshotFile::getSize).sum();
     }
 
     boolean isIdle() {
@@ -102,6 +118,12 @@ public final class SnapshotSender implements SnapshotCalls {
     return false;
   }
 
+  /// For each running fetch: the member, its bytes so far and the total. A new member cannot tell
+  /// this itself, because its client port is still closed.
+  public List<String> progress() {
+    return sessions.values().stream().filter(s -> !s.isIdle()).map(Session::progress).toList();
+  }
+
   @Override
   public void open(
       MemberId reader, OpenSnapshotRequest request, StreamObserver<SnapshotManifest> client) {
@@ -123,7 +145,6 @@ public final class SnapshotSender implements SnapshotCalls {
     long id = ThreadLocalRandom.current().nextLong();
     Path checkpoint = folder.resolve(PREFIX + Long.toHexString(id));
     home.current().store().checkpoint(checkpoint);
-    sessions.put(id, new Session(reader, checkpoint));
     counters.peer(reader.value()).snapshotsSent.increment();
     LOG.info("member {} is fetching a snapshot", reader);
     var manifest = SnapshotManifest.newBuilder().setSnapshotId(id).setFormat(FORMAT);
@@ -133,6 +154,7 @@ public final class SnapshotSender implements SnapshotCalls {
               .setName(file.getFileName().toString())
               .setSize(Files.size(file)));
     }
+    sessions.put(id, new Session(reader, checkpoint, manifest.getFilesList()));
     return manifest.build();
   }
 
@@ -173,6 +195,7 @@ public final class SnapshotSender implements SnapshotCalls {
       Semaphore ready)
       throws IOException, InterruptedException {
     try (FileChannel channel = FileChannel.open(file)) {
+      long before = session.bytesBefore(file);
       long offset = from;
       while (!call.isCancelled()) {
         while (!call.isReady() && !call.isCancelled()) {
@@ -188,6 +211,7 @@ public final class SnapshotSender implements SnapshotCalls {
         call.onNext(
             FileChunk.newBuilder().setOffset(offset).setData(data).setCrc(crc(data)).build());
         offset += data.size();
+        session.doneBytes = before + offset;
         Thread.sleep(PAUSE_MILLIS);
       }
     }
