@@ -124,9 +124,13 @@ final class ContainerRun {
     probing.countDown();
     ready = false;
     started = false;
+    boolean hasOomKill = ControlGroups.hasOomKill(around.processName());
+    if (hasOomKill) {
+      around.warn().accept("OOMKilling", "container " + name() + " has exceeded its memory limit");
+    }
     around.processes().ended(around.processName(), run.process());
     int exitCode = run.process().exitValue();
-    String reason = exitCode == 0 ? "Completed" : "Error";
+    String reason = exitCode == 0 ? "Completed" : hasOomKill ? "OOMKilled" : "Error";
     boolean steady = Duration.between(run.since(), Instant.now()).compareTo(STEADY) >= 0;
     quickEnds = steady ? 0 : quickEnds + 1;
     notBefore = Instant.now().plus(pause());

@@ -348,14 +348,18 @@ final class PodWorker {
         mounted ? site.hosts().path() : null,
         Volumes.readOnly(run.spec(), place),
         cpus.isEmpty() ? 0 : Quantity.thousandths(cpus),
+        memoryBytes(run),
         folder,
         LogServer.file(site.stateFolder(), place.pod(), run.name(), run.nextRestartCount()));
   }
 
-  /// A JVM sizes its heap by its container's limit. No cgroup tells it that limit here.
+  /// A JVM sizes its heap by its container's limit. Without root, no cgroup tells it that limit.
   private static String memoryFlag(ContainerRun run) {
-    String limit = Json.text(run.spec(), "resources", "limits", "memory");
-    return limit.isEmpty() ? "" : " -XX:MaxRAM=" + Quantity.parse(limit);
+    return memoryBytes(run) == 0 ? "" : " -XX:MaxRAM=" + memoryBytes(run);
+  }
+
+  private static long memoryBytes(ContainerRun run) {
+    return Quantity.parse(run.spec().at("/resources/limits/memory").asText("0"));
   }
 
   private void publish(ObjectNode pod, boolean stopped) {

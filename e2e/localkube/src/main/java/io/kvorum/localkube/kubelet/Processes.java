@@ -56,12 +56,14 @@ public final class Processes implements AutoCloseable {
   /// @param hosts a file to mount over `/etc/hosts`, or null
   /// @param readOnly the directories that it cannot write to
   /// @param cpuMillicores its CPU limit, or 0
+  /// @param memoryBytes its memory limit, or 0
   record Start(
       String name,
       ContainerCommand line,
       @Nullable Path hosts,
       List<Path> readOnly,
       long cpuMillicores,
+      long memoryBytes,
       Path folder,
       Path log) {}
 
@@ -75,7 +77,7 @@ public final class Processes implements AutoCloseable {
   public Process start(String name, List<String> command, Map<String, String> environment, Path log)
       throws IOException {
     var line = new ContainerCommand(command, environment);
-    return start(new Start(name, line, null, List.of(), 0, log.resolveSibling(""), log));
+    return start(new Start(name, line, null, List.of(), 0, 0, log.resolveSibling(""), log));
   }
 
   /// Starts it; standard output and error are appended to the log.
@@ -109,7 +111,11 @@ public final class Processes implements AutoCloseable {
   private List<String> wrapped(Start start) throws IOException {
     var command = new ArrayList<String>();
     if (start.cpuMillicores() > 0) {
-      CpuGroups.create(start.name(), start.cpuMillicores())
+      ControlGroups.limitCpu(start.name(), start.cpuMillicores())
+          .ifPresent(group -> command.addAll(shellStep("echo $$ >\"$0\"", group)));
+    }
+    if (start.memoryBytes() > 0) {
+      ControlGroups.limitMemory(start.name(), start.memoryBytes())
           .ifPresent(group -> command.addAll(shellStep("echo $$ >\"$0\"", group)));
     }
     if ((start.hosts() != null || !start.readOnly().isEmpty()) && mayMount()) {
@@ -155,7 +161,7 @@ public final class Processes implements AutoCloseable {
           .start()
           .onExit()
           .join();
-      CpuGroups.remove(name);
+      ControlGroups.remove(name);
       Files.deleteIfExists(pids.resolve(name));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot clean up after the process " + name, e);
@@ -170,7 +176,7 @@ public final class Processes implements AutoCloseable {
         if (parts.length == 2 && startTime(Long.parseLong(parts[0])).equals(parts[1])) {
           ProcessHandle.of(Long.parseLong(parts[0])).ifPresent(Processes::kill);
         }
-        CpuGroups.remove(file.getFileName().toString());
+        ControlGroups.remove(file.getFileName().toString());
         Files.deleteIfExists(file);
       }
     } catch (IOException e) {
