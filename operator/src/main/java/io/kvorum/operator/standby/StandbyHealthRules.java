@@ -6,6 +6,7 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Problem;
 import io.kvorum.node.proto.standby.StandbyState;
+import io.kvorum.node.standby.CoordinatorRules;
 import io.kvorum.node.standby.CoordinatorRules.Seen;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.operator.model.DataOrigin.ImportStage;
@@ -66,7 +67,9 @@ public final class StandbyHealthRules {
       case NONE, UNRECOGNIZED ->
           new Finding(Reason.CATCHING_UP, "the standby is catching up with its source");
       case VERIFYING ->
-          new Finding(Reason.CATCHING_UP, "the standby is being compared with its source");
+          new Finding(
+              Reason.CATCHING_UP,
+              "the standby is being compared with its source" + CoordinatorRules.progress(record));
       case SOURCE_UNAVAILABLE -> new Finding(Reason.SOURCE_UNAVAILABLE, check);
       case SOURCE_REJECTED -> new Finding(Reason.SOURCE_REJECTED, check);
       case WRONG_SOURCE -> new Finding(Reason.SOURCE_CHANGED, check);

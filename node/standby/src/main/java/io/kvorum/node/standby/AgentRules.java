@@ -194,6 +194,7 @@ final class AgentRules {
     }
     if (follows) {
       next.setFollower(s.id).setFollowerNode(s.node);
+      next.setComparedPercent(s.copy == null ? 0 : s.copy.comparedPercent);
     }
     if (s.source != null && s.copy != null && s.copy.isVerified && !isOver(s)) {
       next.setSource(s.source);

@@ -96,6 +96,7 @@ final class AgentState {
 
     boolean hasLeases;
     boolean hasAccounts;
+    int comparedPercent;
     boolean isStaging;
     boolean hasBacklog;
 

@@ -101,7 +101,11 @@ public final class CoordinatorRules {
     }
     return switch (record.getPhase()) {
       case PREPARING, UNRECOGNIZED ->
-          await(seen, "comparing keys, leases and users; the source still takes writes");
+          await(
+              seen,
+              "comparing keys, leases and users"
+                  + progress(record)
+                  + "; the source still takes writes");
       case PREPARED -> await(seen, "waiting for a second agent; the source still takes writes");
       case FENCED -> await(seen, "the source is fenced; copying the last changes");
       case PROBING -> await(seen, "asking the source");
@@ -120,6 +124,11 @@ public final class CoordinatorRules {
                   "the source takes writes, and the standby does not: " + record.getResult());
       case DRAINING, OPEN -> new Next.Succeeded("the cluster takes writes; " + record.getResult());
     };
+  }
+
+  /// An ending for a message about the comparison of all keys.
+  public static String progress(StandbyRecord record) {
+    return record.getComparedPercent() == 0 ? "" : ": " + record.getComparedPercent() + "%";
   }
 
   /// Returns the next step of a request that is no longer wanted.

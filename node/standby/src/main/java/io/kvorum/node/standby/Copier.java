@@ -133,6 +133,7 @@ final class Copier {
     }
     comparedMillis += Math.min(stores.now() - began, SHARE_MILLIS);
     copy.hasKeys = comparison.isDone();
+    copy.comparedPercent = copy.hasKeys ? 0 : comparison.percent();
     // Leases and users come last, so that few are left for the time of a fence.
     copy.hasLeases &= !copy.hasKeys;
     copy.hasAccounts &= !copy.hasKeys;

@@ -6,8 +6,8 @@ import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.util.List;
 
-/// Compares all keys of both sides, page by page. Each page is read at the standby's revision of
-/// the moment, so no compaction can end the comparison.
+/// Compares all keys of both sides, page by page. It moves on to the standby's newest revision from
+/// time to time, so no compaction can end the comparison.
 ///
 /// The standby's page gives the bounds of the source's. etcd's writes would wait for HashKV, and
 /// for each page of an open range, because it counts all the keys that are left.
@@ -16,7 +16,12 @@ final class KeyComparison {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private static final int MAX_PAGE_KEYS = 512;
-  private static final int PAGE_BYTES = 256 << 10;
+  private static final int PAGE_BYTES = 1 << 20;
+  private static final int MAX_RANGE_END_BYTES = 256 << 10;
+
+  /// The standby counts all keys that are left for the first page of each revision.
+  private static final int PAGES_PER_REVISION = 512;
+
   private static final int SAMPLE_KEYS = 32;
 
   private final Stores.Keys source;
@@ -24,6 +29,10 @@ final class KeyComparison {
   private ByteString from = ZERO;
   private int limit = 1;
   private boolean isDone;
+  private long pageRevision;
+  private int pagesAtRevision;
+  private long comparedKeys;
+  private long remainingKeys;
 
   /// The two sides have different histories.
   static final class Divergence extends Exception {
@@ -43,16 +52,26 @@ final class KeyComparison {
     return isDone;
   }
 
-  void comparePage(long revision) throws StoreFailure, Divergence {
-    RangeRequest.Builder range = key(from, revision).setRangeEnd(ZERO).setLimit(limit);
+  /// In steps of five, because each change is written to a status.
+  int percent() {
+    return 5 * (int) (20 * comparedKeys / Math.max(1, comparedKeys + remainingKeys));
+  }
+
+  void comparePage(long newest) throws StoreFailure, Divergence {
+    if (pagesAtRevision++ % PAGES_PER_REVISION == 0) {
+      pageRevision = newest;
+    }
+    RangeRequest.Builder range = key(from, pageRevision).setRangeEnd(ZERO).setLimit(limit);
     try {
       RangeResponse page = target.range(range.build());
       ByteString end = page.getMore() ? page.getKvsList().getLast().getKey().concat(ZERO) : ZERO;
       // Two large keys do not fit in one request. The limit then ends the page.
-      if (end.size() <= PAGE_BYTES) {
+      if (end.size() <= MAX_RANGE_END_BYTES) {
         range.setRangeEnd(end).setLimit(page.getKvsCount() + 1L);
       }
-      requireEqual(page, source.range(range.build()), revision);
+      requireEqual(page, source.range(range.build()), pageRevision);
+      comparedKeys += page.getKvsCount();
+      remainingKeys = Math.max(0, page.getCount() - page.getKvsCount());
       from = end;
       isDone = !page.getMore();
       limit =
@@ -61,6 +80,12 @@ final class KeyComparison {
               1,
               Math.min(MAX_PAGE_KEYS, 4 * limit));
     } catch (StoreFailure e) {
+      if (e.kind() == StoreFailure.Kind.COMPACTED) {
+        pagesAtRevision = 0;
+        if (pageRevision != newest) {
+          return;
+        }
+      }
       boolean canShrink = limit > 1;
       limit = 1;
       if (e.kind() != StoreFailure.Kind.TOO_LARGE || !canShrink) {
