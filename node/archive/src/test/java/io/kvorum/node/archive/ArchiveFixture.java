@@ -104,7 +104,7 @@ final class ArchiveFixture {
 
   String saveSurvivor(Catalog catalog, Path file, String sha256) {
     try (WorkFolder work = WorkFolder.in(folder)) {
-      return SurvivorCopy.upload(catalog, work, file, sha256, now);
+      return SurvivorCopy.upload(catalog, work, file, sha256, now, _ -> {});
     }
   }
 

@@ -2,6 +2,7 @@ package io.kvorum.node.archive.catalog;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.ProgressStream;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.destination.StoredObject;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -302,14 +304,19 @@ public final class Catalog {
   }
 
   /// Uploads a backup.
-  public BackupManifest publish(BackupDraft draft) {
+  public BackupManifest publish(BackupDraft draft, Consumer<String> progress) {
     // A change of accounts is a write that the revision does not show.
     if (lastManifest(Comparator.comparingLong(BackupName::sequence))
         .filter(last -> last.contents().authRevision() < draft.contents().authRevision())
         .isPresent()) {
       ancestors = ancestors.stream().map(Ancestor::diverged).toList();
     }
-    BackupManifest manifest = folder.publish(draft, lastSequence, ancestors);
+    BackupManifest manifest =
+        folder.publish(
+            draft,
+            lastSequence,
+            ancestors,
+            ProgressStream.begin(progress, "uploading revision " + draft.contents().revision()));
     lastSequence = manifest.backup().sequence();
     manifests.put(manifest.backup(), manifest);
     backups.add(manifest.backup());

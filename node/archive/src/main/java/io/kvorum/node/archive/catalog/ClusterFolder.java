@@ -2,6 +2,7 @@ package io.kvorum.node.archive.catalog;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.ProgressStream;
 import io.kvorum.node.archive.destination.Destination;
 import io.kvorum.node.backup.etcd.BackupFile;
 import java.io.ByteArrayInputStream;
@@ -18,6 +19,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.IntConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -107,11 +109,14 @@ public record ClusterFolder(Destination destination, String clusterId, int numbe
 
   /// Takes the next free sequence number after `lastSequence`, then uploads the data, then the
   /// manifest.
-  BackupManifest publish(BackupDraft draft, long lastSequence, List<Ancestor> ancestors) {
+  BackupManifest publish(
+      BackupDraft draft, long lastSequence, List<Ancestor> ancestors, IntConsumer percent) {
     MessageDigest digest = BackupFile.sha256();
     try (var data = new DigestInputStream(Files.newInputStream(draft.file()), digest)) {
       BackupName name = takeName(draft, lastSequence);
-      requireCreated(destination.create(name() + "/" + name.dataObject(), data), name.dataObject());
+      var counted = new ProgressStream(data, name.sizeBytes(), percent);
+      requireCreated(
+          destination.create(name() + "/" + name.dataObject(), counted), name.dataObject());
       BackupManifest manifest =
           draft.manifest(name, HexFormat.of().formatHex(digest.digest()), ancestors);
       requireCreated(createText(name.manifestObject(), manifest.toJson()), name.manifestObject());

@@ -1,6 +1,7 @@
 package io.kvorum.node.archive.restore;
 
 import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ProgressStream;
 import io.kvorum.node.archive.WorkFolder;
 import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupManifest;
@@ -20,6 +21,7 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /// Copies backups into the work folder, once each, and checks them against their manifests. The
 /// catalog learns of any damage.
@@ -51,10 +53,12 @@ final class Downloads {
 
   private void download(BackupManifest manifest) {
     BackupName name = manifest.backup();
-    progress.accept("downloading " + catalog.folder().uri(name.dataObject()));
+    IntConsumer percent = ProgressStream.begin(progress, "downloading revision " + name.revision());
     Path file = work.newPath(name.isFull() ? "full.db" : "delta.gz");
     MessageDigest digest = BackupFile.sha256();
-    try (InputStream in = catalog.folder().read(name.dataObject());
+    try (InputStream in =
+            new ProgressStream(
+                catalog.folder().read(name.dataObject()), name.sizeBytes(), percent);
         OutputStream out = new DigestOutputStream(Files.newOutputStream(file), digest)) {
       long sizeBytes = in.transferTo(out);
       check(manifest, sizeBytes, HexFormat.of().formatHex(digest.digest()));

@@ -92,6 +92,7 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
       saveAndProve(replayed.dataDirectory(), file, live);
     }
     WorkFolder.remove(replayed.dataDirectory());
+    writer.archiver().progress().accept("checking the new full backup");
     BackupManifest.Contents contents = FullFile.read(file, Optional.empty()).contents();
     if (contents.revision() != newest.revision()) {
       throw new ArchiveException(

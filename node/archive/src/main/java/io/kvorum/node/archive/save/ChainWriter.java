@@ -114,8 +114,8 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   private Saved saveFull(ChainHead head, BackupManifest.Labels labels, String gap) {
     Path file = archiver.work().newPath("snapshot.db");
     maybeHoldMeanwhile();
-    archiver.progress().accept("reading a snapshot");
     archiver.store().saveSnapshot(file);
+    archiver.progress().accept("checking the snapshot");
     // A writer needs proof against the last upload itself.
     boolean needsProof = catalog.lastUpload().isPresent() && !catalog.timeline().writer().isEmpty();
     Optional<BackupManifest> newest =
@@ -299,8 +299,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   }
 
   BackupManifest publish(BackupDraft draft) {
-    archiver.progress().accept("uploading revision " + draft.contents().revision());
-    BackupManifest manifest = catalog.publish(draft);
+    BackupManifest manifest = catalog.publish(draft, archiver.progress());
     WorkFolder.remove(draft.file());
     return manifest;
   }

@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /// Uploads a backup that was made from a member's data directory.
 public final class SurvivorCopy {
@@ -22,7 +23,12 @@ public final class SurvivorCopy {
   ///
   /// @return the address of the copy
   public static String upload(
-      Catalog catalog, WorkFolder work, Path file, String sha256, Instant time) {
+      Catalog catalog,
+      WorkFolder work,
+      Path file,
+      String sha256,
+      Instant time,
+      Consumer<String> progress) {
     ClusterFolder folder = catalog.folder();
     var labels = new BackupManifest.Labels("", "data-directory-" + sha256);
     Optional<BackupManifest> finished = catalog.finished(labels.id());
@@ -31,7 +37,7 @@ public final class SurvivorCopy {
     }
     Optional<BackupManifest> newest = catalog.lastUpload().flatMap(catalog::manifestOrDraft);
     FullFile full = FullFile.read(file, Optional.empty());
-    var proof = new StateProof(catalog, Optional.empty(), work, _ -> {});
+    var proof = new StateProof(catalog, Optional.empty(), work, progress);
     long chain =
         newest
             .filter(manifest -> proof.continues(file, manifest))
@@ -41,7 +47,8 @@ public final class SurvivorCopy {
     BackupManifest copy =
         catalog.publish(
             new BackupDraft(
-                file, OptionalLong.of(chain), time, full.contents(), origin, labels, null, null));
+                file, OptionalLong.of(chain), time, full.contents(), origin, labels, null, null),
+            progress);
     return folder.uri(copy.backup().dataObject());
   }
 }

@@ -7,6 +7,7 @@ import io.kvorum.node.archive.WorkFolder;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
@@ -32,7 +33,7 @@ final class ArchiveRun implements AutoCloseable {
   private final long beganNanos = System.nanoTime();
   private final ScheduledExecutorService ticker =
       Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
-  private volatile String step = "connecting";
+  private final RunProgress progress = new RunProgress();
   private volatile @Nullable WorkFolder work;
 
   /// What a command does.
@@ -121,16 +122,46 @@ final class ArchiveRun implements AutoCloseable {
 
   /// Names the present step. It is shown if the run takes long.
   void progress(String newStep) {
-    step = newStep;
+    progress.set(newStep);
   }
 
+  /// The invocation for the member's program, whose progress counts as this run's.
+  Invocation forChild() {
+    Console own = invocation.console();
+    return new Invocation(
+        invocation.settings(),
+        invocation.line(),
+        new Console(own.input(), own.output(), progress.ofChild(own.errors()), own.environment()));
+  }
+
+  /// The operator copies the step from these lines to a status.
   private void showProgress() {
-    long seconds = Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds();
+    Duration age = Duration.ofNanos(System.nanoTime() - beganNanos);
+    print("%d s: %s".formatted(age.toSeconds(), progress.step()));
+    if (progress.hasStalled(age)) {
+      giveUp(
+          "no progress for %d minutes while %s"
+              .formatted(RunProgress.STALL_LIMIT.toMinutes(), progress.step()));
+    }
+  }
+
+  /// Exits, because no interrupt reaches a thread that waits for a disk or a child.
+  private void giveUp(String why) {
+    print("Error: " + why);
     try {
-      invocation.printError("%d s: %s".formatted(seconds, step));
+      writeResult(invocation, new OfflineProcess.Ending.Failed("NoProgress", why, true).result());
+    } catch (CtlFailure e) {
+      print(e.text());
+    }
+    ShutdownSignals.exit(ExitStatus.ERROR);
+  }
+
+  private void print(String line) {
+    try {
+      invocation.printError(line);
       invocation.console().errors().flush();
     } catch (ConsoleOutput.Closed _) {
-      ticker.shutdown();
+      // The run goes on without its terminal.
     }
   }
 

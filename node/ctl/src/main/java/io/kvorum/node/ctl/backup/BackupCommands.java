@@ -107,7 +107,7 @@ public final class BackupCommands {
   private static ArchiveReport save(ArchiveRun run, Function<Archiver, BackupOutcome> work)
       throws IOException {
     try (Destination destination = run.flags().open(run.uri());
-        RemoteMember store = FollowerChoice.choose(run.invocation())) {
+        RemoteMember store = FollowerChoice.choose(run)) {
       run.progress("listing " + destination.uri(""));
       return report(
           work.apply(
@@ -133,7 +133,7 @@ public final class BackupCommands {
             BackupRequest.DELTA_BYTES,
             RetentionPolicy.KEEP_ALL);
     try (Destination destination = run.flags().open(run.uri());
-        RemoteMember store = FollowerChoice.choose(run.invocation())) {
+        RemoteMember store = FollowerChoice.choose(run)) {
       var archiver =
           new Archiver(destination, store, run.work(), InstantSource.system(), run::progress);
       var _ = delta ? archiver.saveChanges(request) : archiver.saveFull(request);

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// Chooses the member to read from: a follower that is up to date, or else the leader.
@@ -65,7 +66,8 @@ final class FollowerChoice {
   }
 
   /// Connects to the cluster. The caller closes the member.
-  static RemoteMember choose(Invocation invocation) throws IOException {
+  static RemoteMember choose(ArchiveRun run) throws IOException {
+    Invocation invocation = run.invocation();
     CtlConfig settings =
         invocation.flags().isSet("command-timeout")
             ? invocation.settings()
@@ -78,7 +80,7 @@ final class FollowerChoice {
     }
     List<Client> members = new ArrayList<>(client.each());
     try {
-      RemoteMember chosen = new FollowerChoice(settings).among(members);
+      RemoteMember chosen = new FollowerChoice(settings).among(members, run::progress);
       members.remove(chosen.client());
       return chosen;
     } finally {
@@ -86,7 +88,7 @@ final class FollowerChoice {
     }
   }
 
-  private RemoteMember among(List<Client> members) {
+  private RemoteMember among(List<Client> members, Consumer<String> progress) {
     var candidates = new ArrayList<Candidate>();
     for (Client member : members) {
       try {
@@ -108,7 +110,8 @@ final class FollowerChoice {
                 candidate.client(),
                 origin(candidate),
                 timeout,
-                () -> startTime(candidate.client()));
+                () -> startTime(candidate.client()),
+                progress);
         var _ = member.revision();
         return member;
       } catch (StatusRuntimeException e) {

@@ -40,6 +40,7 @@ record MemberProgram(ArchiveRun run) implements Replayer {
 
   @Override
   public LiveStore.KvHash hash(Path dataDirectory) {
+    run.progress("hashing the restored data");
     JsonObject result =
         call(List.of(), "inspect", "--data-dir=" + dataDirectory, "--hash", workDirectory());
     return new LiveStore.KvHash(
@@ -78,7 +79,7 @@ record MemberProgram(ArchiveRun run) implements Replayer {
   /// Runs a command with those of `flags` that ctl was given, and returns its result.
   JsonObject call(List<FlagSpec> flags, String... words) {
     try {
-      return switch (OfflineProcess.run(run.invocation(), flags, words)) {
+      return switch (OfflineProcess.run(run.forChild(), flags, words)) {
         case OfflineProcess.Ending.Done done -> done.result();
         case OfflineProcess.Ending.Failed failed ->
             throw new ArchiveException(

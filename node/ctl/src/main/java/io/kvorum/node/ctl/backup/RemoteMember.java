@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.ProgressStream;
 import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.save.LiveStore;
@@ -34,21 +35,20 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// The member that a backup reads from, over gRPC.
 ///
-/// @param timeout of a small call
+/// @param timeout of a small call. One that reads the whole store ends only with its [ArchiveRun].
 record RemoteMember(
     Client client,
     BackupManifest.Origin origin,
     Duration timeout,
-    Supplier<Optional<Instant>> start)
+    Supplier<Optional<Instant>> start,
+    Consumer<String> progress)
     implements LiveStore, AutoCloseable {
-
-  /// The limit of a call that reads the whole store. Keepalive pings notice a dead member sooner.
-  private static final Duration LONG_CALL = Duration.ofHours(1);
 
   /// Reads linearizably, after which the member has every finished write. It also renews the token.
   @Override
@@ -82,7 +82,8 @@ record RemoteMember(
   public void saveSnapshot(Path file) {
     var _ = revision();
     try {
-      SnapshotDownload.save(client.stream(), file, LONG_CALL.toNanos());
+      SnapshotDownload.save(
+          client.stream(), file, 0, ProgressStream.begin(progress, "reading a snapshot"));
     } catch (CtlFailure e) {
       throw failure(client.endpoint().text(), e.type(), e.text());
     } catch (IOException e) {
@@ -114,7 +115,7 @@ record RemoteMember(
 
   private void receive(ChangesRequest request, Predicate<ChangesResponse> receiver) {
     Iterator<ChangesResponse> messages =
-        ArchiveGrpc.newBlockingStub(client.stream()).withDeadlineAfter(LONG_CALL).changes(request);
+        ArchiveGrpc.newBlockingStub(client.stream()).changes(request);
     boolean wanted = true;
     while (wanted && messages.hasNext()) {
       wanted = receiver.test(messages.next());
@@ -138,10 +139,10 @@ record RemoteMember(
   }
 
   private Optional<HashKVResponse> hashKv(long revision) {
+    progress.accept("waiting for the member's hash");
     try {
       return Optional.of(
           MaintenanceGrpc.newBlockingStub(client.stream())
-              .withDeadlineAfter(LONG_CALL)
               .hashKV(HashKVRequest.newBuilder().setRevision(revision).build()));
     } catch (StatusRuntimeException e) {
       if (isCompacted(e)) {

@@ -1,8 +1,10 @@
 package io.kvorum.node.ctl.backup;
 
+import com.google.common.io.ByteStreams;
 import com.google.gson.JsonObject;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.ProgressStream;
 import io.kvorum.node.archive.catalog.Ancestor;
 import io.kvorum.node.archive.catalog.Ancestry;
 import io.kvorum.node.archive.catalog.ArchiveListing;
@@ -23,12 +25,14 @@ import io.kvorum.node.ctl.migrate.ImportSource;
 import io.kvorum.node.standby.StoreFailure;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
 /// Where a restore gets its file from.
@@ -256,7 +260,14 @@ sealed interface RestoreSource extends AutoCloseable {
       int slash = uri().lastIndexOf('/');
       try (Destination folder = run.flags().open(uri().substring(0, slash));
           InputStream in = folder.read(uri().substring(slash + 1))) {
-        Files.copy(in, file);
+        try (OutputStream out = Files.newOutputStream(file)) {
+          // The object's size is not known.
+          for (long mebibytes = 0;
+              ByteStreams.limit(in, 1 << 20).transferTo(out) > 0;
+              mebibytes++) {
+            run.progress("downloading %s: %d MiB".formatted(uri(), mebibytes));
+          }
+        }
       } catch (IOException e) {
         throw ArchiveException.of(file, e);
       } catch (DestinationException e) {
@@ -313,7 +324,8 @@ sealed interface RestoreSource extends AutoCloseable {
                   run.work(),
                   file,
                   saved.get("sha256").getAsString(),
-                  Instant.now());
+                  Instant.now(),
+                  run::progress);
           report.put("uri", uri);
           report.say("Saved the member's data at " + uri);
         }
@@ -373,10 +385,11 @@ sealed interface RestoreSource extends AutoCloseable {
     @Override
     public Path fetch(ArchiveReport report) {
       Path file = run.work().newPath("source.db");
-      run.progress("downloading a snapshot of " + uri());
+      IntConsumer percent = ProgressStream.begin(run::progress, "reading a snapshot of the source");
       try {
         clusterId =
-            new ImportSource(run.invocation()).download(file, run.flags().count("max-bytes"));
+            new ImportSource(run.invocation())
+                .download(file, run.flags().count("max-bytes"), percent);
       } catch (StoreFailure e) {
         throw new ArchiveException(
             e.kind() == StoreFailure.Kind.REJECTED

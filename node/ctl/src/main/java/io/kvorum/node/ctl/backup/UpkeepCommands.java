@@ -124,7 +124,7 @@ final class UpkeepCommands {
 
   private static ArchiveReport release(ArchiveRun run) throws IOException {
     try (Destination destination = run.flags().open(run.uri());
-        RemoteMember store = FollowerChoice.choose(run.invocation())) {
+        RemoteMember store = FollowerChoice.choose(run)) {
       var folder = new ClusterFolder(destination, store.origin().clusterID(), 1);
       boolean held = !store.holds(folder).isEmpty();
       if (held) {

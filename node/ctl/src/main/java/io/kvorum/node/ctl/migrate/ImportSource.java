@@ -29,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Future;
 import java.util.function.BiFunction;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
@@ -105,7 +106,8 @@ public final class ImportSource {
   ///
   /// @param maxBytes 0 for no limit
   /// @return the source's cluster ID
-  public long download(Path file, long maxBytes) throws StoreFailure, IOException {
+  public long download(Path file, long maxBytes, IntConsumer percent)
+      throws StoreFailure, IOException {
     try (SourceConnection source = connect(() -> TIMEOUT, file.resolveSibling(""), 0)) {
       SourceFacts facts = source.facts();
       long bytes = source.status().getDbSizeInUse();
@@ -119,7 +121,7 @@ public final class ImportSource {
           maxBytes == 0 || bytes <= maxBytes,
           "it holds %s, and the quota is %s; raise the size of the storage or the quota"
               .formatted(GoText.size(bytes), GoText.size(maxBytes)));
-      source.download(file);
+      source.download(file, percent);
       return facts.getClusterId();
     }
   }

@@ -65,6 +65,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -226,7 +227,7 @@ final class SourceConnection implements Stores.Source {
     requireWatch();
     Optional.ofNullable(spool).ifPresent(WatchSpool::close);
     try {
-      var next = new WatchSpool(unnamedFile());
+      var next = new WatchSpool(unnamedFile(), status.getDbSize());
       next.start(client.stream(), revision);
       spool = next;
     } catch (IOException e) {
@@ -379,9 +380,9 @@ final class SourceConnection implements Stores.Source {
     return () -> task.isDone() ? Optional.of(result(task)) : Optional.empty();
   }
 
-  void download(Path file) throws StoreFailure, IOException {
+  void download(Path file, IntConsumer percent) throws StoreFailure, IOException {
     try {
-      var _ = SnapshotDownload.save(client.stream(), file, SNAPSHOT_TIMEOUT.toNanos());
+      var _ = SnapshotDownload.save(client.stream(), file, 0, percent);
     } catch (CtlFailure e) {
       throw RemoteStores.failure(Side.SOURCE, e.type(), e.text());
     }

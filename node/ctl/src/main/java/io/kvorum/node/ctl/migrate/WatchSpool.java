@@ -21,8 +21,11 @@ import org.jspecify.annotations.Nullable;
 /// A watch of all keys, whose responses wait in a file. For as long as a watcher is behind, etcd
 /// reads all that it lacks ten times a second, and its writes wait meanwhile.
 final class WatchSpool implements ClientResponseObserver<WatchRequest, WatchResponse> {
-  /// A fuller spool stops reading until it is empty.
-  private static final long MAX_BYTES = 1L << 30;
+  private static final long MIN_CAPACITY_BYTES = 1L << 30;
+
+  /// A fuller spool stops reading until it is empty, and the source may compact what it misses. The
+  /// first copy of a larger source takes longer, so more changes wait for it.
+  private final long capacityBytes;
 
   private final FileChannel file;
   private @Nullable ClientCallStreamObserver<WatchRequest> requests;
@@ -30,7 +33,8 @@ final class WatchSpool implements ClientResponseObserver<WatchRequest, WatchResp
   private long read;
   private volatile @Nullable Status end;
 
-  WatchSpool(FileChannel file) {
+  WatchSpool(FileChannel file, long sourceBytes) {
+    capacityBytes = Math.max(MIN_CAPACITY_BYTES, sourceBytes);
     this.file = file;
   }
 
@@ -58,7 +62,7 @@ final class WatchSpool implements ClientResponseObserver<WatchRequest, WatchResp
     }
     WatchResponse response = WatchResponse.parseFrom(take(take(Integer.BYTES).getInt()));
     if (read == written) {
-      if (written >= MAX_BYTES) {
+      if (written >= capacityBytes) {
         Objects.requireNonNull(requests).request(1);
       }
       read = 0;
@@ -100,7 +104,7 @@ final class WatchSpool implements ClientResponseObserver<WatchRequest, WatchResp
         file.write(frame, written + frame.position());
       }
       written += frame.limit();
-      if (written < MAX_BYTES) {
+      if (written < capacityBytes) {
         Objects.requireNonNull(requests).request(1);
       }
     } catch (IOException e) {

@@ -89,7 +89,8 @@ public final class SnapshotCommands {
         SnapshotDownload.save(
             client.stream(),
             Path.of(file),
-            bounded ? invocation.settings().commandTimeout().toNanos() : 0);
+            bounded ? invocation.settings().commandTimeout().toNanos() : 0,
+            _ -> {});
     invocation.println("Snapshot saved at " + file);
     if (!version.isEmpty()) {
       invocation.println("Server version " + version);

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 
 /// Streams one member's snapshot to a file.
 public final class SnapshotDownload {
@@ -23,7 +24,7 @@ public final class SnapshotDownload {
   ///
   /// @param timeoutNanos 0 for no timeout
   /// @return the member's storage version; empty before etcd 3.6
-  public static String save(Channel channel, Path file, long timeoutNanos)
+  public static String save(Channel channel, Path file, long timeoutNanos, IntConsumer percent)
       throws CtlFailure, IOException {
     var stub = MaintenanceGrpc.newBlockingStub(channel).withWaitForReady();
     if (timeoutNanos > 0) {
@@ -33,10 +34,13 @@ public final class SnapshotDownload {
     try (var saving = new BackupWriter(file)) {
       Iterator<SnapshotResponse> parts = stub.snapshot(SnapshotRequest.getDefaultInstance());
       String version = "";
+      long bytes = 0;
       while (parts.hasNext()) {
         SnapshotResponse part = parts.next();
         version = version.isEmpty() ? part.getVersion() : version;
         saving.write(part.getBlob());
+        bytes += part.getBlob().size();
+        percent.accept((int) (100 * bytes / Math.max(1, bytes + part.getRemainingBytes())));
       }
       saving.finish();
       return version;
