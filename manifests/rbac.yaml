@@ -65,6 +65,10 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, delete]
+  # A Job's log tells its progress, which the status shows.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
   # Members and their volumes. Patch is needed to set a Pod's role label and to expand a volume.
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]

@@ -217,7 +217,7 @@ spec:
                 properties:
                   activeDeadlineSeconds:
                     description: 'Seconds after which an unfinished Job fails. Default:
-                      7200.'
+                      7200 for each 8Gi of the quota.'
                     format: int64
                     maximum: 604800.0
                     minimum: 1.0
@@ -303,13 +303,15 @@ spec:
                   workVolume:
                     description: 'A temporary volume for the Job''s files. It needs
                       three times the size of the database. Default: an emptyDir on
-                      the node.'
+                      the node. With a quota above 8Gi, full backups, verifications
+                      and restores get three times the quota, of the members'' StorageClass.'
                     properties:
                       size:
                         anyOf:
                         - type: integer
                         - type: string
-                        description: Size of the volume, such as 20Gi.
+                        description: Size of the volume, such as 20Gi. 0 means an
+                          emptyDir.
                         minimum: 1.0
                         pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
                         x-kubernetes-int-or-string: true

@@ -184,7 +184,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     List.of(),
                     0,
                     "",
-                    Objects.requireNonNullElse(member.sickness(), ""))));
+                    Objects.requireNonNullElse(member.sickness(), ""),
+                    Map.of())));
       }
     }
     List<MemberListEntry> list =

@@ -123,7 +123,7 @@ final class SurvivorSurvey {
       case JobState.Succeeded(JsonNode result) -> found.put(member, Survivor.of(member, result));
       case JobState.Failed failed -> unreadable(member, failed.message());
       case JobState.Absent() -> unreadable(member, "its Job was deleted");
-      case JobState.Running() -> unreadable(member, "it was not read in time; raise --timeout");
+      case JobState.Running _ -> unreadable(member, "it was not read in time; raise --timeout");
       case JobState.Waiting waiting ->
           unreadable(
               member,

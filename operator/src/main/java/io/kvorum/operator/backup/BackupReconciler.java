@@ -23,6 +23,7 @@ import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.jobs.JobProgress;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.jobs.Witnesses;
@@ -66,6 +67,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   private final EventRecorder events;
   private final InstantSource clock;
   private final BackupObjects objects;
+  private final JobProgress progress;
 
   /// Held from the look at the queue until the start is saved, so that two cannot start together.
   /// Each namespace has its own, because its admission webhooks may be slow.
@@ -77,6 +79,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     this.clusters = clusters;
     this.events = events;
     this.clock = clock;
+    this.progress = new JobProgress(client);
     this.objects = new BackupObjects(client, events);
   }
 
@@ -150,6 +153,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
             new BackupRules.Facts(
                 now,
                 state,
+                progress.of(backup.getMetadata().getNamespace(), state),
                 cluster.source(),
                 cluster.exists(),
                 orphaned,

@@ -41,6 +41,7 @@ final class BackupRules {
   record Facts(
       Instant now,
       JobState job,
+      String progress,
       BackupSource source,
       boolean clusterExists,
       boolean orphaned,
@@ -50,7 +51,8 @@ final class BackupRules {
       Duration deadline) {
 
     Facts refused(String why) {
-      return new Facts(now, job, source, clusterExists, orphaned, outdated, ahead, why, deadline);
+      return new Facts(
+          now, job, progress, source, clusterExists, orphaned, outdated, ahead, why, deadline);
     }
   }
 
@@ -69,7 +71,7 @@ final class BackupRules {
       case JobState.Running _ ->
           new BackupStep.Wait(
               RunPhase.RUNNING,
-              new Finding(Reason.JOB_RUNNING, "Job " + job + " is running"),
+              new Finding(Reason.JOB_RUNNING, "Job " + job + " is running" + facts.progress()),
               false);
       case JobState.Waiting(Reason reason, String message, boolean stuck) ->
           new BackupStep.Wait(RunPhase.PENDING, new Finding(reason, message), stuck);

@@ -115,7 +115,12 @@ final class ManagedCluster implements AutoCloseable {
     this.certificates = new CertificateObserver(client);
     this.caches = new ConfirmingCache(client, shared.informers(), settings.naming());
     this.observer =
-        new Observer(client, caches, new MemberCalls(client, stores), applied, shared.clock());
+        new Observer(
+            client,
+            caches,
+            new MemberCalls(client, stores, shared.clock()),
+            applied,
+            shared.clock());
     this.executor =
         new StepExecutor(
             client,

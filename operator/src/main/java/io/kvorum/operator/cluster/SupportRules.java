@@ -1,6 +1,5 @@
 package io.kvorum.operator.cluster;
 
-import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.ObservedState;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
@@ -106,6 +105,6 @@ final class SupportRules {
         || s.voters().size() == 2
         || (s.operation().isEmpty() && s.learners().isEmpty())
         || s.operationIsYoungerThan(JOINS_WITHIN)
-        || s.learners().stream().anyMatch(ListedMember::healthy);
+        || s.hasLearnerUnderWay();
   }
 }

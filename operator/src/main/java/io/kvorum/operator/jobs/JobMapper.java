@@ -170,7 +170,7 @@ final class JobMapper {
   private static JobState unfinished(
       String job, Pod pod, Function<HasMetadata, Optional<String>> warning) {
     if (container(pod).map(ContainerState::getRunning).isPresent()) {
-      return new JobState.Running();
+      return new JobState.Running(pod.getMetadata().getName());
     }
     Optional<String> unscheduled =
         status(pod).getConditions().stream()

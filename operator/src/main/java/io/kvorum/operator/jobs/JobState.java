@@ -14,8 +14,8 @@ public sealed interface JobState {
   /// @param stuck whether Kubernetes reports an obstacle, such as a missing Secret
   record Waiting(Reason reason, String message, boolean stuck) implements JobState {}
 
-  /// The command is running.
-  record Running() implements JobState {}
+  /// The command is running in this Pod.
+  record Running(String pod) implements JobState {}
 
   /// The command has succeeded, with this JSON object as its result.
   record Succeeded(JsonNode result) implements JobState {}

@@ -18,6 +18,10 @@ public final class CorruptionRules {
   private CorruptionRules() {}
 
   public static Optional<Step> next(Situation s) {
+    // New members could copy the wrong data meanwhile, and outvote the sound ones.
+    if (progress(s).isPresent() && s.healthyVoters() == s.voters().size()) {
+      return progress(s).map(Step.Wait::new);
+    }
     if (alarms(s).findAny().isEmpty() || !allAreHashed(s) || soundHash(s).isEmpty()) {
       return Optional.empty();
     }
@@ -66,7 +70,18 @@ public final class CorruptionRules {
         .map(listed ->
             "the data of %s differs from the majority's, and the operator is replacing it"
                 .formatted(listed.name()))
+        .or(() -> progress(s))
         .orElse("the operator ends it when all voters respond and have the same data");
+  }
+
+  /// How far the comparison has come, while it runs.
+  public static Optional<String> progress(Situation s) {
+    List<String> hashes = s.voters().stream().map(CorruptionRules::hash).toList();
+    int running = Collections.frequency(hashes, MemberHealth.HASHING);
+    return Optional.of(
+            "the operator compares the voters: %d of %d are still hashing their data"
+                .formatted(running, hashes.size()))
+        .filter(_ -> running > 0);
   }
 
   private static boolean mayRemove(Situation s, ListedMember listed) {
@@ -89,7 +104,9 @@ public final class CorruptionRules {
   }
 
   private static boolean allAreHashed(Situation s) {
-    return !s.voters().isEmpty() && s.voters().stream().noneMatch(listed -> hash(listed).isEmpty());
+    return !s.voters().isEmpty()
+        && progress(s).isEmpty()
+        && s.voters().stream().noneMatch(listed -> hash(listed).isEmpty());
   }
 
   private static String hash(ListedMember listed) {

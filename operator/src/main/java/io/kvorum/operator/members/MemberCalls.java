@@ -16,6 +16,7 @@ import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.ReadResult;
+import io.kvorum.operator.model.SnapshotProgress;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -31,9 +32,9 @@ import io.kvorum.operator.store.StatusReply;
 import io.kvorum.operator.store.StoreException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -49,8 +50,14 @@ public final class MemberCalls implements MemberStatusSource {
 
   private final KubernetesClient client;
   private final AdminClient stores;
+  private final InstantSource clock;
+  private final HashComparison comparison = new HashComparison();
 
-  public MemberCalls(KubernetesClient client, AdminClient stores) {
+  /// By member ID.
+  private final Map<String, SnapshotProgress> snapshots = new TreeMap<>();
+
+  public MemberCalls(KubernetesClient client, AdminClient stores, InstantSource clock) {
+    this.clock = clock;
     this.client = client;
     this.stores = stores;
   }
@@ -72,7 +79,7 @@ public final class MemberCalls implements MemberStatusSource {
         replies.put(name, confirmed(reply, Objects.requireNonNull(endpoints.get(name))));
       }
     });
-    Map<String, String> hashes = dataHashes(replies, endpoints);
+    Map<String, String> hashes = dataHashes(replies, endpoints, pods);
     replies.forEach((name, reply) ->
         statuses.put(
             name,
@@ -82,6 +89,9 @@ public final class MemberCalls implements MemberStatusSource {
                     hashes.getOrDefault(name, "")))));
     stores.keepOnly(List.copyOf(endpoints.values()));
     ReadResult<List<MemberReply>> list = list(clusterRecord, statuses, endpoints);
+    if (list instanceof ReadResult.Known<List<MemberReply>>(var entries)) {
+      noteSnapshots(replies.values(), entries);
+    }
     String clusterId = clusterRecord.clusterId();
     if (list instanceof ReadResult.Known<?> && clusterId != null && !settings.runsEtcd()) {
       // A member that hears no peer cannot know that its clients would be served elsewhere.
@@ -95,6 +105,22 @@ public final class MemberCalls implements MemberStatusSource {
       });
     }
     return new Answers(statuses, endpoints, listed(settings, clusterRecord, list, records));
+  }
+
+  /// Only the sender can tell, because a member that joins has not opened its ports yet.
+  private void noteSnapshots(Collection<StatusReply> replies, List<MemberReply> listed) {
+    var percents = new TreeMap<String, Integer>();
+    replies.forEach(reply ->
+        reply.snapshotPercents().forEach((id, percent) -> percents.merge(id, percent, Math::min)));
+    percents.forEach((id, percent) ->
+        snapshots.merge(
+            id, new SnapshotProgress(percent, clock.instant(), 0), SnapshotProgress::then));
+    snapshots.keySet().retainAll(listed.stream().map(MemberReply::id).toList());
+    replies.stream()
+        .filter(reply -> !reply.leader().isEmpty() && reply.sickness().isEmpty())
+        .map(StatusReply::memberId)
+        .filter(id -> !percents.containsKey(id))
+        .forEach(snapshots::remove);
   }
 
   /// A sick member counts towards the quorum only if it keeps up with its leader. One whose disk
@@ -131,15 +157,13 @@ public final class MemberCalls implements MemberStatusSource {
   }
 
   /// The voters' hashes at a revision that a majority has reached, if the alarm CORRUPT is raised.
-  /// A compaction between two of them makes all of them useless.
   private Map<String, String> dataHashes(
-      Map<String, StatusReply> replies, Map<String, MemberEndpoint> endpoints) {
+      Map<String, StatusReply> replies,
+      Map<String, MemberEndpoint> endpoints,
+      Map<String, Pod> pods) {
     var voters = new TreeMap<>(replies);
     voters.values().removeIf(StatusReply::learner);
-    if (voters.size() < 2
-        || voters.values().stream()
-            .flatMap(reply -> reply.alarms().stream())
-            .noneMatch(alarm -> alarm.type() == StoreAlarm.Type.CORRUPT)) {
+    if (voters.size() < 2) {
       return Map.of();
     }
     long revision =
@@ -148,14 +172,22 @@ public final class MemberCalls implements MemberStatusSource {
             .sorted()
             .toList()
             .get((voters.size() - 1) / 2);
-    var hashes = new TreeMap<String, String>();
-    var compactions = new HashSet<Long>();
-    for (String name : voters.keySet()) {
-      hashes.put(
+    var calls = new TreeMap<String, HashComparison.Voter>();
+    voters.forEach((name, reply) -> {
+      MemberEndpoint endpoint = Objects.requireNonNull(endpoints.get(name));
+      calls.put(
           name,
-          stores.dataHash(Objects.requireNonNull(endpoints.get(name)), revision, compactions::add));
-    }
-    return compactions.size() > 1 ? Map.of() : hashes;
+          new HashComparison.Voter(
+              reply.memberId() + "/" + PodMapper.process(Objects.requireNonNull(pods.get(name))),
+              compacted ->
+                  stores.dataHash(endpoint, revision, reply.space().databaseBytes(), compacted)));
+    });
+    return comparison.poll(
+        voters.values().stream()
+            .flatMap(reply -> reply.alarms().stream())
+            .filter(alarm -> alarm.type() == StoreAlarm.Type.CORRUPT && !alarm.isFence())
+            .toList(),
+        calls);
   }
 
   private SpaceUsage space(ClusterSettings settings, Pod pod, StatusReply reply) {
@@ -256,7 +288,8 @@ public final class MemberCalls implements MemberStatusSource {
                           entry.name(),
                           entry.peerUrls().isEmpty() ? "" : entry.peerUrls().getFirst(),
                           entry.learner(),
-                          healthOf(settings, clusterRecord, entry, records)))
+                          healthOf(settings, clusterRecord, entry, records),
+                          snapshots.get(entry.id())))
                   .toList());
     };
   }

@@ -39,11 +39,10 @@ public final class MembershipRules {
   private MembershipRules() {}
 
   /// Pauses a move while voters are unhealthy but not down, as after one missed call. No [Move] is
-  /// due then, so the later rules would remove the successor as surplus. A healthy learner is kept
-  /// however long it has taken, because it does not count towards the quorum.
+  /// due then, so the later rules would remove the successor as surplus. A learner that gets on is
+  /// kept however long it has taken, because it does not count towards the quorum.
   public static Optional<Step> pauseMove(Situation s) {
-    boolean catchesUp =
-        s.ownVoters().size() == s.size() && s.learners().stream().anyMatch(ListedMember::healthy);
+    boolean catchesUp = s.ownVoters().size() == s.size() && s.hasLearnerUnderWay();
     boolean moves =
         s.listedMembers().stream().filter(listed -> listed.member() != null).count() > s.size()
             && s.operation()
@@ -433,7 +432,9 @@ public final class MembershipRules {
             .map(ClusterRecord.Operation::startedAt)
             .orElse(learner.createdAt())
             .plus(LEARNER_START_LIMIT);
-    return !learner.seesLeader() && !s.observed().now().isBefore(limit);
+    return !learner.seesLeader()
+        && s.catchUp(learner).isEmpty()
+        && !s.observed().now().isBefore(limit);
   }
 
   /// A learner that has been catching up for long must not lose that for one missed call.

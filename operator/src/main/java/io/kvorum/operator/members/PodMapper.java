@@ -85,6 +85,13 @@ public final class PodMapper {
             messageOf(pod).filter(message -> message.contains("were unschedulable")).isPresent()));
   }
 
+  /// Differs after each start of the member.
+  static String process(Pod pod) {
+    return pod.getMetadata().getUid()
+        + "/"
+        + container(pod).map(ContainerStatus::getRestartCount).orElse(0);
+  }
+
   /// The kubelet counts all restarts in a Pod's life. They matter only while its runs are short.
   private static int restarts(Pod pod, Instant now) {
     int all = container(pod).map(ContainerStatus::getRestartCount).orElse(0);

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Finds out why a member cannot do its work, and what the remedy is. [Outlook] then says when that
 /// is applied.
@@ -24,6 +25,10 @@ public final class FailureDetector {
   /// A successor that falls sick within this time shows that replacing does not help.
   private static final Duration RELAPSE = Duration.ofDays(1);
 
+  /// A sound member shows these while it fetches a snapshot. Its successor would need the same one.
+  private static final Set<Reason> SIGNS_OF_LAG =
+      Set.of(Reason.NOT_RESPONDING, Reason.NO_LEADER, Reason.SICK);
+
   private static final String REVERT =
       "no healthy member uses its settings, so it is not replaced; revert the last spec change";
 
@@ -36,7 +41,13 @@ public final class FailureDetector {
   }
 
   static MemberDiagnosis diagnose(Situation s, ObservedMember member) {
-    return new FailureDetector(s, member).diagnose();
+    MemberDiagnosis found = new FailureDetector(s, member).diagnose();
+    return SIGNS_OF_LAG.contains(found.reason()) && s.catchUp(member).isPresent()
+        ? waits(
+            Reason.CATCHING_UP,
+            "it is catching up from a snapshot",
+            "it is not replaced while it makes progress")
+        : found;
   }
 
   private MemberDiagnosis diagnose() {

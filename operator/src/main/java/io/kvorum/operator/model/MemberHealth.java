@@ -5,6 +5,8 @@ import java.util.List;
 /// A member's response to a status request.
 
 public sealed interface MemberHealth {
+  /// The `dataHash` of a member that is still computing it.
+  String HASHING = "hashing";
 
   /// The member responds. `leaderId` is empty if it has no leader. `dataHash` is empty unless the
   /// alarm CORRUPT is raised; it can be compared with those of the same observation. `sickness` is

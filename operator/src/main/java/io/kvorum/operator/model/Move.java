@@ -98,6 +98,7 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
             unready.size() == 1
                 && own.size() > 1
                 && !listed.sick()
+                && s.catchUp(member(listed)).isEmpty()
                 && member(listed).has(PodState.Trouble.UNREADY))
         .map(listed -> new Move(listed, "it does not become ready", Spread.Avoided.NOTHING, true));
   }

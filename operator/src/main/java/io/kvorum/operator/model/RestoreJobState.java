@@ -21,8 +21,9 @@ public sealed interface RestoreJobState {
     String uid();
   }
 
-  /// The Job has not finished. `obstacle` says why its Pod cannot start, if it cannot.
-  record Active(String uid, @Nullable String obstacle) implements Present {}
+  /// The Job has not finished. `obstacle` says why its Pod cannot start, if it cannot. `progress`
+  /// is an ending for a message.
+  record Active(String uid, @Nullable String obstacle, String progress) implements Present {}
 
   /// The volume holds the data.
   record Succeeded(String uid, RestoredData data) implements Present {}

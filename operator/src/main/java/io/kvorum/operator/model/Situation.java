@@ -103,6 +103,25 @@ public final class Situation {
         .orElse(null);
   }
 
+  /// The member's snapshot, while the member runs and gets on with it. No time limit applies then.
+  public Optional<SnapshotProgress> catchUp(ObservedMember member) {
+    return Optional.ofNullable(listingOf(member))
+        .map(listed -> listed.entry().snapshot())
+        .filter(snapshot ->
+            snapshot.advances(observed.now())
+                && member.pod() instanceof PodState.Present pod
+                && pod.phase() == PodState.Phase.RUNNING
+                && pod.node().mayBeReady()
+                && !isCrashLooping(member));
+  }
+
+  /// Whether a learner is healthy or catches up.
+  public boolean hasLearnerUnderWay() {
+    return learners().stream()
+        .anyMatch(each ->
+            each.healthy() || (each.member() != null && catchUp(each.member()).isPresent()));
+  }
+
   public List<ListedMember> voters() {
     return voters;
   }

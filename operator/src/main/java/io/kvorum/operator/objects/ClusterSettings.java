@@ -314,6 +314,12 @@ public final class ClusterSettings {
         : Math.clamp(volumeBytes() / (runsEtcd() ? 4 : 2), 1, LARGEST_DEFAULT_QUOTA);
   }
 
+  /// How many times the largest default quota the store may hold; at least 1. Time limits for work
+  /// on the whole store grow with it.
+  public int sizeFactor() {
+    return Math.clamp(Math.ceilDiv(quotaBytes(), LARGEST_DEFAULT_QUOTA), 1, 64);
+  }
+
   private long volumeBytes() {
     return reachedBytes > 0 ? reachedBytes : bytes(spec.storage().size());
   }

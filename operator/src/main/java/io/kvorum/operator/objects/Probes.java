@@ -13,7 +13,7 @@ import io.kvorum.operator.model.Plane;
 /// client TLS the probes use the metrics port. A full store stays ready, for reads and deletions.
 final class Probes {
 
-  /// Seconds a member may take to replay its log before it counts as stuck.
+  /// Seconds a member may take to replay its log or fetch a snapshot before it counts as stuck.
   private static final int START_LIMIT_SECONDS = 900;
 
   private final ClusterSettings settings;
@@ -26,7 +26,7 @@ final class Probes {
     return probe("/livez", Naming.PEER_PORT)
         .withPeriodSeconds(1)
         .withTimeoutSeconds(2)
-        .withFailureThreshold(START_LIMIT_SECONDS)
+        .withFailureThreshold(START_LIMIT_SECONDS * settings.sizeFactor())
         .build();
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.operator.recovery;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -11,6 +12,7 @@ import io.kvorum.crds.StoreBackup;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.jobs.JobFields;
+import io.kvorum.operator.jobs.JobProgress;
 import io.kvorum.operator.jobs.JobState;
 import io.kvorum.operator.jobs.Jobs;
 import io.kvorum.operator.kubernetes.ApiRejection;
@@ -53,6 +55,7 @@ public final class RecoveryObserver {
   private final KubernetesClient client;
   private final ObjectCache caches;
   private final Clock clock;
+  private final JobProgress progress;
 
   /// The highest revision that a member has reported.
   private Seen seen = new Seen("", 0);
@@ -63,6 +66,7 @@ public final class RecoveryObserver {
     this.clock = clock;
     this.caches = caches;
     this.client = client;
+    this.progress = new JobProgress(client);
   }
 
   public RecoveryState observe(
@@ -206,19 +210,21 @@ public final class RecoveryObserver {
         return new RestoreJobState.Unsettled("Job " + name + " is being deleted");
       }
       return cluster.getMetadata().getUid().equals(PodMapper.label(job, Labels.OWNER_UID))
-          ? state(job.getMetadata().getUid(), new Jobs(client, cluster).state(name, now), fields)
+          ? state(job.getMetadata(), new Jobs(client, cluster).state(name, now), fields)
           : new RestoreJobState.Unsettled("Job " + name + " belongs to something else; delete it");
     } catch (RuntimeException e) {
       return new RestoreJobState.Unknown("cannot read Job " + name + ": " + e.getMessage());
     }
   }
 
-  private static RestoreJobState state(String uid, JobState job, JobFields fields) {
+  private RestoreJobState state(ObjectMeta metadata, JobState job, JobFields fields) {
+    String uid = metadata.getUid();
     return switch (job) {
       case JobState.Absent() -> new RestoreJobState.Absent();
       case JobState.Waiting waiting ->
-          new RestoreJobState.Active(uid, waiting.stuck() ? waiting.message() : null);
-      case JobState.Running() -> new RestoreJobState.Active(uid, null);
+          new RestoreJobState.Active(uid, waiting.stuck() ? waiting.message() : null, "");
+      case JobState.Running _ ->
+          new RestoreJobState.Active(uid, null, progress.of(metadata.getNamespace(), job));
       case JobState.Succeeded(JsonNode result) ->
           result.hasNonNull("clusterID") && result.hasNonNull("revision")
               ? new RestoreJobState.Succeeded(uid, data(result, fields))

@@ -361,7 +361,8 @@ public final class RecoveryRules {
               "copying " + what(recovery) + " to its volume");
       case RestoreJobState.Unknown(String why) -> new Step.Wait(why);
       case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
-      case RestoreJobState.Active _ -> new Step.Wait(job + " is copying " + what(recovery));
+      case RestoreJobState.Active active ->
+          new Step.Wait(job + " is copying " + what(recovery) + active.progress());
       case RestoreJobState.Succeeded(var _, RestoredData data) ->
           save(
               s,

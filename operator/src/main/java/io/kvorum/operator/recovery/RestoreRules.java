@@ -143,8 +143,12 @@ public final class RestoreRules {
               "restoring the backup to its volume");
       case RestoreJobState.Unknown(String why) -> new Step.Wait(why);
       case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
-      case RestoreJobState.Active _ ->
-          new Step.Wait("Job " + Naming.restoreJob(seed.name()) + " is restoring the backup");
+      case RestoreJobState.Active job ->
+          new Step.Wait(
+              "Job "
+                  + Naming.restoreJob(seed.name())
+                  + " is restoring the backup"
+                  + job.progress());
       case RestoreJobState.Succeeded(var _, RestoredData data) ->
           save(s, restore.succeeded(data), "revision " + data.revision() + " is restored");
       case RestoreJobState.Failed failed -> retry(s, restore, failed);

@@ -89,8 +89,11 @@ public final class AdminClient implements AutoCloseable {
 
   private static final long PASSWORD_MILLIS = 20_000;
 
-  /// A longer compaction, defragmentation or hash goes on, but the operator no longer waits for it.
+  /// A longer compaction or defragmentation goes on, but the operator no longer waits for it.
   private static final long LONG_CALL_MILLIS = 30_000;
+
+  /// A hash reports no progress, so it gets the time to read the store at 5 MB a second.
+  private static final long HASHED_BYTES_PER_MILLI = 5_000;
 
   /// Detects dead connections. Servers reject pings that are less than 5 s apart.
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
@@ -103,6 +106,7 @@ public final class AdminClient implements AutoCloseable {
 
   private static final Metadata.Key<String> THROTTLING = key("kvorum-throttling-millicores");
   private static final Metadata.Key<String> SICKNESS = key("kvorum-sickness");
+  private static final Metadata.Key<String> SNAPSHOT = key("kvorum-snapshot");
   private static final Metadata.Key<String> WITNESS = key("kvorum-witness");
   private static final Metadata.Key<String> REQUIRES_LEADER = key("hasleader");
   private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
@@ -128,7 +132,7 @@ public final class AdminClient implements AutoCloseable {
   private final Runnable guard;
   private final SpaceMemory memory =
       new SpaceMemory(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
-  private @Nullable String accessDenied;
+  private volatile @Nullable String accessDenied;
   private Supplier<List<AuthenticateRequest>> logins = List::of;
   private volatile Runnable leaderLost = () -> {};
   private volatile Login login = Login.NONE;
@@ -248,7 +252,22 @@ public final class AdminClient implements AutoCloseable {
         response.getErrorsList().stream().flatMap(error -> alarm(error).stream()).toList(),
         response.getHeader().getRevision(),
         "",
-        Objects.requireNonNullElse(trailers.get(SICKNESS), ""));
+        Objects.requireNonNullElse(trailers.get(SICKNESS), ""),
+        snapshotPercents(trailers));
+  }
+
+  /// Each trailer has a member's ID, its bytes so far, and the total.
+  private static Map<String, Integer> snapshotPercents(Metadata trailers) {
+    var percents = new LinkedHashMap<String, Integer>();
+    for (String text : Objects.requireNonNullElse(trailers.getAll(SNAPSHOT), List.<String>of())) {
+      if (text.matches("[0-9a-f]+ [0-9]{1,15} [1-9][0-9]{0,14}")) {
+        String[] words = text.split(" ", -1);
+        percents.put(
+            words[0],
+            Math.clamp(100 * Long.parseLong(words[1]) / Long.parseLong(words[2]), 0, 100));
+      }
+    }
+    return percents;
   }
 
   /// Status gives each alarm in protobuf's text format.
@@ -423,7 +442,8 @@ public final class AdminClient implements AutoCloseable {
 
   /// The hash of the member's keys up to a revision that a quorum has reached; empty if the member
   /// does not tell. It begins at the last compaction, whose revision goes to `compacted`.
-  public String dataHash(MemberEndpoint endpoint, long revision, LongConsumer compacted) {
+  public String dataHash(
+      MemberEndpoint endpoint, long revision, long storeBytes, LongConsumer compacted) {
     var request = HashKVRequest.newBuilder().setRevision(revision).build();
     try {
       read(endpoint);
@@ -433,7 +453,9 @@ public final class AdminClient implements AutoCloseable {
               "HashKV",
               channel ->
                   MaintenanceGrpc.newBlockingStub(channel)
-                      .withDeadlineAfter(LONG_CALL_MILLIS, TimeUnit.MILLISECONDS)
+                      .withDeadlineAfter(
+                          LONG_CALL_MILLIS + storeBytes / HASHED_BYTES_PER_MILLI,
+                          TimeUnit.MILLISECONDS)
                       .hashKV(request));
       compacted.accept(hashed.getCompactRevision());
       return Integer.toHexString(hashed.getHash());

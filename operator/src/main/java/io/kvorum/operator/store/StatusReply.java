@@ -3,10 +3,12 @@ package io.kvorum.operator.store;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.StoreAlarm;
 import java.util.List;
+import java.util.Map;
 
 /// A member's response to Status. IDs are hexadecimal. `leader` is empty if it has no leader, and
 /// `featureLevel` is 0 for upstream etcd. `throttlingMillicores` is its CPU limit while that slows
 /// it down, and otherwise 0. `sickness` is empty unless the member has found itself sick.
+/// `snapshotPercents` has the progress of the members that fetch a snapshot from it, by their IDs.
 public record StatusReply(
     String clusterId,
     String memberId,
@@ -19,7 +21,8 @@ public record StatusReply(
     List<StoreAlarm> alarms,
     long revision,
     String dataHash,
-    String sickness) {
+    String sickness,
+    Map<String, Integer> snapshotPercents) {
   public StatusReply with(SpaceUsage otherSpace, String otherHash) {
     return new StatusReply(
         clusterId,
@@ -33,7 +36,8 @@ public record StatusReply(
         alarms,
         revision,
         otherHash,
-        sickness);
+        sickness,
+        snapshotPercents);
   }
 
   public StatusReply withoutLeader() {
@@ -49,6 +53,7 @@ public record StatusReply(
         alarms,
         revision,
         dataHash,
-        sickness);
+        sickness,
+        snapshotPercents);
   }
 }

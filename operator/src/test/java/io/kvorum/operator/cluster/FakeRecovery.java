@@ -58,7 +58,7 @@ final class FakeRecovery {
       this.step = step;
       this.source = source;
       this.end = end;
-      this.state = new RestoreJobState.Active(uid, null);
+      this.state = new RestoreJobState.Active(uid, null, "");
     }
   }
 
@@ -190,10 +190,10 @@ final class FakeRecovery {
     boolean recovers = !job.step.request().isEmpty() && !job.source.equals(BACKUP);
     Volume survivor = recovers ? volume(job.step.survivor()) : null;
     if (jobsAreBlocked || !canMount(target) || (recovers && !canMount(survivor))) {
-      return new RestoreJobState.Active(job.uid, "its volume cannot be mounted");
+      return new RestoreJobState.Active(job.uid, "its volume cannot be mounted", "");
     }
     if (jobsAreSlow || world.now.isBefore(job.end)) {
-      return new RestoreJobState.Active(job.uid, null);
+      return new RestoreJobState.Active(job.uid, null, "");
     }
     if (nextJobFails
         || job.source.startsWith(BAD_SOURCE)

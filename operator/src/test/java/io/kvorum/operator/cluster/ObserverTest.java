@@ -113,7 +113,7 @@ final class ObserverTest {
           new Observer(
               client,
               new Caches(),
-              new MemberCalls(client, stores),
+              new MemberCalls(client, stores, Clock.systemUTC()),
               new AppliedObjects(),
               Clock.systemUTC());
       return observer.observe(

@@ -27,6 +27,7 @@ import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryState;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
+import io.kvorum.operator.model.SnapshotProgress;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.model.StoreMemberRecord;
@@ -302,7 +303,12 @@ final class PlanScript {
       String url = foreign ? "http://" + name + ":2380" : naming.peerUrl(name, scheme);
       listed.add(
           new MemberListEntry(
-              id(line), line.containsKey("unstarted") ? "" : name, url, learner, health));
+              id(line),
+              line.containsKey("unstarted") ? "" : name,
+              url,
+              learner,
+              health,
+              snapshot(line)));
     }
     if (!foreign && !line.containsKey("norecord")) {
       members.add(
@@ -319,6 +325,16 @@ final class PlanScript {
     }
   }
 
+  /// `fetched=PERCENT:AGE,...`, oldest first.
+  private static @Nullable SnapshotProgress snapshot(Map<String, String> line) {
+    return Optional.ofNullable(line.get("fetched")).stream()
+        .flatMap(all -> Stream.of(all.split(",", -1)))
+        .map(each -> each.split(":", -1))
+        .map(each -> new SnapshotProgress(Integer.parseInt(each[0]), ago(each[1]), 0))
+        .reduce(SnapshotProgress::then)
+        .orElse(null);
+  }
+
   private MemberHealth health(Map<String, String> line, boolean learner) {
     if (line.containsKey("silent")) {
       return new MemberHealth.Silent("refused");
@@ -331,12 +347,15 @@ final class PlanScript {
         line.containsKey("leaderless") ? "" : leader,
         learner,
         space(line),
-        Stream.ofNullable(cluster.get("nospace"))
-            .map(id -> new StoreAlarm(StoreAlarm.Type.NOSPACE, String.valueOf(id)))
+        Stream.concat(
+                Stream.ofNullable(cluster.get("nospace"))
+                    .map(id -> new StoreAlarm(StoreAlarm.Type.NOSPACE, String.valueOf(id))),
+                Stream.ofNullable(line.get("hash"))
+                    .map(_ -> new StoreAlarm(StoreAlarm.Type.CORRUPT, "id1")))
             .toList(),
-        "",
+        line.getOrDefault("hash", ""),
         "c1",
-        "");
+        line.getOrDefault("sick", ""));
   }
 
   private SpaceUsage space(Map<String, String> line) {

@@ -25,7 +25,7 @@ final class JobMapperTest {
           ``       | ``                                                           | no quota   | cannot start: no quota
           ``       | waiting: {reason: ContainerCreating}                         | no Secret  | cannot start: no Secret
           ``       | waiting: {reason: CreateContainerConfigError, message: keys} | ``         | cannot start: keys
-          ``       | running: {}                                                  | old news   | Running[]
+          ``       | running: {}                                                  | old news   | Running[pod=p]
           ``       | terminated: {exitCode: 0, message: '{"revision":7}'}         | ``         | Succeeded[result={"revision":7}]
           ``       | terminated: {exitCode: 0, message: '{"revision":'}           | ``         | NO_RESULT
           ``       | terminated: {exitCode: 0}                                    | ``         | NO_RESULT
@@ -60,6 +60,13 @@ final class JobMapperTest {
   }
 
   @Test
+  void progress_isTheLastStepInTheLog_withoutItsTime() {
+    assertThat(JobProgress.lastStep("3 s: listing\n6 s: uploading: 5%\nWarning: slow\n"))
+        .isEqualTo(": uploading: 5%");
+    assertThat(JobProgress.lastStep("Warning: slow\n")).isEmpty();
+  }
+
+  @Test
   void podOnALostNode_failsTheJob() {
     Instant due = Instant.parse("2027-01-01T00:00:00Z");
     Job job = Serialization.unmarshal("metadata: {name: j}", Job.class);
@@ -74,7 +81,7 @@ final class JobMapperTest {
                 Pod.class));
 
     assertThat(JobMapper.state(job, pods, due, _ -> Optional.empty()))
-        .isEqualTo(new JobState.Running());
+        .isEqualTo(new JobState.Running("p"));
     assertThat(JobMapper.state(job, pods, due.plusSeconds(600), _ -> Optional.empty()).toString())
         .contains("POD_LOST");
   }

@@ -23,6 +23,7 @@ import io.kvorum.operator.standby.StandbyHealthRules;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -91,7 +92,19 @@ final class ClusterHealth {
 
   /// What the operator is doing or waiting for.
   String activity() {
-    return result.text();
+    return result.text()
+        + observed.members().stream()
+            .flatMap(member -> progress(member).stream())
+            .collect(Collectors.joining());
+  }
+
+  /// Rounded, because each change costs a write of the status.
+  private Optional<String> progress(ObservedMember member) {
+    return situation
+        .catchUp(member)
+        .map(snapshot ->
+            "; %s is catching up from a snapshot: %d%%"
+                .formatted(member.name(), snapshot.percent() / 5 * 5));
   }
 
   /// The cluster's record after this step.

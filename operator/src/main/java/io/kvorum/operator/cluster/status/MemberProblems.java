@@ -136,6 +136,7 @@ final class MemberProblems {
             && member.pod() instanceof PodState.Present pod
             && pod.phase() == PodState.Phase.RUNNING;
     return !member.answers()
+        && cluster.situation().catchUp(member).isEmpty()
         && (hasFailed(member) || (isLate(member) && !passedTrial && !isStopping(member)));
   }
 

@@ -150,6 +150,7 @@ final class StallDetector {
     boolean overdue =
         cluster.healthyVoters() == cluster.voters()
             && hasLasted(ConditionType.AVAILABLE, "True")
+            && CorruptionRules.progress(cluster.situation()).isEmpty()
             && !CorruptionRules.isFenced(cluster.situation());
     return CorruptionRules.obstacle(cluster.situation())
         .or(() ->
