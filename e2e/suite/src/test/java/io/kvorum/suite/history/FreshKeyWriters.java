@@ -13,9 +13,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
 /// Writers that share one stock client and put fresh keys, each key once. So a key at version 2 was
@@ -57,6 +59,7 @@ public final class FreshKeyWriters implements AutoCloseable {
   private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
   private final Map<String, Status> failed = new ConcurrentHashMap<>();
   private final List<Thread> writers = new ArrayList<>();
+  private final Queue<Long> latencyNanos = new ConcurrentLinkedQueue<>();
   private volatile boolean stopping;
 
   private FreshKeyWriters(StockClient client, String prefix, Duration pause) {
@@ -78,8 +81,10 @@ public final class FreshKeyWriters implements AutoCloseable {
   private void write(String own) {
     for (long serial = 0; !stopping; serial++) {
       String key = own + serial;
+      long beganNanos = System.nanoTime();
       try {
         var _ = client.ask(RecordedOperation.Write.of(new RecordedOperation.Put(key, "v")));
+        latencyNanos.add(System.nanoTime() - beganNanos);
         acknowledged.add(key);
       } catch (StatusRuntimeException e) {
         failed.put(key, e.getStatus());
@@ -92,6 +97,12 @@ public final class FreshKeyWriters implements AutoCloseable {
   public void awaitWrites(int more) {
     int wanted = acknowledged.size() + more;
     Await.until(more + " more puts are acknowledged", BOUND, () -> acknowledged.size() >= wanted);
+  }
+
+  /// The 99th percentile of the acknowledged puts.
+  public double p99Millis() {
+    List<Long> sorted = latencyNanos.stream().sorted().toList();
+    return sorted.get(sorted.size() * 99 / 100) / 1e6;
   }
 
   /// Ends the writers, and holds what they were told against what a member has.
