@@ -5,12 +5,12 @@ import com.google.common.cache.CacheBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.objects.PodTemplate;
 import java.time.Duration;
-/// Reads how far running Jobs have come from their logs, because a Job has no access to Kubernetes.
-/// This is only for the status, so a log that cannot be read shows nothing.
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
+/// Reads how far running Jobs have come from their logs, because a Job has no access to Kubernetes.
+/// This is only for the status, so a log that cannot be read shows nothing.
 public final class JobProgress {
   /// Bounds the reads of a log, and so the writes of a status.
   private static final Duration INTERVAL = Duration.ofSeconds(10);

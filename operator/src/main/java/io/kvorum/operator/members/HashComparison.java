@@ -11,13 +11,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
+
 /// Hashes the voters in the background, all at once and at one revision. A large store takes
 /// minutes, and ending the alarm takes several steps, so the hashes are kept.
 ///
 /// A new alarm, a new voter or a restart makes it begin again. So does a round in which a call has
 /// failed, or a compaction has come between two hashes.
-import java.util.function.LongConsumer;
-
 final class HashComparison {
   /// A small store is compared within one observation.
   private static final long FIRST_WAIT_MILLIS = 1_000;

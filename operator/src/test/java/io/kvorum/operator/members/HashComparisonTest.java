@@ -1,7 +1,6 @@
 package io.kvorum.operator.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
-/// When the voters are hashed, and when their hashes are kept.
 
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.StoreAlarm;
@@ -14,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
+/// When the voters are hashed, and when their hashes are kept.
 final class HashComparisonTest {
   private static final List<StoreAlarm> ALARM =
       List.of(new StoreAlarm(StoreAlarm.Type.CORRUPT, "1"));

@@ -1,12 +1,12 @@
 package io.kvorum.node.archive;
 
 import java.io.FilterInputStream;
-/// Reports the share of a stream that has been read.
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
+/// Reports the share of a stream that has been read.
 public final class ProgressStream extends FilterInputStream {
   private final long totalBytes;
   private final IntConsumer percent;

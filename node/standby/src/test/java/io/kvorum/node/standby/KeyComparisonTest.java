@@ -1,11 +1,13 @@
 package io.kvorum.node.standby;
 
-import io.kvorum.node.proto.etcd.RangeResponse;
-import io.kvorum.node.proto.etcd.RangeRequest;
-import java.util.TreeSet;
-import java.util.Set;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RangeResponse;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
 /// A comparison of many pages, while the source is written and compacted.
 final class KeyComparisonTest {
   private static final int KEYS = 2_000;

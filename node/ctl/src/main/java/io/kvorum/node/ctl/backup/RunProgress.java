@@ -6,9 +6,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-/// The present step of a run. A run may take any time, as long as its step or percentage changes.
 import java.util.regex.Pattern;
 
+/// The present step of a run. A run may take any time, as long as its step or percentage changes.
 final class RunProgress {
   /// Some steps have no percentage. Each of those passes over the store once or twice.
   static final Duration STALL_LIMIT = CpuLimit.OF_PROCESS.stretch(Duration.ofHours(1));

@@ -1,7 +1,6 @@
 package io.kvorum.node.ctl.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-/// A run is given up for standing still, and never for its length.
 
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import java.io.ByteArrayOutputStream;
@@ -11,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// A run is given up for standing still, and never for its length.
 final class RunProgressTest {
   @Test
   void child_keepsTheRunAlive_whileItsPercentageRises() throws IOException {
