@@ -118,7 +118,11 @@ final class ManagedCluster implements AutoCloseable {
     this.caches = new ConfirmingCache(client, shared.informers(), settings.naming());
     this.observer =
         new Observer(
-            client, caches, new MemberCalls(certificates, stores), applied, shared.clock());
+            client,
+            caches,
+            new MemberCalls(certificates, stores, shared.clock()),
+            applied,
+            shared.clock());
     this.executor =
         new StepExecutor(
             client,

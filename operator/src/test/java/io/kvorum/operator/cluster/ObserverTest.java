@@ -117,7 +117,7 @@ final class ObserverTest {
           new Observer(
               client,
               new Caches(),
-              new MemberCalls(new CertificateObserver(client, () -> 1), stores),
+              new MemberCalls(new CertificateObserver(client, () -> 1), stores, Clock.systemUTC()),
               new AppliedObjects(),
               Clock.systemUTC());
       return observer.observe(
