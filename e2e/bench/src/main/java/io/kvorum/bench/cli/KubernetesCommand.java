@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
       "Puts the load of a Kubernetes cluster on Kvorum and etcd.",
       "",
       "Three API servers renew Leases, update Nodes, replace Pods, record events, watch, list"
-          + " and compact. Each system gets a new cluster with TLS. A trial"
+          + " and compact. One restarts, and old events expire. Each system gets a new cluster with TLS. A trial"
           + " passes if 99 of 100 writes take less than a second and no watch lags more.",
       "",
       "  bench kubernetes --nodes 5000",

@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -369,14 +370,18 @@ public final class BenchCluster implements AutoCloseable {
 
   /// The sum of a member's series of that name. Fails if it has none.
   public long metric(int number, String name) {
+    return (long)
+        maybeMetric(number, name)
+            .orElseThrow(() -> new IllegalStateException("a member lacks the metric " + name));
+  }
+
+  public OptionalDouble maybeMetric(int number, String name) {
     return page(number, "/metrics", LONG_CALL)
         .orElseThrow(() -> members.get(number).failure("a member serves no metrics"))
         .lines()
         .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
-        .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' '))))
-        .reduce(Double::sum)
-        .orElseThrow(() -> new IllegalStateException("a member lacks the metric " + name))
-        .longValue();
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .reduce(Double::sum);
   }
 
   /// Waits until the readiness probe of each member passes.

@@ -7,9 +7,6 @@ import io.kvorum.bench.load.Connections;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
-import io.kvorum.node.proto.etcd.LeaseGrantRequest;
-import io.kvorum.node.proto.etcd.LeaseGrantResponse;
-import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
@@ -34,9 +31,7 @@ final class ApiServerClient {
   private static final int MAX_ATTEMPTS = 3;
 
   private final Map<RegistryResource, Channel> channels = new EnumMap<>(RegistryResource.class);
-  private @Nullable CompletableFuture<Long> eventLease;
-  private long eventLeaseNanos;
-  private int eventsOfLease;
+  private EventLeases.@Nullable SharedLease eventLease;
 
   ApiServerClient(Connections connections, int number) {
     int connection = number;
@@ -54,8 +49,8 @@ final class ApiServerClient {
     return create(object, 0);
   }
 
-  CompletableFuture<Long> createEvent(RegistryObject event) {
-    return eventLease().thenCompose(lease -> create(event, lease));
+  CompletableFuture<Long> createEvent(RegistryObject event, EventLeases leases) {
+    return eventLease(leases).thenCompose(lease -> create(event, lease));
   }
 
   private CompletableFuture<Long> create(RegistryObject object, long lease) {
@@ -63,24 +58,16 @@ final class ApiServerClient {
         .thenCompose(response -> response.getSucceeded() ? written(object, response) : conflict());
   }
 
-  private CompletableFuture<Long> eventLease() {
-    long now = System.nanoTime();
+  private CompletableFuture<Long> eventLease(EventLeases leases) {
     if (eventLease == null
-        || eventLease.isCompletedExceptionally()
-        || eventsOfLease == KubernetesModel.EVENTS_PER_LEASE
-        || now - eventLeaseNanos > TimeUnit.SECONDS.toNanos(KubernetesModel.LEASE_REUSE_SECONDS)) {
-      long ttl = KubernetesModel.EVENT_TTL_SECONDS + KubernetesModel.LEASE_REUSE_SECONDS;
-      eventLease =
-          FutureCall.start(
-                  channel(RegistryResource.EVENTS),
-                  LeaseGrpc.getLeaseGrantMethod(),
-                  LeaseGrantRequest.newBuilder().setTTL(ttl).build())
-              .thenApply(LeaseGrantResponse::getID);
-      eventLeaseNanos = now;
-      eventsOfLease = 0;
+        || eventLease.id.isCompletedExceptionally()
+        || eventLease.events == KubernetesModel.EVENTS_PER_LEASE
+        || System.nanoTime() - eventLease.grantedNanos
+            > TimeUnit.SECONDS.toNanos(KubernetesModel.LEASE_REUSE_SECONDS)) {
+      eventLease = leases.grant(channel(RegistryResource.EVENTS));
     }
-    eventsOfLease++;
-    return eventLease;
+    eventLease.events++;
+    return eventLease.id;
   }
 
   CompletableFuture<Long> update(RegistryObject object) {
@@ -141,12 +128,13 @@ final class ApiServerClient {
     return range(object.resource(), RangeRequest.newBuilder().setKey(object.key()));
   }
 
-  /// Lists a namespace's Pods page by page, all at the revision of the first page.
-  ///
-  /// @return the number of Pods
-  CompletableFuture<Long> listPods(long namespace, int pageObjects) {
-    String prefix = RegistryResource.PODS.namespacePrefix(namespace);
+  /// The number of objects in a list, and its revision.
+  record Listed(long objects, long revision) {}
+
+  /// Lists a prefix page by page, all at the revision of the first page.
+  CompletableFuture<Listed> list(RegistryResource resource, String prefix, int pageObjects) {
     return pages(
+        resource,
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(prefix))
             .setRangeEnd(RegistryResource.endOf(prefix))
@@ -154,18 +142,20 @@ final class ApiServerClient {
         0);
   }
 
-  private CompletableFuture<Long> pages(RangeRequest.Builder request, long listed) {
-    return range(RegistryResource.PODS, request)
+  private CompletableFuture<Listed> pages(
+      RegistryResource resource, RangeRequest.Builder request, long listed) {
+    return range(resource, request)
         .thenCompose(page -> {
           long total = listed + page.getKvsCount();
-          if (!page.getMore()) {
-            return CompletableFuture.completedFuture(total);
-          }
           if (request.getRevision() == 0) {
             request.setRevision(page.getHeader().getRevision());
           }
+          if (!page.getMore()) {
+            return CompletableFuture.completedFuture(new Listed(total, request.getRevision()));
+          }
           ByteString last = page.getKvsList().getLast().getKey();
-          return pages(request.setKey(last.concat(ByteString.copyFrom(new byte[1]))), total);
+          return pages(
+              resource, request.setKey(last.concat(ByteString.copyFrom(new byte[1]))), total);
         });
   }
 

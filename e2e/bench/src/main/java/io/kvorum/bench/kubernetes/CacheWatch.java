@@ -3,6 +3,7 @@ package io.kvorum.bench.kubernetes;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
@@ -11,8 +12,11 @@ import io.kvorum.node.proto.etcd.WatchProgressRequest;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// The watch that feeds one API server's cache of one resource. It has a stream of its own.
 final class CacheWatch implements StreamObserver<WatchResponse> {
@@ -24,17 +28,30 @@ final class CacheWatch implements StreamObserver<WatchResponse> {
           .setProgressRequest(WatchProgressRequest.getDefaultInstance())
           .build();
 
+  private final Channel channel;
   private final RegistryResource resource;
-  private final WatchAudit audit;
-  private final Consumer<String> failures;
-  private final CompletableFuture<Boolean> created = new CompletableFuture<>();
-  private final StreamObserver<WatchRequest> requests;
+  private final TrialTally tally;
+  private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
 
-  /// Starts to watch. Call it on the channel's event loop.
-  CacheWatch(Channel channel, RegistryResource resource, long startRevision, TrialTally tally) {
+  /// The revisions of the writes that were acknowledged while the cache was listing.
+  private final List<Long> beforeStart = new ArrayList<>();
+
+  private long startRevision;
+  private @Nullable WatchAudit audit;
+  private @Nullable StreamObserver<WatchRequest> requests;
+
+  CacheWatch(Channel channel, RegistryResource resource, TrialTally tally) {
+    this.channel = channel;
     this.resource = resource;
-    this.audit = new WatchAudit(startRevision, tally::fault);
-    this.failures = tally::failure;
+    this.tally = tally;
+  }
+
+  /// Starts to watch, and completes once it has caught up. Call it on the channel's event loop.
+  CompletableFuture<Boolean> startAfter(long revision) {
+    startRevision = revision + 1;
+    audit = new WatchAudit(startRevision, tally::fault);
+    beforeStart.forEach(written -> acknowledged(written, System.nanoTime()));
+    beforeStart.clear();
     var headers = new Metadata();
     headers.put(REQUIRE_LEADER, "true");
     requests =
@@ -49,48 +66,70 @@ final class CacheWatch implements StreamObserver<WatchResponse> {
             .setPrevKv(true)
             .setProgressNotify(true);
     requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
+    return ready;
+  }
+
+  void cancel() {
+    StreamObserver<WatchRequest> open = Objects.requireNonNull(requests);
+    requests = null;
+    open.onError(Status.CANCELLED.asException());
   }
 
   RegistryResource resource() {
     return resource;
   }
 
-  WatchAudit audit() {
-    return audit;
+  void acknowledged(long revision, long now) {
+    if (audit == null) {
+      beforeStart.add(revision);
+    } else if (revision >= startRevision) {
+      audit.acknowledged(revision, now);
+    }
   }
 
-  CompletableFuture<Boolean> created() {
-    return created;
+  boolean hasCaughtUp() {
+    return audit != null && audit.hasCaughtUp();
+  }
+
+  /// A cache that is still starting serves nobody, so it has no lag.
+  long worstLagNanos(long now) {
+    return audit != null && ready.isDone() ? audit.worstLagNanos(now) : 0;
   }
 
   void requestProgress() {
-    requests.onNext(PROGRESS);
+    if (requests != null) {
+      requests.onNext(PROGRESS);
+    }
   }
 
   @Override
   public void onNext(WatchResponse response) {
     long now = System.nanoTime();
+    WatchAudit started = Objects.requireNonNull(audit);
     for (Event event : response.getEventsList()) {
-      audit.received(event, now);
+      started.received(event, now);
     }
     if (response.getCanceled()) {
-      failures.accept(
+      tally.failure(
           "a watch was cancelled: "
               + (response.getCompactRevision() > 0 ? "compacted" : response.getCancelReason()));
     }
-    if (response.getCreated()) {
-      created.complete(true);
+    if (!ready.isDone() && started.hasCaughtUp()) {
+      started.forgetLag();
+      ready.complete(true);
     }
   }
 
   @Override
   public void onError(Throwable failure) {
-    failures.accept("a watch ended: " + FutureCall.describe(failure));
-    created.completeExceptionally(failure);
+    if (requests != null) {
+      tally.failure("a watch ended: " + FutureCall.describe(failure));
+      ready.completeExceptionally(failure);
+    }
   }
 
   @Override
   public void onCompleted() {
-    failures.accept("a watch ended");
+    tally.failure("a watch ended");
   }
 }

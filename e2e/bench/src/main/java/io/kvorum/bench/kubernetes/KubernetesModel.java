@@ -50,6 +50,9 @@ final class KubernetesModel {
 
   static final int PAGE_OBJECTS = 500;
 
+  /// A watch cache fills itself with pages of this size.
+  static final int CACHE_PAGE_OBJECTS = 10_000;
+
   /// A watch cache asks this often while consistent reads wait for it.
   static final double PROGRESS_REQUEST_SECONDS = 0.1;
 
@@ -61,4 +64,8 @@ final class KubernetesModel {
   static final double MAX_MISSED_SHARE = 0.01;
 
   private KubernetesModel() {}
+
+  static double eventsPerSecond(int nodes) {
+    return nodes * EVENTS_PER_POD / POD_REPLACEMENT_SECONDS;
+  }
 }

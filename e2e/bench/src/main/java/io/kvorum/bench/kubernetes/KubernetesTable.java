@@ -11,7 +11,7 @@ import java.util.Locale;
 public final class KubernetesTable {
 
   /// The wanted ratio of the largest number of nodes to that of the first system.
-  private static final double TARGET_RATIO = 4;
+  private static final double TARGET_RATIO = 5;
 
   /// A thread or a machine that is busier than this has no time to spare.
   private static final double SATURATED_SHARE = 0.85;
@@ -102,17 +102,38 @@ public final class KubernetesTable {
               ratio(system)));
     }
     system.trials().stream()
-        .map(SystemTrials.Trial::result)
-        .filter(result -> result.passed() && result.compactions() > 1)
-        .forEach(result ->
+        .filter(trial -> trial.result().restartSeconds() > 0)
+        .forEach(trial -> lines.addAll(details(trial)));
+    lines.addAll(limits(system));
+    return lines;
+  }
+
+  private static List<String> details(SystemTrials.Trial trial) {
+    TrialResult result = trial.result();
+    TrialResult.Writes writes = result.writes();
+    var lines = new ArrayList<String>();
+    lines.add(
+        String.format(
+            Locale.ROOT,
+            "At %,d nodes, the usual p99 was %,.1f ms. An API server restarted in %.1f s, with a p99 of %,.1f ms.",
+            result.nodes(),
+            writes.usualP99Millis(),
+            result.restartSeconds(),
+            writes.restartingP99Millis()));
+    if (result.compactions() > 1) {
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "In the minute after a compaction, p99 was %,.1f ms: %.2f× the usual.",
+              writes.compactingP99Millis(),
+              writes.compactingP99Millis() / writes.usualP99Millis()));
+    }
+    trial
+        .applyMicros()
+        .ifPresent(micros ->
             lines.add(
                 String.format(
-                    Locale.ROOT,
-                    "At %,d nodes, p99 was %,.1f ms in the minute after a compaction, and %,.1f ms otherwise.",
-                    result.nodes(),
-                    result.writes().compactingP99Millis(),
-                    result.writes().otherP99Millis())));
-    lines.addAll(limits(system));
+                    Locale.ROOT, "Applying took %.1f µs of CPU time for each write.", micros)));
     return lines;
   }
 
@@ -203,11 +224,16 @@ public final class KubernetesTable {
         .put("writesMissed", result.writes().missed())
         .put("p50Millis", result.writes().p50Millis())
         .put("p99Millis", result.writes().p99Millis())
+        .put("usualP99Millis", result.writes().usualP99Millis())
+        .put("compactingP99Millis", result.writes().compactingP99Millis())
+        .put("restartingP99Millis", result.writes().restartingP99Millis())
+        .put("restartSeconds", result.restartSeconds())
         .put("worstLagMillis", result.worstLagMillis())
         .put("compactions", result.compactions())
         .put("generatorCores", trial.generatorCores());
     trial.serverCores().ifPresent(value -> node.put("serverCores", value));
     trial.residentMegabytes().ifPresent(value -> node.put("residentMegabytes", value));
+    trial.applyMicros().ifPresent(value -> node.put("applyMicros", value));
     node.put("confirms", trial.confirms());
     result.writes().p99ByPeriod().forEach(node.putArray("p99MillisEvery10Seconds")::add);
     result.shortfalls().forEach(node.putArray("shortfalls")::add);

@@ -27,6 +27,14 @@ final class KubernetesTraffic {
   private long begunNanos;
   private double compactionNanos;
 
+  /// When the restart began and ended.
+  private long stoppedNanos = Long.MAX_VALUE;
+
+  private long restartedNanos = Long.MAX_VALUE;
+
+  /// The worst lag of the watches that the restart has ended.
+  private long earlierLagNanos;
+
   KubernetesTraffic(Connections connections, ObjectPopulation population, TrialTally tally) {
     this.population = population;
     this.tally = tally;
@@ -41,17 +49,19 @@ final class KubernetesTraffic {
   CompletableFuture<Void> watch() {
     return server(0)
         .get(population.node(0))
-        .thenCompose(response -> watchFrom(response.getHeader().getRevision() + 1));
+        .thenCompose(response -> watchAfter(response.getHeader().getRevision()));
   }
 
-  private CompletableFuture<Void> watchFrom(long revision) {
+  private CompletableFuture<Void> watchAfter(long revision) {
     for (ApiServerClient server : servers) {
       for (RegistryResource resource : RegistryResource.WATCHED) {
-        watches.add(new CacheWatch(server.channel(resource), resource, revision, tally));
+        watches.add(new CacheWatch(server.channel(resource), resource, tally));
       }
     }
     return CompletableFuture.allOf(
-        watches.stream().map(CacheWatch::created).toArray(CompletableFuture<?>[]::new));
+        watches.stream()
+            .map(watch -> watch.startAfter(revision))
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /// Starts the clock, and returns the flows of a trial.
@@ -74,7 +84,12 @@ final class KubernetesTraffic {
     addOthers(
         KubernetesModel.LIST_SECONDS / KubernetesModel.NAMESPACES * population.nodeCount() / nodes,
         "a list",
-        turn -> server(turn).listPods(turn, KubernetesModel.PAGE_OBJECTS));
+        turn ->
+            server(turn)
+                .list(
+                    RegistryResource.PODS,
+                    RegistryResource.PODS.namespacePrefix(turn),
+                    KubernetesModel.PAGE_OBJECTS));
     addOthers(plan.compactionSeconds(), "a compaction", _ -> compactor.nextRound());
     flows.add(
         new RequestFlow(
@@ -82,7 +97,45 @@ final class KubernetesTraffic {
             0,
             false,
             (turn, _) -> watches.get((int) (turn % watches.size())).requestProgress()));
+    if (plan.restarts()) {
+      // It comes once, halfway to the first compaction.
+      double seconds = plan.duration().toNanos() / 1e9;
+      flows.add(
+          new RequestFlow(
+              seconds,
+              plan.compactionSeconds() / 2 / seconds,
+              false,
+              (_, _) -> tally.follow("a restart", restart())));
+    }
     return flows;
+  }
+
+  /// The last API server lists all watched resources at once, and watches each from its list on.
+  private CompletableFuture<?> restart() {
+    stoppedNanos = elapsedNanos();
+    earlierLagNanos = worstLagNanos();
+    ApiServerClient server = servers.getLast();
+    var caches = new ArrayList<CompletableFuture<?>>();
+    for (int i = watches.size() - RegistryResource.WATCHED.size(); i < watches.size(); i++) {
+      RegistryResource resource = watches.get(i).resource();
+      var watch = new CacheWatch(server.channel(resource), resource, tally);
+      watches.set(i, watch).cancel();
+      caches.add(
+          server
+              .list(resource, resource.prefix(), KubernetesModel.CACHE_PAGE_OBJECTS)
+              .thenCompose(listed -> watch.startAfter(listed.revision())));
+    }
+    return CompletableFuture.allOf(caches.toArray(CompletableFuture<?>[]::new))
+        .thenRun(() -> restartedNanos = elapsedNanos());
+  }
+
+  private boolean isRestarting(long nanos) {
+    return nanos >= stoppedNanos && nanos < restartedNanos;
+  }
+
+  /// 0 unless a restart has ended.
+  double restartSeconds() {
+    return restartedNanos == Long.MAX_VALUE ? 0 : (restartedNanos - stoppedNanos) / 1e9;
   }
 
   long elapsedNanos() {
@@ -111,7 +164,11 @@ final class KubernetesTraffic {
         period / KubernetesModel.EVENTS_PER_POD,
         0,
         _ -> population.newEvent(),
-        ApiServerClient::createEvent);
+        (server, event) -> server.createEvent(event, population.eventLeases));
+    addOthers(
+        period / KubernetesModel.EVENTS_PER_POD,
+        "an expiry",
+        turn -> population.eventLeases.expireEvent(server(turn).channel(RegistryResource.EVENTS)));
   }
 
   private void addOthers(double period, String what, LongFunction<CompletableFuture<?>> request) {
@@ -151,26 +208,36 @@ final class KubernetesTraffic {
 
   private void acknowledged(RegistryResource resource, long revision, long dueNanos) {
     long now = System.nanoTime();
-    double rounds = dueNanos / compactionNanos;
-    tally.writeAnswered(dueNanos, now - begunNanos - dueNanos, rounds >= 1 && rounds % 1 < 0.2);
+    tally.writeAnswered(dueNanos, now - begunNanos - dueNanos, phaseAt(dueNanos));
     for (CacheWatch watch : watches) {
       if (watch.resource() == resource && revision != 0) {
-        watch.audit().acknowledged(revision, now);
+        watch.acknowledged(revision, now);
       }
     }
   }
 
+  private TrialTally.Phase phaseAt(long nanos) {
+    double rounds = nanos / compactionNanos;
+    if (rounds >= 1 && rounds % 1 < 0.2) {
+      return TrialTally.Phase.COMPACTING;
+    }
+    return isRestarting(nanos) ? TrialTally.Phase.RESTARTING : TrialTally.Phase.USUAL;
+  }
+
+  /// An API server gets no requests while it restarts.
   private ApiServerClient server(long turn) {
-    return servers.get((int) (turn % servers.size()));
+    return servers.get((int) (turn % (servers.size() - (isRestarting(elapsedNanos()) ? 1 : 0))));
   }
 
   boolean watchesHaveCaughtUp() {
-    return watches.stream().allMatch(watch -> watch.audit().hasCaughtUp());
+    return watches.stream().allMatch(watch -> watch.hasCaughtUp());
   }
 
   long worstLagNanos() {
     long now = System.nanoTime();
-    return watches.stream().mapToLong(watch -> watch.audit().worstLagNanos(now)).max().orElse(0);
+    return watches.stream()
+        .mapToLong(watch -> watch.worstLagNanos(now))
+        .reduce(earlierLagNanos, Math::max);
   }
 
   int compactions() {

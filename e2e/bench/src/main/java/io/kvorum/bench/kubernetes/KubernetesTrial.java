@@ -101,6 +101,7 @@ final class KubernetesTrial {
         tally.writes(flows.stream().mapToLong(flow -> flow.writesDue(dueUntil)).sum()),
         traffic.worstLagNanos() / 1e6,
         traffic.compactions(),
+        traffic.restartSeconds(),
         tally.failures(),
         tally.faults(),
         new TrialResult.Generator(

@@ -1,24 +1,30 @@
 package io.kvorum.bench.kubernetes;
 
-import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.kvorum.bench.load.BenchWorkload;
 import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.Load;
 import io.kvorum.bench.load.LoadPlan;
 import io.kvorum.bench.load.LoadResult;
+import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// The objects in one store. They outlast a trial, so a search only adds what the next trial lacks.
 /// One event loop at a time uses it.
 final class ObjectPopulation {
 
   private static final int FILLING_CLIENTS = 32;
-  private static final long FILLING_TIMEOUT_SECONDS = 60;
+  private static final long FILLING_TIMEOUT_SECONDS = 300;
+  private static final int EVENTS_PER_TXN = 125;
+
+  final EventLeases eventLeases = new EventLeases();
 
   private final List<RegistryObject> leases = new ArrayList<>();
   private final List<RegistryObject> nodes = new ArrayList<>();
@@ -28,14 +34,51 @@ final class ObjectPopulation {
 
   private int deletedPods;
   private long events;
+  private long filledRevision;
 
   int nodeCount() {
     return nodes.size();
   }
 
-  /// Stores further nodes with their Leases and Pods, one transaction for each.
+  /// Stores further nodes with their Leases, their Pods and an hour of their events. Then it
+  /// compacts, or the next trial's compaction would have all of that to go through.
   void add(int count, Connections connections) {
-    BenchWorkload work = (client, _, reply) -> addNode(connections.channel(client), reply);
+    fill(connections, count, this::addNode);
+    double perServer = KubernetesModel.eventsPerSecond(nodes.size()) / KubernetesModel.API_SERVERS;
+    int perLease =
+        Math.clamp(
+            Math.round(perServer * KubernetesModel.LEASE_REUSE_SECONDS),
+            1,
+            KubernetesModel.EVENTS_PER_LEASE);
+    long ofAnHour =
+        Math.round(KubernetesModel.eventsPerSecond(count) * KubernetesModel.EVENT_TTL_SECONDS);
+    fill(connections, Math.ceilDiv(ofAnHour, perLease), channel -> addEvents(channel, perLease));
+    // The last revision is left for the trial to compact.
+    var compaction =
+        CompactionRequest.newBuilder().setRevision(filledRevision - 1).setPhysical(true).build();
+    fill(
+        connections,
+        1,
+        channel -> FutureCall.start(channel, KVGrpc.getCompactMethod(), compaction));
+  }
+
+  private static void fill(
+      Connections connections, long count, Function<Channel, CompletableFuture<?>> step) {
+    BenchWorkload work =
+        (client, _, reply) -> {
+          var _ =
+              step.apply(connections.channel(client))
+                  .orTimeout(FILLING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                  .whenCompleteAsync(
+                      (_, failure) -> {
+                        if (failure == null) {
+                          reply.succeeded(0);
+                        } else {
+                          reply.failed(FutureCall.describe(failure));
+                        }
+                      },
+                      connections.loop());
+        };
     LoadResult outcome =
         new Load(connections.loop(), LoadPlan.of(FILLING_CLIENTS, count), work).run();
     if (outcome.failed() > 0) {
@@ -43,26 +86,36 @@ final class ObjectPopulation {
     }
   }
 
-  private void addNode(Channel channel, BenchWorkload.Reply reply) {
+  private CompletableFuture<?> addNode(Channel channel) {
     var objects = new ArrayList<RegistryObject>();
     objects.add(append(leases, RegistryResource.LEASES));
     objects.add(append(nodes, RegistryResource.NODES));
     for (int i = 0; i < KubernetesModel.PODS_PER_NODE; i++) {
       objects.add(newPod());
     }
+    return store(channel, objects, 0);
+  }
+
+  private CompletableFuture<?> addEvents(Channel channel, int count) {
+    EventLeases.SharedLease lease = eventLeases.grant(channel);
+    lease.events = count;
+    CompletableFuture<?> stored = lease.id;
+    for (int left = count; left > 0; left -= EVENTS_PER_TXN) {
+      var some = Stream.generate(this::newEvent).limit(Math.min(left, EVENTS_PER_TXN)).toList();
+      stored = stored.thenCompose(_ -> store(channel, some, lease.id.resultNow()));
+    }
+    return stored;
+  }
+
+  private CompletableFuture<Void> store(Channel channel, List<RegistryObject> objects, long lease) {
     var txn = TxnRequest.newBuilder();
-    objects.forEach(object -> txn.addSuccess(object.put(0)));
-    var timeout = CallOptions.DEFAULT.withDeadlineAfter(FILLING_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    var _ =
-        FutureCall.start(channel.newCall(KVGrpc.getTxnMethod(), timeout), txn.build())
-            .whenComplete((response, failure) -> {
-              if (failure == null) {
-                objects.forEach(object -> object.storedAt(response.getHeader().getRevision()));
-                reply.succeeded(0);
-              } else {
-                reply.failed(FutureCall.describe(failure));
-              }
-            });
+    objects.forEach(object -> txn.addSuccess(object.put(lease)));
+    return FutureCall.start(channel, KVGrpc.getTxnMethod(), txn.build())
+        .thenAccept(response -> {
+          long revision = response.getHeader().getRevision();
+          objects.forEach(object -> object.storedAt(revision));
+          filledRevision = Math.max(filledRevision, revision);
+        });
   }
 
   private static RegistryObject append(List<RegistryObject> objects, RegistryResource resource) {

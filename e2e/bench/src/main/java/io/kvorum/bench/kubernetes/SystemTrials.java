@@ -15,14 +15,16 @@ record SystemTrials(String name, String description, List<Trial> trials, Optiona
   ///
   /// @param serverCores the CPU time of all members divided by the trial's length
   /// @param generatorCores the same for this process
+  /// @param applyMicros a Kvorum member's CPU time for applying, for each answered write
   record Trial(
       TrialResult result,
       OptionalDouble serverCores,
       OptionalDouble residentMegabytes,
       double generatorCores,
+      OptionalDouble applyMicros,
       boolean confirms) {
     Trial confirming() {
-      return new Trial(result, serverCores, residentMegabytes, generatorCores, true);
+      return new Trial(result, serverCores, residentMegabytes, generatorCores, applyMicros, true);
     }
   }
 

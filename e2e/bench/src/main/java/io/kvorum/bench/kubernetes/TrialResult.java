@@ -6,6 +6,7 @@ import java.util.Locale;
 
 /// What the API servers saw in one trial.
 ///
+/// @param restartSeconds until the restarted API server's watches had caught up; 0 if none did
 /// @param failures reads, compactions and watches that failed
 /// @param faults promises that a watch broke
 record TrialResult(
@@ -14,6 +15,7 @@ record TrialResult(
     Writes writes,
     double worstLagMillis,
     int compactions,
+    double restartSeconds,
     List<String> failures,
     List<String> faults,
     Generator generator) {
@@ -29,7 +31,8 @@ record TrialResult(
       double p50Millis,
       double p99Millis,
       double compactingP99Millis,
-      double otherP99Millis,
+      double restartingP99Millis,
+      double usualP99Millis,
       List<Double> p99ByPeriod,
       List<String> errors) {
 

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /// Runs a warm-up and then one trial, or a search, on one store.
 final class TrialSeries {
@@ -54,7 +55,10 @@ final class TrialSeries {
       NodeSearch search = NodeSearch.START;
       OptionalInt next = OptionalInt.of(settings.nodes());
       while (next.isPresent()) {
-        SystemTrials.Trial trial = measure(next.getAsInt(), settings.duration(), PATIENCE);
+        // A restart would take up most of a search's short trial.
+        SystemTrials.Trial trial =
+            measure(
+                new TrialPlan(next.getAsInt(), settings.duration(), PATIENCE, !settings.find()));
         trials.add(trial);
         ProgressLine.say("  " + KubernetesTable.progress(trial));
         search = search.after(next.getAsInt(), trial.result().passed());
@@ -63,7 +67,8 @@ final class TrialSeries {
       int nodes = settings.find() ? search.passed() : 0;
       for (int attempt = 0; nodes > 0 && attempt < MAX_CONFIRMATIONS; attempt++) {
         ProgressLine.say(String.format(Locale.ROOT, "  confirming %,d nodes", nodes));
-        trials.add(measure(nodes, settings.confirmation(), LIMIT).confirming());
+        trials.add(
+            measure(new TrialPlan(nodes, settings.confirmation(), LIMIT, true)).confirming());
         ProgressLine.say("  " + KubernetesTable.progress(trials.getLast()));
         nodes = trials.getLast().result().passed() ? 0 : NodeSearch.below(nodes);
       }
@@ -80,7 +85,12 @@ final class TrialSeries {
     Duration left = settings.warmUp();
     while (left.isPositive()) {
       SystemTrials.Trial trial =
-          measure(settings.nodes(), Collections.min(List.of(left, settings.duration())), PATIENCE);
+          measure(
+              new TrialPlan(
+                  settings.nodes(),
+                  Collections.min(List.of(left, settings.duration())),
+                  PATIENCE,
+                  true));
       left = left.minusNanos((long) Math.ceil(trial.result().seconds() * 1e9));
       ProgressLine.say("  warm-up, " + KubernetesTable.progress(trial));
       if (!trial.result().faults().isEmpty()) {
@@ -89,7 +99,8 @@ final class TrialSeries {
     }
   }
 
-  private SystemTrials.Trial measure(int nodes, Duration duration, Duration patience) {
+  private SystemTrials.Trial measure(TrialPlan plan) {
+    int nodes = plan.nodes();
     try (var connections =
         new Connections(endpoints, ApiServerClient.CONNECTIONS, security).open()) {
       if (nodes > population.nodeCount()) {
@@ -97,8 +108,8 @@ final class TrialSeries {
         population.add(nodes - population.nodeCount(), connections);
       }
       cluster.ifPresent(BenchCluster::awaitRest);
-      var trial =
-          new KubernetesTrial(new TrialPlan(nodes, duration, patience), connections, population);
+      var trial = new KubernetesTrial(plan, connections, population);
+      double applying = applySeconds().orElse(0);
       long begun = System.nanoTime();
       double servers = ofMembers(BenchCluster::cpuSeconds).orElse(0);
       double own = ServerProcess.ownCpuSeconds();
@@ -109,8 +120,22 @@ final class TrialSeries {
           ofMembers(members -> (members.cpuSeconds() - servers) / seconds),
           ofMembers(BenchCluster::residentMegabytes),
           (ServerProcess.ownCpuSeconds() - own) / seconds,
+          applySeconds().stream()
+              .map(total -> (total - applying) * 1e6 / Math.max(1, result.writes().answered()))
+              .findFirst(),
           false);
     }
+  }
+
+  /// The mean of the members that report it.
+  private OptionalDouble applySeconds() {
+    return cluster.stream()
+        .flatMapToDouble(members ->
+            IntStream.range(0, endpoints.size())
+                .boxed()
+                .flatMapToDouble(number ->
+                    members.maybeMetric(number, "kvorum_apply_cpu_seconds_total").stream()))
+        .average();
   }
 
   private OptionalDouble ofMembers(ToDoubleFunction<BenchCluster> figure) {

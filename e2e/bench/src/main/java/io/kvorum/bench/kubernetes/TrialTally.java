@@ -1,7 +1,9 @@
 package io.kvorum.bench.kubernetes;
 
 import io.kvorum.bench.load.LatencyHistogram;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -15,8 +17,7 @@ final class TrialTally {
   private static final long PERIOD_NANOS = 10_000_000_000L;
 
   private final LatencyHistogram latencies = new LatencyHistogram();
-  private final LatencyHistogram compacting = new LatencyHistogram();
-  private final LatencyHistogram other = new LatencyHistogram();
+  private final Map<Phase, LatencyHistogram> phases = new EnumMap<>(Phase.class);
   private final SortedMap<Long, LatencyHistogram> periods = new TreeMap<>();
   private final SortedMap<String, Long> writeErrors = new TreeMap<>();
   private final SortedMap<String, Long> failures = new TreeMap<>();
@@ -25,18 +26,29 @@ final class TrialTally {
   private int openWrites;
   private int openOthers;
 
+  /// What else goes on when a write is due.
+  enum Phase {
+    USUAL,
+    COMPACTING,
+    RESTARTING
+  }
+
   void writeSent() {
     openWrites++;
   }
 
-  void writeAnswered(long dueNanos, long nanos, boolean whileCompacting) {
-    (whileCompacting ? compacting : other).record(nanos);
+  void writeAnswered(long dueNanos, long nanos, Phase phase) {
+    during(phase).record(nanos);
     periods.computeIfAbsent(dueNanos / PERIOD_NANOS, _ -> new LatencyHistogram()).record(nanos);
     openWrites--;
     latencies.record(nanos);
     if (nanos < KubernetesModel.LIMIT_NANOS) {
       timelyWrites++;
     }
+  }
+
+  private LatencyHistogram during(Phase phase) {
+    return phases.computeIfAbsent(phase, _ -> new LatencyHistogram());
   }
 
   void writeFailed(String error) {
@@ -82,8 +94,9 @@ final class TrialTally {
         due - timelyWrites,
         latencies.percentileMillis(0.5),
         latencies.percentileMillis(0.99),
-        compacting.percentileMillis(0.99),
-        other.percentileMillis(0.99),
+        during(Phase.COMPACTING).percentileMillis(0.99),
+        during(Phase.RESTARTING).percentileMillis(0.99),
+        during(Phase.USUAL).percentileMillis(0.99),
         periods.values().stream().map(each -> each.percentileMillis(0.99)).toList(),
         texts(writeErrors));
   }
@@ -91,7 +104,7 @@ final class TrialTally {
   List<String> failures() {
     var all = new TreeMap<>(failures);
     if (openOthers > 0) {
-      all.put("a read or compaction got no answer", (long) openOthers);
+      all.put("a read, compaction, expiry or restart did not end", (long) openOthers);
     }
     return texts(all);
   }

@@ -66,6 +66,10 @@ final class WatchAudit {
     }
   }
 
+  void forgetLag() {
+    worstLagNanos = 0;
+  }
+
   boolean hasCaughtUp() {
     return awaited.isEmpty();
   }

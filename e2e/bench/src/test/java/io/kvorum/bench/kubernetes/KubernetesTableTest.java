@@ -19,13 +19,23 @@ class KubernetesTableTest {
   private static SystemTrials.Trial trial(
       int nodes, long missed, double lagMillis, double generatorCores, String... faults) {
     var writes =
-        new TrialResult.Writes(10_000, 10_000, missed, 8, 90, 100, 80, List.of(), List.of());
+        new TrialResult.Writes(10_000, 10_000, missed, 8, 90, 100, 300, 80, List.of(), List.of());
     var generator = new TrialResult.Generator(generatorCores, 20);
     return new SystemTrials.Trial(
-        new TrialResult(nodes, 20, writes, lagMillis, 1, List.of(), List.of(faults), generator),
+        new TrialResult(
+            nodes,
+            20,
+            writes,
+            lagMillis,
+            2,
+            nodes == 10_000 ? 3 : 0,
+            List.of(),
+            List.of(faults),
+            generator),
         OptionalDouble.of(1.8 - generatorCores),
         OptionalDouble.of(900),
         generatorCores,
+        OptionalDouble.of(20),
         false);
   }
 

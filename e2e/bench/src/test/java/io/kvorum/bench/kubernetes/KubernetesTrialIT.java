@@ -42,7 +42,8 @@ class KubernetesTrialIT {
   }
 
   private static TrialResult trial() {
-    var plan = new TrialPlan(NODES, Duration.ofSeconds(1), Duration.ofSeconds(PATIENCE_SECONDS));
+    var plan =
+        new TrialPlan(NODES, Duration.ofSeconds(1), Duration.ofSeconds(PATIENCE_SECONDS), true);
     try (Connections connections = cluster.connectToLeader(1)) {
       return new KubernetesTrial(plan, connections, population).run();
     }
@@ -51,9 +52,11 @@ class KubernetesTrialIT {
   @Test
   void listGetsEveryPodOnce_andTrialsMakeTheModelsWritesAndOneCompactionEach() throws Exception {
     try (Connections connections = cluster.connectToLeader(1)) {
-      var pods = new ApiServerClient(connections, 0).listPods(1, 3);
+      var pods =
+          new ApiServerClient(connections, 0)
+              .list(RegistryResource.PODS, RegistryResource.PODS.namespacePrefix(1), 3);
       // 780 Pods in 100 namespaces.
-      assertThat(pods.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isEqualTo(8);
+      assertThat(pods.get(PATIENCE_SECONDS, TimeUnit.SECONDS).objects()).isEqualTo(8);
     }
     for (int round = 0; round < 2; round++) {
       // A stale revision costs another attempt, not a failure.
@@ -68,8 +71,25 @@ class KubernetesTrialIT {
       // The compactor of the second trial loses its first claim.
       assertThat(cluster.compact(0) - before).isEqualTo(25 + 2 - round);
       assertThat(result.compactions()).isOne();
+      assertThat(result.restartSeconds()).isPositive();
       assertThat(result.failures()).isEmpty();
       assertThat(result.faults()).isEmpty();
+    }
+  }
+
+  @Test
+  void anHourOfEventsIsStored_andExpiresLeaseByLease() throws Exception {
+    try (Connections connections = cluster.connectToLeader(1)) {
+      long before = BenchCluster.countKeys(connections.channel(0));
+      // Five events a second. A lease has those of one API server and one minute.
+      assertThat(before).isGreaterThan(5 * 3_600 + 8 * NODES);
+      for (int i = 0; i < 100; i++) {
+        population
+            .eventLeases
+            .expireEvent(connections.channel(0))
+            .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      }
+      assertThat(BenchCluster.countKeys(connections.channel(0))).isEqualTo(before - 100);
     }
   }
 

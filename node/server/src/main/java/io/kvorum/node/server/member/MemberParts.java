@@ -289,7 +289,8 @@ final class MemberParts {
                 this::restore,
                 new LeaseObserver(lessor, backend.counters()),
                 observers(),
-                events),
+                events,
+                backend.counters().applyCpuNanos),
             failed);
     log =
         new LogStage(

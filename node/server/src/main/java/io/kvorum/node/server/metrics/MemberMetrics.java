@@ -313,6 +313,12 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     statusGauge("etcd_server_proposals_applied_total", "Proposals applied.", Summary::appliedIndex);
     total("etcd_server_proposals_failed_total", "Proposals that failed.", c -> c.proposalsFailed);
     total("kvorum_writes_delayed_total", "Writes that waited for space.", c -> c.writesDelayed);
+    CounterWithCallback.builder()
+        .name("kvorum_apply_cpu_seconds_total")
+        .help("CPU time spent applying entries.")
+        .callback(callback ->
+            member().ifPresent(m -> callback.call(m.counters().applyCpuNanos.sum() / 1e9)))
+        .register(registry);
     total("etcd_server_leader_changes_seen_total", "Changes of leader seen.", c -> c.leaderChanges);
     total(
         "etcd_server_heartbeat_send_failures_total",

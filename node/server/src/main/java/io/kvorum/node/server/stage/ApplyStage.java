@@ -12,6 +12,8 @@ import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.EntryApplier;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -22,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,6 +42,8 @@ import org.slf4j.LoggerFactory;
 /// done.
 public final class ApplyStage {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyStage.class);
+
+  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
   /// The maximum entries in one write to the store. More would delay later entries.
   private static final int MAX_BATCH_ENTRIES = 8_192;
@@ -71,6 +76,7 @@ public final class ApplyStage {
   private final EntryApplier applier;
 
   private long bytesSinceReport;
+  private long threadCpuNanos;
 
   private volatile long appliedIndex;
   private volatile Cluster cluster;
@@ -85,7 +91,8 @@ public final class ApplyStage {
       Restoring restoring,
       StateObserver leases,
       List<StateObserver> observers,
-      MemberEvents events) {}
+      MemberEvents events,
+      LongAdder cpuNanos) {}
 
   /// Replaces the state by a fetched snapshot. Blocks.
   @FunctionalInterface
@@ -165,10 +172,12 @@ public final class ApplyStage {
     return switch (work) {
       case ApplyWork.Entries entries -> {
         long start = System.nanoTime();
+        long cpuBefore = THREADS.getCurrentThreadCpuTime();
         EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries());
         if (batch != null) {
           announce(entries, batch, start);
         }
+        wiring.cpuNanos().add(THREADS.getCurrentThreadCpuTime() - cpuBefore);
         yield batch != null;
       }
       case ApplyWork.Reads reads -> {
@@ -217,6 +226,9 @@ public final class ApplyStage {
     for (int done = 0; done < works.size(); ) {
       done = perform(works, done);
     }
+    long cpuNanos = THREADS.getCurrentThreadCpuTime();
+    wiring.cpuNanos().add(cpuNanos - threadCpuNanos);
+    threadCpuNanos = cpuNanos;
     // A failure skips this line, so the loop applies nothing after it.
     handedOver.addAndGet(-works.size() - refreshed);
     return works.size() + refreshed > 0;

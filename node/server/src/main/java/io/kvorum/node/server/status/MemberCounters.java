@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class MemberCounters {
   public final LongAdder proposalsFailed = new LongAdder();
   public final LongAdder writesDelayed = new LongAdder();
+  public final LongAdder applyCpuNanos = new LongAdder();
   public final LongAdder readsFailed = new LongAdder();
   public final LongAdder leaderChanges = new LongAdder();
   public final LongAdder healthSteps = new LongAdder();

@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -50,7 +51,8 @@ final class ApplyStageTest implements StateObserver, MemberEvents {
               },
               this,
               List.of(),
-              this),
+              this,
+              new LongAdder()),
           done::completeExceptionally);
 
   private long index;
