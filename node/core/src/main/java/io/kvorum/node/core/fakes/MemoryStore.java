@@ -37,6 +37,7 @@ public final class MemoryStore implements KvStore {
 
   private boolean closed;
   private long callsThatMustNotWait;
+  private long fileReads;
 
   public MemoryStore() {
     this(Content.EMPTY);
@@ -94,6 +95,12 @@ public final class MemoryStore implements KvStore {
   public byte @Nullable [] getCached(Space space, byte[] key) {
     maybeRefuse();
     return latest().get(space, key);
+  }
+
+  /// Pretends that nothing is cached.
+  @Override
+  public synchronized long fileReads() {
+    return ++fileReads;
   }
 
   @Override

@@ -24,6 +24,25 @@ final class FaultyStore {
 
   private FaultyStore() {}
 
+  /// A sound store that runs `action` between finding a row and returning it.
+  static KvStore interrupting(Runnable action) {
+    var store = new MemoryStore();
+    return intercept(
+        KvStore.class,
+        store,
+        (method, _) ->
+            method.equals("latest")
+                ? intercept(
+                    KvStore.Reader.class,
+                    store.latest(),
+                    (_, _) -> {
+                      // This reader keeps the rows of the moment at which it was made.
+                      action.run();
+                      return null;
+                    })
+                : null);
+  }
+
   static KvStore with(Bug bug) {
     var store = new MemoryStore();
     return intercept(

@@ -30,9 +30,11 @@ import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.testkit.Seeds;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -278,6 +280,51 @@ final class KvRandomTest {
             assertThat(other.retained()).isEqualTo(one.retained());
             assertThat(other.range(ALL, new PageCounts()))
                 .isEqualTo(one.range(ALL, new PageCounts()));
+          }
+        });
+  }
+
+  /// Entries are applied and compacted in the middle of reads, and some hints are never committed.
+  @Test
+  void readingAhead_makesNoDifference() {
+    Seeds.forEach(
+        8,
+        random -> {
+          List<Committed> log = log(random);
+          List<Committed> lost = log(random);
+          var interruptions = new ArrayDeque<Runnable>();
+          KvStore store =
+              FaultyStore.interrupting(
+                  () -> Optional.ofNullable(interruptions.poll()).ifPresent(Runnable::run));
+          var bounds =
+              new ApplyBounds(1 << random.nextInt(11, 20), 1 << 20, 1 << 20, random.nextInt(4));
+          KvStateMachine kv = KvStateMachine.open(store, bounds);
+          KvStateMachine plain = KvStateMachine.open(new MemoryStore());
+          Runnable applyNext =
+              () -> {
+                int from = (int) kv.appliedIndex();
+                List<Committed> batch =
+                    log.subList(from, Math.min(COMMANDS, from + random.nextInt(4)));
+                Applied applied = apply(kv, batch);
+                Applied expected = plain.apply(batch);
+                try (ReadView view = applied.view();
+                    ReadView other = expected.view()) {
+                  assertThat(applied.outcomes()).isEqualTo(expected.outcomes());
+                  assertThat(applied.events()).isIn(null, expected.events());
+                  assertThat(view.hash(0)).isEqualTo(other.hash(0));
+                }
+                new Compaction(store).step(100);
+              };
+          for (int hinted = 0; kv.appliedIndex() < COMMANDS; ) {
+            while (hinted < Math.min(COMMANDS, kv.appliedIndex() + 10)) {
+              Committed hint = (random.nextInt(5) == 0 ? lost : log).get(hinted++);
+              boolean _ = kv.readAhead().maybeAdd((Committed.CommandEntry) hint);
+            }
+            if (random.nextInt(4) == 0) {
+              interruptions.add(applyNext);
+            }
+            kv.readAhead().readNext();
+            Optional.ofNullable(interruptions.poll()).ifPresent(Runnable::run);
           }
         });
   }

@@ -89,10 +89,10 @@ import java.util.stream.Stream;
 /// The wiring of a member: creates its parts and connects them. [RunningMember] starts and stops
 /// them.
 ///
-/// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply
-/// stage, compaction, the watch hub and its reader, the slow and the disk readers, the log trimmer
-/// and the space guard. Client connections run on the event loops of the client ports. On a small
-/// machine, the Raft loop is one of those.
+/// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply stage
+/// and its readers, compaction, the watch hub and its reader, the slow and the disk readers, the
+/// log trimmer and the space guard. Client connections run on the event loops of the client ports.
+/// On a small machine, the Raft loop is one of those.
 final class MemberParts {
 
   /// How many large ranges and hashes run at once. Each occupies a core.
@@ -471,6 +471,9 @@ final class MemberParts {
     @Override
     public void log(LogWork work) {
       log.accept(work);
+      if (work instanceof LogWork.Persist persist) {
+        apply.expect(persist.entries());
+      }
     }
 
     @Override

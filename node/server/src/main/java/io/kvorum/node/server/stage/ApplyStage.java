@@ -48,6 +48,10 @@ public final class ApplyStage {
   /// The maximum entries in one write to the store. More would delay later entries.
   private static final int MAX_BATCH_ENTRIES = 8_192;
 
+  /// Entries further ahead are read for when they are committed, or the cache might lose their
+  /// rows.
+  private static final int MAX_EXPECTED_ENTRIES = 1_024;
+
   /// The maximum bytes in one write, unless a single work item is larger.
   private static final long MAX_BATCH_BYTES = 8 << 20;
 
@@ -75,6 +79,8 @@ public final class ApplyStage {
   /// Belongs to the thread while it has work, and otherwise to the Raft loop.
   private final EntryApplier applier;
 
+  private final Consumer<Throwable> onFailure;
+  private volatile ReadAheadThreads readAhead;
   private long bytesSinceReport;
   private long threadCpuNanos;
 
@@ -112,6 +118,8 @@ public final class ApplyStage {
     this.answers = newResponseBatch();
     this.thread = new StageThread("apply", this::run, onFailure);
     kv.readPreviousOf(this::wantsPrevious);
+    this.onFailure = onFailure;
+    readAhead = new ReadAheadThreads(kv.readAhead(), onFailure);
   }
 
   private ResponseBatch newResponseBatch() {
@@ -127,10 +135,20 @@ public final class ApplyStage {
     thread.start();
   }
 
+  /// Reads ahead for entries that are on their way into the log. Called on the Raft loop.
+  public void expect(List<Entry> entries) {
+    if (!entries.isEmpty() && entries.getFirst().index() - appliedIndex <= MAX_EXPECTED_ENTRIES) {
+      readAhead.add(entries, appliedIndex);
+    }
+  }
+
   /// Queues work until the next [#flush]. Called on the Raft loop.
   public void accept(ApplyWork work) {
     if (work instanceof ApplyWork.Restore(Snapshot snapshot)) {
       restores.put(snapshot, new CompletableFuture<>());
+    }
+    if (work instanceof ApplyWork.Entries(List<Entry> entries, _)) {
+      readAhead.add(entries, entries.getFirst().index() - 1);
     }
     accepted.add(work);
   }
@@ -346,6 +364,7 @@ public final class ApplyStage {
   private void restore(Snapshot snapshot) {
     Restored restored = wiring.restoring().restore(snapshot);
     restored.kv().readPreviousOf(this::wantsPrevious);
+    readAhead = new ReadAheadThreads(restored.kv().readAhead(), onFailure);
     ReadView view = restored.kv().view();
     AppliedReport report = applier.restored(restored.kv(), restored.cluster(), view.featureLevel());
     cluster = report.cluster();

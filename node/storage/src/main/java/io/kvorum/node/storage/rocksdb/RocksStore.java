@@ -244,6 +244,16 @@ public final class RocksStore implements KvStore {
     return latest.cached().get(space, key);
   }
 
+  @Override
+  public long fileReads() {
+    users.enter();
+    try {
+      return Thread.currentThread().isVirtual() ? 0 : db.getPerfContext().getBlockReadCount();
+    } finally {
+      users.leave();
+    }
+  }
+
   static boolean isIncomplete(RocksDBException e) {
     return e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete;
   }

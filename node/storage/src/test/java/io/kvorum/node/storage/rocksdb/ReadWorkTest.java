@@ -189,18 +189,73 @@ final class ReadWorkTest {
     assertThat(store.isSlowedByDeadRows()).isFalse();
   }
 
+  @Test
+  void updatesThatWereReadAhead_lookUpNothing() {
+    putAll(100, 4_000);
+    store.flush();
+    putAll(1, 4_000);
+    List<Committed> updates = expectUpdates();
+
+    while (kv.readAhead().waiting() > 0) {
+      kv.readAhead().readNext();
+    }
+
+    assertThat(work(() -> kv.apply(updates).view().close())).isEqualTo(new Work(0, 0, 0));
+  }
+
+  @Test
+  void readingAhead_endsWhileNoFileIsRead() {
+    putAll(100, 4_000);
+    for (int round = 0; round < 12; round++) {
+      List<Committed> updates = expectUpdates();
+      while (kv.readAhead().waiting() > 0) {
+        kv.readAhead().readNext();
+      }
+      kv.apply(updates).view().close();
+    }
+
+    var _ = expectUpdates();
+
+    assertThat(kv.readAhead().waiting()).isZero();
+  }
+
+  private List<Committed> expectUpdates() {
+    List<Committed> updates =
+        entries(IntStream.range(0, 100).mapToObj(i -> put(key(i), 4_000)).toList());
+    assertThat(updates).allMatch(entry -> kv.readAhead().maybeAdd((Committed.CommandEntry) entry));
+    return updates;
+  }
+
+  @Test
+  void revocation_looksUpOnlyTheLeaseAndItsUpdatedKeys() {
+    kv.readPreviousOf(_ -> false);
+    apply(List.of(new Command.LeaseGrant(1, 60)));
+    apply(
+        IntStream.range(0, 103)
+            .<Command>mapToObj(i -> new Command.Put(key(i % 100), key(i), 1, false, false, false))
+            .toList());
+
+    assertThat(work(() -> apply(List.of(new Command.LeaseRevoke(1)))).lookups()).isEqualTo(1 + 3);
+  }
+
   private Work read(RangeQuery query, long count) {
     return work(count, view -> view.range(query, pageCounts));
   }
 
   private Work work(long count, Function<ReadView, Outcome> read) {
+    return work(() -> {
+      try (ReadView view = kv.view()) {
+        assertThat(((Outcome.Ranged) read.apply(view)).result().count()).isEqualTo(count);
+      }
+    });
+  }
+
+  private Work work(Runnable action) {
     PerfContext counters = store.db().getPerfContext();
     long bytes = counters.getBlockReadByte();
     long lookups = counters.getFromMemtableCount();
     long rows = counters.getNextOnMemtableCount();
-    try (ReadView view = kv.view()) {
-      assertThat(((Outcome.Ranged) read.apply(view)).result().count()).isEqualTo(count);
-    }
+    action.run();
     return new Work(
         counters.getBlockReadByte() - bytes,
         counters.getNextOnMemtableCount() - rows,
@@ -223,13 +278,17 @@ final class ReadWorkTest {
 
   /// Returns the revision.
   private long apply(List<Command> commands) {
+    try (ReadView view = kv.apply(entries(commands)).view()) {
+      return view.revision();
+    }
+  }
+
+  private List<Committed> entries(List<Command> commands) {
     var entries = new ArrayList<Committed>();
     for (Command command : commands) {
       long index = kv.appliedIndex() + entries.size() + 1;
       entries.add(new Committed.CommandEntry(index, 1, CommandCodec.encode(index, command)));
     }
-    try (ReadView view = kv.apply(entries).view()) {
-      return view.revision();
-    }
+    return entries;
   }
 }

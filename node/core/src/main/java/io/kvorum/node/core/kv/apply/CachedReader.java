@@ -26,12 +26,16 @@ final class CachedReader implements KvStore.Reader {
   @Override
   public byte @Nullable [] get(Space space, byte[] key) {
     byte[] row = store.getCached(space, key);
-    rows++;
-    bytes += row == null ? 0 : row.length;
-    if (rows > MAX_ROWS || bytes > MAX_BYTES) {
+    count(row == null ? 0 : row.length);
+    return row;
+  }
+
+  /// Counts a row against the limits.
+  void count(long rowBytes) {
+    bytes += rowBytes;
+    if (++rows > MAX_ROWS || bytes > MAX_BYTES) {
       throw new WouldWaitException();
     }
-    return row;
   }
 
   @Override

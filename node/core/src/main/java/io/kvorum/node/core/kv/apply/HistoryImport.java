@@ -44,7 +44,11 @@ public final class HistoryImport {
     loader = store.newLoader();
     workspace =
         new Workspace(
-            store, KeyCounts.read(store.latest()), AppliedState.INITIAL, BOUNDS, _ -> false);
+            store,
+            KeyCounts.read(store.latest()),
+            AppliedState.INITIAL,
+            BOUNDS,
+            new ReadAhead(store, BOUNDS));
     workspace.loadInto(loader);
   }
 

@@ -4,7 +4,6 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.KeyCounts;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -34,15 +33,16 @@ public final class KvStateMachine {
 
   private final KvStore store;
   private final ApplyBounds bounds;
+  private final ReadAhead readAhead;
   private AppliedState state;
   private List<Alarm> alarms;
   private KeyCounts counts;
   private Accounts accounts;
-  private KeyFilter previousWanted = KeyRange.ALL;
 
   private KvStateMachine(KvStore store, ApplyBounds bounds) {
     this.store = store;
     this.bounds = bounds;
+    readAhead = new ReadAhead(store, bounds);
     KvStore.Reader reader = store.latest();
     state = AppliedState.read(reader);
     FeatureLevelException.check(state.featureLevel());
@@ -76,7 +76,7 @@ public final class KvStateMachine {
   }
 
   private Workspace workspace() {
-    return new Workspace(store, counts, state, bounds, previousWanted);
+    return new Workspace(store, counts, state, bounds, readAhead);
   }
 
   private void commit(Workspace workspace, CommandApplier applier) {
@@ -93,7 +93,11 @@ public final class KvStateMachine {
 
   /// From now on, a large previous value is read only for the events of these keys.
   public void readPreviousOf(KeyFilter keys) {
-    previousWanted = keys;
+    readAhead.previousWanted = keys;
+  }
+
+  public ReadAhead readAhead() {
+    return readAhead;
   }
 
   /// The index of the last entry that is part of the state.

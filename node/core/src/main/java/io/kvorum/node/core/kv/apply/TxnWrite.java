@@ -16,8 +16,10 @@ import io.kvorum.node.core.kv.read.RangeRead;
 import io.kvorum.node.core.kv.read.ReadableRevisions;
 import io.kvorum.node.core.kv.read.TxnPath;
 import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -150,6 +152,9 @@ final class TxnWrite {
     boolean more = !left.isEmpty();
     while (more) {
       Portion portion = portion(left);
+      if (portion.keys.size() > 1) {
+        workspace.prepareDeletion(portion.keys, delete.previousWanted() && !leavesAnswerOut);
+      }
       for (Bytes key : portion.keys) {
         KeyValue shown = delete.previousWanted() ? maybeShown(key) : null;
         if (shown != null) {
@@ -180,6 +185,14 @@ final class TxnWrite {
       more = workspace.bounds().isPortion(keys.size(), bytes);
       bytes += key.length();
       return !more && keys.add(key);
+    }
+
+    boolean maybeAddAttached(Bytes key, KvStore.Cursor attachment) {
+      byte[] head = attachment.value();
+      if (head.length > 0) {
+        workspace.keep(key, Rows.live(head));
+      }
+      return maybeAdd(key);
     }
   }
 
@@ -296,8 +309,8 @@ final class TxnWrite {
     long count = 0;
     for (Bytes from = Bytes.EMPTY; from != null; ) {
       var portion = new Portion();
-      MetaRows.allAttached(workspace.stored(), lease, from, portion::maybeAdd);
-      workspace.prefetch(portion.keys);
+      MetaRows.allAttached(workspace.stored(), lease, from, portion::maybeAddAttached);
+      workspace.prepareDeletion(portion.keys, false);
       for (Bytes key : portion.keys) {
         StoredVersion stored = workspace.head(key);
         Invariant.check(stored != null && stored.lease() == lease, "an attached key exists", key);

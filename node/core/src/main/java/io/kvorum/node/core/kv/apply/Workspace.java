@@ -83,7 +83,7 @@ final class Workspace implements Keyspace {
 
   private final KvStore store;
   private final ApplyBounds bounds;
-  private final KeyFilter previousWanted;
+  private final ReadAhead readAhead;
   private final TreeMap<Bytes, Cell> cells = new TreeMap<>();
   private final Map<Long, Optional<Lease>> leases = new HashMap<>();
   private final KeyCounts.Edit counts;
@@ -126,10 +126,10 @@ final class Workspace implements Keyspace {
       KeyCounts counts,
       AppliedState state,
       ApplyBounds bounds,
-      KeyFilter previousWanted) {
+      ReadAhead readAhead) {
     this.store = store;
     this.bounds = bounds;
-    this.previousWanted = previousWanted;
+    this.readAhead = readAhead;
     this.counts = new KeyCounts.Edit(counts);
     added = state.sizes().added();
     obsolete = state.sizes().obsolete();
@@ -201,10 +201,17 @@ final class Workspace implements Keyspace {
   /// Each part holds a copy of the entry, so parts would save nothing on the entry's own values.
   /// Those count twice here: in their cells and in the batch.
   void maybeCommitPart(AppliedState state, Committed.CommandEntry entry, int operation, int sub) {
+    maybeWakeReaders();
     if (sizeBytes() > bounds.writeBytes() + 2L * entry.data().length) {
       new PartialEntry(entry.index(), entry.term(), operation, sub, entry.data()).write(batch);
       resumeParts();
       commit(state);
+    }
+  }
+
+  private void maybeWakeReaders() {
+    if (cached == null) {
+      readAhead.maybeWakeReaders();
     }
   }
 
@@ -216,6 +223,7 @@ final class Workspace implements Keyspace {
 
   /// Ends the current entry. The next commit completes it in the store.
   void endEntry() {
+    maybeWakeReaders();
     if (isInParts) {
       PartialEntry.delete(batch);
       isInParts = false;
@@ -227,6 +235,7 @@ final class Workspace implements Keyspace {
     mayWait();
     complete(state);
     store.write(batch);
+    readAhead.written(cells.keySet(), state.appliedIndex());
     batch = store.newBatch();
     attachmentsChanged = false;
     forgetCells();
@@ -236,6 +245,7 @@ final class Workspace implements Keyspace {
   void commitAtOnce(AppliedState state) {
     complete(state);
     store.writeAtOnce(batch);
+    readAhead.written(cells.keySet(), state.appliedIndex());
   }
 
   private void complete(AppliedState state) {
@@ -251,6 +261,7 @@ final class Workspace implements Keyspace {
   /// once at its end.
   void loadInto(KvStore.Loader loader) {
     batch = loader;
+    events = null;
   }
 
   /// Passes the buffered changes to the loader, and forgets them.
@@ -283,13 +294,21 @@ final class Workspace implements Keyspace {
     }
   }
 
-  /// Caches keys with one bulk read.
-  void prefetch(List<Bytes> keys) {
-    List<byte @Nullable []> rows =
-        stored().multiGet(Space.LIVE, keys.stream().map(Bytes::array).toList());
-    for (int i = 0; i < keys.size(); i++) {
-      keep(keys.get(i), decode(rows.get(i)));
+  /// Has other threads read what deleting these keys still needs.
+  ///
+  /// @param showsValues whether the response has their values
+  void prepareDeletion(List<Bytes> keys, boolean showsValues) {
+    KeyFilter needsValue =
+        key -> showsValues || (events != null && readAhead.previousWanted.wants(key));
+    var missing = new ArrayList<Bytes>();
+    for (Bytes key : keys) {
+      Cell cell = cells.get(key);
+      if (cell == null
+          || (cell.current != null && cell.current.lacksValue() && needsValue.wants(key))) {
+        missing.add(key);
+      }
     }
+    readAhead.deleting(missing, needsValue);
   }
 
   /// Caches a version that a walk has read, or null for a key that is known not to exist.
@@ -334,7 +353,12 @@ final class Workspace implements Keyspace {
     if (known != null) {
       return known;
     }
-    return remember(key, decode(stored().get(Space.LIVE, key.array())));
+    ReadAhead.Read read = readAhead.find(key, cached == null);
+    if (read != null && cached != null) {
+      cached.count(size(key, read.version));
+    }
+    return remember(
+        key, read != null ? read.version : decode(stored().get(Space.LIVE, key.array())));
   }
 
   private static @Nullable StoredVersion decode(byte @Nullable [] row) {
@@ -369,9 +393,13 @@ final class Workspace implements Keyspace {
     if (old == null) {
       counts.add(key, 1);
     }
-    moveLease(key, old == null ? 0 : old.lease(), next.lease());
+    StoredVersion stored = next.withTrail(record(key, next.mod(), next.sub(), old, next));
+    if (old != null && old.lease() != next.lease()) {
+      detach(key, old.lease());
+    }
+    attach(key, old, stored);
     charge(key, old, next);
-    cell.set(next.withTrail(record(key, next.mod(), next.sub(), old, next)), next.mod());
+    cell.set(stored, next.mod());
     heldBytes += size(key, old) + next.valueLength();
     emit(Event.Kind.PUT, next.of(key), old == null ? null : cell.before);
   }
@@ -437,7 +465,7 @@ final class Workspace implements Keyspace {
     }
     Bytes key = current.key();
     Event event =
-        before == null || (before.lacksValue() && !previousWanted.wants(key))
+        before == null || (before.lacksValue() && !readAhead.previousWanted.wants(key))
             ? new Event(kind, current, null, before != null)
             : new Event(kind, current, HistoryRow.withValue(stored(), before).of(key));
     if (maybeReserveEvents(event.bytes())) {
@@ -462,7 +490,7 @@ final class Workspace implements Keyspace {
     }
     counts.add(key, -1);
     var _ = record(key, main, sub, old, null);
-    moveLease(key, old.lease(), 0);
+    detach(key, old.lease());
     charge(key, old, null);
     cell.set(null, main);
     heldBytes += size(key, old);
@@ -496,12 +524,24 @@ final class Workspace implements Keyspace {
     return moves ? Bytes.EMPTY : trail;
   }
 
-  private void moveLease(Bytes key, long from, long to) {
-    if (from == to) {
-      return;
+  /// The row of a first version holds its head. So a lease of keys that were written once, such as
+  /// Kubernetes' events, is revoked without a read for each. Later versions leave the row empty and
+  /// alone.
+  private void attach(Bytes key, @Nullable StoredVersion old, StoredVersion next) {
+    boolean isFirst = next.version() == 1;
+    if (next.lease() != 0
+        && (isFirst || old == null || old.version() == 1 || old.lease() != next.lease())) {
+      attachmentsChanged = true;
+      batch.put(
+          Space.LEASE_KEYS,
+          Rows.attachment(next.lease(), key),
+          isFirst ? Rows.live(next, 0) : Rows.NOTHING);
     }
-    attachmentsChanged = true;
+  }
+
+  private void detach(Bytes key, long from) {
     if (from != 0) {
+      attachmentsChanged = true;
       batch.delete(Space.LEASE_KEYS, Rows.attachment(from, key));
       Lease left = lease(from);
       // A tenant may use a lease without an owner because of this key, and must keep it.
@@ -510,9 +550,6 @@ final class Workspace implements Keyspace {
           && (left.tenant().isEmpty() ? isOfTenant : left.tenant().equals(Lease.COPIED))) {
         putLease(left.withFormerKey(key));
       }
-    }
-    if (to != 0) {
-      batch.put(Space.LEASE_KEYS, Rows.attachment(to, key), Rows.NOTHING);
     }
   }
 
@@ -562,7 +599,7 @@ final class Workspace implements Keyspace {
 
   /// Whether all stored keys of a lease match the predicate.
   boolean allAttached(long id, Predicate<Bytes> predicate) {
-    return MetaRows.allAttached(stored(), id, Bytes.EMPTY, predicate);
+    return MetaRows.allAttached(stored(), id, Bytes.EMPTY, (key, _) -> predicate.test(key));
   }
 
   void change(RecordChange change) {

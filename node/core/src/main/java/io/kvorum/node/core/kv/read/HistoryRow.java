@@ -94,7 +94,11 @@ public sealed class HistoryRow permits HistoryWalk {
     if (found == null) {
       throw Invariant.unreachable("the history lacks the version %d, %d".formatted(main, sub));
     }
-    var change = new HistoryRow(found);
+    return of(found, main, sub);
+  }
+
+  private static HistoryRow of(byte[] row, long main, int sub) {
+    var change = new HistoryRow(row);
     change.decode(main, sub);
     return change;
   }
@@ -102,6 +106,17 @@ public sealed class HistoryRow permits HistoryWalk {
   /// Adds the value to a version from LIVE, if it is large.
   public static StoredVersion withValue(KvStore.Reader reader, StoredVersion head) {
     return head.lacksValue() ? fetch(reader, head.mod(), head.sub()).withTrail(head.trail()) : head;
+  }
+
+  /// Like `withValue`, but returns the version as it is if a compaction has removed it meanwhile.
+  public static StoredVersion maybeWithValue(KvStore.Reader reader, StoredVersion head) {
+    byte[] found =
+        head.lacksValue()
+            ? reader.get(Space.HISTORY, Rows.historyKey(head.mod(), head.sub()))
+            : null;
+    return found == null
+        ? head
+        : of(found, head.mod(), head.sub()).stored().withTrail(head.trail());
   }
 
   /// Returns the row with at least its first so many bytes.

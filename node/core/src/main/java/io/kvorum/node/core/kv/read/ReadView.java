@@ -381,7 +381,7 @@ public final class ReadView implements AutoCloseable, Access.Leases {
 
   /// Whether all keys attached to a lease match the predicate.
   public boolean allAttached(long lease, Predicate<Bytes> predicate) {
-    return MetaRows.allAttached(snapshot, lease, Bytes.EMPTY, predicate);
+    return MetaRows.allAttached(snapshot, lease, Bytes.EMPTY, (key, _) -> predicate.test(key));
   }
 
   /// The alarms that are raised, sorted.

@@ -25,7 +25,7 @@ public interface KvStore {
     HISTORY,
     /// Lease id → time to live.
     LEASE,
-    /// Lease id and key → nothing.
+    /// Lease id and key → what deleting the key needs, if it has never been updated.
     LEASE_KEYS,
     /// Applied index, revisions, alarms, records, key counts.
     META,
@@ -146,6 +146,9 @@ public interface KvStore {
   ///
   /// @throws WouldWaitException if the answer is not in memory
   byte @Nullable [] getCached(Space space, byte[] key);
+
+  /// How many blocks the calling thread has read from files, because they were not cached.
+  long fileReads();
 
   /// Like `write`, but never waits for the disk.
   ///

@@ -11,8 +11,8 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /// Reads the rows other than keys: leases, alarms and named records.
 public final class MetaRows {
@@ -60,12 +60,12 @@ public final class MetaRows {
     }
   }
 
-  /// Tests the keys of a lease in order, starting at `from`, until one fails.
+  /// Tests the keys of a lease and their rows in order, starting at `from`, until one fails.
   public static boolean allAttached(
-      KvStore.Reader reader, long id, Bytes from, Predicate<Bytes> predicate) {
+      KvStore.Reader reader, long id, Bytes from, BiPredicate<Bytes, KvStore.Cursor> predicate) {
     try (KvStore.Cursor cursor = attachments(reader, id, from)) {
       while (cursor.next()) {
-        if (!predicate.test(Rows.attachedKey(cursor.key()))) {
+        if (!predicate.test(Rows.attachedKey(cursor.key()), cursor)) {
           return false;
         }
       }

@@ -15,7 +15,7 @@ import java.util.Arrays;
 /// | LIVE | user key | mod, sub, create, version, lease, the value's length as varints; the `Trail` with its length; a small value |
 /// | VERSIONS | escaped user key, 00 00, main (8), sub (4) | the `Trail` that this change has moved out of LIVE |
 /// | LEASE | id (8) | granted and remaining seconds as varints; the tenant's prefix |
-/// | LEASE_KEYS | id (8), user key | nothing |
+/// | LEASE_KEYS | id (8), user key | for a first version its LIVE row without the value, or else nothing |
 /// | META | one letter, name | see `AppliedState`, `CompactionProgress`, `KeyCounts`, `Accounts`, `ArchiveRows`, `TenantUsage` |
 /// | V2 | | see `V2Rows` |
 ///
