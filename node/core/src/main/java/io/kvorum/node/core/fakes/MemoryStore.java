@@ -215,15 +215,6 @@ public final class MemoryStore implements KvStore {
     }
 
     @Override
-    public List<byte @Nullable []> multiGet(Space space, List<byte[]> keys) {
-      var values = new ArrayList<byte @Nullable []>(keys.size());
-      for (byte[] key : keys) {
-        values.add(get(space, key));
-      }
-      return values;
-    }
-
-    @Override
     public Cursor cursor(Space space, byte[] from, byte @Nullable [] to) {
       return new TreeCursor(open().space(space).walk(), from, to);
     }

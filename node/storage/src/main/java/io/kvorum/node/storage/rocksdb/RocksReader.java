@@ -4,12 +4,9 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.WouldWaitException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.Holder;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -107,33 +104,6 @@ final class RocksReader implements KvStore.Snapshot {
       return row;
     } catch (RocksDBException e) {
       throw failed("read from " + space, e);
-    } finally {
-      leave();
-    }
-  }
-
-  @Override
-  public List<byte @Nullable []> multiGet(Space space, List<byte[]> keys) {
-    if (keys.isEmpty()) {
-      return List.of();
-    }
-    if (!mayWait) {
-      throw new WouldWaitException();
-    }
-    enter();
-    try {
-      var families = new ColumnFamilyHandle[keys.size()];
-      Arrays.fill(families, store.family(space));
-      List<byte[]> found = store.db().multiGetAsList(options, Arrays.asList(families), keys);
-      var rows = new ArrayList<byte @Nullable []>(keys.size());
-      for (int i = 0; i < keys.size(); i++) {
-        byte @Nullable [] row = found.get(i);
-        // multiGet also returns null for an unreadable row. A single get of that row throws.
-        rows.add(row == null ? store.db().get(families[i], options, keys.get(i)) : row);
-      }
-      return rows;
-    } catch (RocksDBException e) {
-      throw store.failed("read from " + space, e);
     } finally {
       leave();
     }

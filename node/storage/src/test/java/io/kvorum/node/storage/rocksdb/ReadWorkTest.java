@@ -206,7 +206,7 @@ final class ReadWorkTest {
   @Test
   void readingAhead_endsWhileNoFileIsRead() {
     putAll(100, 4_000);
-    for (int round = 0; round < 12; round++) {
+    for (int round = 0; round < 50; round++) {
       List<Committed> updates = expectUpdates();
       while (kv.readAhead().waiting() > 0) {
         kv.readAhead().readNext();

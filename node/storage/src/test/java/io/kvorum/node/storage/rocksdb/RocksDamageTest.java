@@ -42,7 +42,6 @@ final class RocksDamageTest {
   private enum Reading {
     GET,
     GET_PERSISTED,
-    MULTI_GET,
     CURSOR,
     SEEK,
     PASSING,
@@ -57,7 +56,6 @@ final class RocksDamageTest {
         case GET -> keys.stream().map(key -> store.latest().get(Space.LIVE, key)).toList();
         case GET_PERSISTED ->
             keys.stream().map(key -> store.getPersisted(Space.LIVE, key)).toList();
-        case MULTI_GET -> store.latest().multiGet(Space.LIVE, keys);
         case CURSOR -> walk(store.latest().cursor(Space.LIVE, new byte[0], null));
         case SEEK -> seek(store.latest().cursor(Space.LIVE, new byte[0], null), keys);
         case PASSING -> walk(store.latest().passing(Space.LIVE));

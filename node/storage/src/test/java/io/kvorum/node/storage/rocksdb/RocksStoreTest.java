@@ -65,7 +65,7 @@ final class RocksStoreTest {
       assertThat(store.latest().get(space, bytes(space.name())))
           .isEqualTo(bytes("value of " + space));
       assertThat(
-              store.latest().multiGet(space, List.of(bytes("big"), bytes("gone"), bytes("empty"))))
+              Stream.of("big", "gone", "empty").map(key -> store.latest().get(space, bytes(key))))
           .containsExactly(big, null, new byte[0]);
     }
     store.close();
@@ -290,7 +290,7 @@ final class RocksStoreTest {
       put(store, "a", "2");
       put(store, "b", "1");
       assertThat(snapshot.get(Space.LIVE, bytes("a"))).isEqualTo(bytes("1"));
-      assertThat(snapshot.multiGet(Space.LIVE, List.of(bytes("b")))).containsOnlyNulls();
+      assertThat(snapshot.get(Space.LIVE, bytes("b"))).isNull();
       try (KvStore.Cursor cursor = snapshot.cursor(Space.LIVE, new byte[0], null)) {
         assertThat(cursor.next()).isTrue();
         assertThat(cursor.next()).isFalse();

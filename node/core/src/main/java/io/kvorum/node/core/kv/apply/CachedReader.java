@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.apply;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.WouldWaitException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a few single rows that the store has in memory. Anything else may take long, and throws
@@ -36,11 +35,6 @@ final class CachedReader implements KvStore.Reader {
     if (++rows > MAX_ROWS || bytes > MAX_BYTES) {
       throw new WouldWaitException();
     }
-  }
-
-  @Override
-  public List<byte @Nullable []> multiGet(Space space, List<byte[]> keys) {
-    throw new WouldWaitException();
   }
 
   @Override

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// Another thread costs more than a cached row. So keys are read ahead only on credit, which each
 /// read from a file earns.
 public final class ReadAhead {
-  private static final int KEYS_PER_FILE_READ = 8;
-  private static final int MAX_CREDIT = 1_024;
+  private static final int KEYS_PER_FILE_READ = 32;
+  private static final int MAX_CREDIT = 4_096;
 
   /// No further entry is decoded while this many keys wait.
   private static final int MAX_UNREAD = 256;

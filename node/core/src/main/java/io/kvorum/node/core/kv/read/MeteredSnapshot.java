@@ -4,7 +4,6 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A snapshot with a limit on how much may be read: all of it once, plus about a second of work.
@@ -46,15 +45,6 @@ final class MeteredSnapshot implements KvStore.Snapshot {
     byte[] row = snapshot.get(space, key);
     charge(1, row == null ? 0 : row.length);
     return row;
-  }
-
-  @Override
-  public List<byte @Nullable []> multiGet(Space space, List<byte[]> keys) {
-    List<byte @Nullable []> rows = snapshot.multiGet(space, keys);
-    for (byte[] row : rows) {
-      charge(1, row == null ? 0 : row.length);
-    }
-    return rows;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.kvorum.node.core.kv.store;
 
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The storage interface of the state machine: ordered byte maps ("spaces"), written in atomic
@@ -37,9 +36,6 @@ public interface KvStore {
   interface Reader {
 
     byte @Nullable [] get(Space space, byte[] key);
-
-    /// Like `get`, for several keys at once.
-    List<byte @Nullable []> multiGet(Space space, List<byte[]> keys);
 
     /// Returns a cursor positioned before the first row at or above `from`. It ends before `to`, or
     /// at the end of the space if `to` is null.
