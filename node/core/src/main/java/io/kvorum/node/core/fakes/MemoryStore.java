@@ -37,6 +37,7 @@ public final class MemoryStore implements KvStore {
 
   private boolean closed;
   private long callsThatMustNotWait;
+  private long fileReads;
 
   public MemoryStore() {
     this(Content.EMPTY);
@@ -94,6 +95,12 @@ public final class MemoryStore implements KvStore {
   public byte @Nullable [] getCached(Space space, byte[] key) {
     maybeRefuse();
     return latest().get(space, key);
+  }
+
+  /// Pretends that nothing is cached.
+  @Override
+  public synchronized long fileReads() {
+    return ++fileReads;
   }
 
   @Override
@@ -205,15 +212,6 @@ public final class MemoryStore implements KvStore {
     @Override
     public byte @Nullable [] get(Space space, byte[] key) {
       return open().space(space).get(key);
-    }
-
-    @Override
-    public List<byte @Nullable []> multiGet(Space space, List<byte[]> keys) {
-      var values = new ArrayList<byte @Nullable []>(keys.size());
-      for (byte[] key : keys) {
-        values.add(get(space, key));
-      }
-      return values;
     }
 
     @Override

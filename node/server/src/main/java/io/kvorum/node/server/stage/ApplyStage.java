@@ -12,6 +12,8 @@ import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.EntryApplier;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -22,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,8 +43,14 @@ import org.slf4j.LoggerFactory;
 public final class ApplyStage {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyStage.class);
 
+  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
   /// The maximum entries in one write to the store. More would delay later entries.
   private static final int MAX_BATCH_ENTRIES = 8_192;
+
+  /// Entries further ahead are read for when they are committed, or the cache might lose their
+  /// rows.
+  private static final int MAX_EXPECTED_ENTRIES = 1_024;
 
   /// The maximum bytes in one write, unless a single work item is larger.
   private static final long MAX_BATCH_BYTES = 8 << 20;
@@ -70,7 +79,10 @@ public final class ApplyStage {
   /// Belongs to the thread while it has work, and otherwise to the Raft loop.
   private final EntryApplier applier;
 
+  private final Consumer<Throwable> onFailure;
+  private volatile ReadAheadThreads readAhead;
   private long bytesSinceReport;
+  private long threadCpuNanos;
 
   private volatile long appliedIndex;
   private volatile Cluster cluster;
@@ -85,7 +97,8 @@ public final class ApplyStage {
       Restoring restoring,
       StateObserver leases,
       List<StateObserver> observers,
-      MemberEvents events) {}
+      MemberEvents events,
+      LongAdder cpuNanos) {}
 
   /// Replaces the state by a fetched snapshot. Blocks.
   @FunctionalInterface
@@ -105,6 +118,8 @@ public final class ApplyStage {
     this.answers = newResponseBatch();
     this.thread = new StageThread("apply", this::run, onFailure);
     kv.readPreviousOf(this::wantsPrevious);
+    this.onFailure = onFailure;
+    readAhead = new ReadAheadThreads(kv.readAhead(), onFailure);
   }
 
   private ResponseBatch newResponseBatch() {
@@ -120,10 +135,20 @@ public final class ApplyStage {
     thread.start();
   }
 
+  /// Reads ahead for entries that are on their way into the log. Called on the Raft loop.
+  public void expect(List<Entry> entries) {
+    if (!entries.isEmpty() && entries.getFirst().index() - appliedIndex <= MAX_EXPECTED_ENTRIES) {
+      readAhead.add(entries, appliedIndex);
+    }
+  }
+
   /// Queues work until the next [#flush]. Called on the Raft loop.
   public void accept(ApplyWork work) {
     if (work instanceof ApplyWork.Restore(Snapshot snapshot)) {
       restores.put(snapshot, new CompletableFuture<>());
+    }
+    if (work instanceof ApplyWork.Entries(List<Entry> entries, _)) {
+      readAhead.add(entries, entries.getFirst().index() - 1);
     }
     accepted.add(work);
   }
@@ -165,10 +190,12 @@ public final class ApplyStage {
     return switch (work) {
       case ApplyWork.Entries entries -> {
         long start = System.nanoTime();
+        long cpuBefore = THREADS.getCurrentThreadCpuTime();
         EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries());
         if (batch != null) {
           announce(entries, batch, start);
         }
+        wiring.cpuNanos().add(THREADS.getCurrentThreadCpuTime() - cpuBefore);
         yield batch != null;
       }
       case ApplyWork.Reads reads -> {
@@ -217,6 +244,9 @@ public final class ApplyStage {
     for (int done = 0; done < works.size(); ) {
       done = perform(works, done);
     }
+    long cpuNanos = THREADS.getCurrentThreadCpuTime();
+    wiring.cpuNanos().add(cpuNanos - threadCpuNanos);
+    threadCpuNanos = cpuNanos;
     // A failure skips this line, so the loop applies nothing after it.
     handedOver.addAndGet(-works.size() - refreshed);
     return works.size() + refreshed > 0;
@@ -334,6 +364,7 @@ public final class ApplyStage {
   private void restore(Snapshot snapshot) {
     Restored restored = wiring.restoring().restore(snapshot);
     restored.kv().readPreviousOf(this::wantsPrevious);
+    readAhead = new ReadAheadThreads(restored.kv().readAhead(), onFailure);
     ReadView view = restored.kv().view();
     AppliedReport report = applier.restored(restored.kv(), restored.cluster(), view.featureLevel());
     cluster = report.cluster();

@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.apply;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.WouldWaitException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a few single rows that the store has in memory. Anything else may take long, and throws
@@ -26,17 +25,16 @@ final class CachedReader implements KvStore.Reader {
   @Override
   public byte @Nullable [] get(Space space, byte[] key) {
     byte[] row = store.getCached(space, key);
-    rows++;
-    bytes += row == null ? 0 : row.length;
-    if (rows > MAX_ROWS || bytes > MAX_BYTES) {
-      throw new WouldWaitException();
-    }
+    count(row == null ? 0 : row.length);
     return row;
   }
 
-  @Override
-  public List<byte @Nullable []> multiGet(Space space, List<byte[]> keys) {
-    throw new WouldWaitException();
+  /// Counts a row against the limits.
+  void count(long rowBytes) {
+    bytes += rowBytes;
+    if (++rows > MAX_ROWS || bytes > MAX_BYTES) {
+      throw new WouldWaitException();
+    }
   }
 
   @Override

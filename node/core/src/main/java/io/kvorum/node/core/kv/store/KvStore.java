@@ -1,6 +1,5 @@
 package io.kvorum.node.core.kv.store;
 
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The storage interface of the state machine: ordered byte maps ("spaces"), written in atomic
@@ -25,7 +24,7 @@ public interface KvStore {
     HISTORY,
     /// Lease id → time to live.
     LEASE,
-    /// Lease id and key → nothing.
+    /// Lease id and key → what deleting the key needs, if it has never been updated.
     LEASE_KEYS,
     /// Applied index, revisions, alarms, records, key counts.
     META,
@@ -37,9 +36,6 @@ public interface KvStore {
   interface Reader {
 
     byte @Nullable [] get(Space space, byte[] key);
-
-    /// Like `get`, for several keys at once.
-    List<byte @Nullable []> multiGet(Space space, List<byte[]> keys);
 
     /// Returns a cursor positioned before the first row at or above `from`. It ends before `to`, or
     /// at the end of the space if `to` is null.
@@ -146,6 +142,9 @@ public interface KvStore {
   ///
   /// @throws WouldWaitException if the answer is not in memory
   byte @Nullable [] getCached(Space space, byte[] key);
+
+  /// How many blocks the calling thread has read from files, because they were not cached.
+  long fileReads();
 
   /// Like `write`, but never waits for the disk.
   ///
