@@ -66,7 +66,7 @@ record RequestCases(ComparisonTurn turn, ComparisonOptions options, BenchCluster
               CLIENTS,
               open -> new KeepAliveWorkload(open, CLIENTS, LEASE_SECONDS));
       case WATCH -> watches();
-      case LOADED, JOIN, FAILOVER, ROLL, START, RETURN, MEMORY -> {}
+      case LOADED, JOIN, FAILOVER, ROLL, START, RETURN, IDLE, MEMORY, LARGE, DISK -> {}
     }
   }
 
