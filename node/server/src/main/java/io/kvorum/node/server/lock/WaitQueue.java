@@ -73,9 +73,9 @@ final class WaitQueue {
       entered = store.txn(entering(lease, value, created));
     }
     KeyValue own = entered.getResponses(1).getResponseRange().getKvs(0);
-    boolean isFirst = entered.getResponses(2).getResponseRange().getKvs(0).equals(own);
+    boolean isAlone = entered.getResponses(2).getResponseRange().getCount() == 1;
     try {
-      ResponseHeader won = isFirst ? entered.getHeader() : awaitTurn(own, lost);
+      ResponseHeader won = isAlone ? entered.getHeader() : awaitTurn(own, lost);
       requireCaller();
       return new Turn(key, own.getCreateRevision(), entered.getHeader(), won);
     } catch (InterruptedException | RuntimeException ended) {
@@ -91,6 +91,8 @@ final class WaitQueue {
   }
 
   /// Writes the key if it has this create revision, which is 0 if it does not exist.
+  ///
+  /// It only counts the other keys, because a long one may not fit into the response.
   private TxnRequest entering(long lease, Optional<ByteString> value, long createRevision) {
     ByteString key = key(lease);
     var write =
@@ -101,7 +103,7 @@ final class WaitQueue {
         .addCompare(createdAt(key, createRevision))
         .addSuccess(RequestOp.newBuilder().setRequestPut(write))
         .addSuccess(read)
-        .addSuccess(RequestOp.newBuilder().setRequestRange(keysOf(first())))
+        .addSuccess(RequestOp.newBuilder().setRequestRange(first().toBuilder().setCountOnly(true)))
         .addFailure(read)
         .build();
   }
