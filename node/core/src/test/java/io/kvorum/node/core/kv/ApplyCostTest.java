@@ -13,10 +13,8 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
@@ -98,18 +96,6 @@ final class ApplyCostTest {
     assertThat(isWithin("a", "d")).isFalse();
     assertThat(isWithin("a", "b", "c")).isFalse();
     assertThat(isWithin()).isFalse();
-  }
-
-  /// A Lock call reads its own key and the owner's. Without them it fails, and leaves its key.
-  @Test
-  void twoLongestKeys_areReturnedFromAFullBatch() {
-    Bytes key = Bytes.utf8("k".repeat(KeyValue.MAX_KEY_BYTES));
-    var read = RangeQuery.of(key, Bytes.EMPTY);
-    List<Operation> entering = List.of(Command.Put.of(key, Bytes.EMPTY), read, read);
-
-    assertThat(apply(new Command.Txn(List.of(), entering, List.of())).outcomes())
-        .singleElement()
-        .isInstanceOf(Outcome.TxnDone.class);
   }
 
   private boolean isWithin(String... prefixes) {

@@ -13,7 +13,6 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -42,8 +41,7 @@ final class CommandApplier implements Access.Leases {
   /// A client may name any member in an alarm. More alarms of a type would have no further effect.
   private static final int MAX_ALARMS_PER_TYPE = 64;
 
-  /// A Lock call reads two keys.
-  private static final int SMALL_ENTRY_BYTES = 2 * KeyValue.MAX_KEY_BYTES;
+  private static final int SMALL_ENTRY_BYTES = 8 << 10;
 
   private final Workspace workspace;
   private final ArchiveChanges archive;
