@@ -160,6 +160,52 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
+  void loneClientWithAPassword_keepsItsLeaseOnAHungDisk(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      String only = "--endpoints=" + sick.endpoint();
+      String leader = "--endpoints=" + cluster.leader().endpoint();
+      String root = "--user=root:old";
+      String lease = etcdctl(only, "lease", "grant", "15").split(" ", 3)[1];
+      var _ = etcdctl(only, "user", "add", "root:old");
+      var _ = etcdctl(only, "auth", "enable");
+      try (var writer =
+              Program.command(
+                      "sh",
+                      "-c",
+                      "while etcdctl \"$@\"; do :; done",
+                      "sh",
+                      leader,
+                      root,
+                      "lock",
+                      "a",
+                      "sleep",
+                      "1")
+                  .start();
+          var renewer =
+              Program.command("etcdctl", only, root, "lease", "keep-alive", lease).start()) {
+        renewer.awaitLine("keepalived", BOUND);
+        try (Program _ = delaySyncs(sick, "300s")) {
+          sick.program().awaitLine(SENDS_AWAY, BOUND);
+          Pacing.pause(Duration.ofSeconds(20));
+
+          assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
+          assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson"))
+              .contains("header");
+          writer.kill();
+          var _ = etcdctl(leader, root, "user", "add", "other:secret");
+          assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson")).isEmpty();
+        }
+      }
+    }
+  }
+
+  private static String etcdctl(String... words) {
+    return Program.command("etcdctl").with(words).run(BOUND).output();
+  }
+
+  @Test
+  @Tag("nightly")
   void idleWatch_resumesAlthoughItsRevisionIsCompacted(@TempDir Path folder) throws IOException {
     try (var cluster = new FaultyCluster(folder, 3)) {
       MemberProcess sick = cluster.start().follower();

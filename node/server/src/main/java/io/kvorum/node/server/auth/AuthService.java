@@ -68,12 +68,11 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   private final Passwords passwords;
   private final Logins logins;
 
-  AuthService(
-      Backend backend, WriteAdmission admission, Passwords passwords, TokenProvider tokens) {
+  AuthService(Backend backend, WriteAdmission admission, Passwords passwords, Logins logins) {
     this.backend = backend;
     this.admission = admission;
     this.passwords = passwords;
-    this.logins = new Logins(backend, admission, passwords, tokens);
+    this.logins = logins;
   }
 
   // ---- Changes

@@ -56,8 +56,9 @@ public final class Authentication implements AutoCloseable {
     return List.of(simple, entries);
   }
 
-  public BindableService service(WriteAdmission admission) {
-    return new AuthService(backend, admission, passwords, tokens);
+  public BindableService service(WriteAdmission admission, LoginForwarding forwarding) {
+    var logins = new Logins(backend, admission, passwords, tokens, forwarding);
+    return new AuthService(backend, admission, passwords, logins);
   }
 
   /// Drops expired tokens and times out waiting calls. Call it about once a second.

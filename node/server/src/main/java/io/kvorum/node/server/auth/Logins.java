@@ -25,16 +25,26 @@ final class Logins {
   /// An attempt is repeated when users or roles change during it. They rarely do.
   private static final int MAX_ATTEMPTS = 10;
 
+  /// The attempt of [LoginForwarding]. If it fails, the usual ones follow.
+  private static final int FORWARDED = 0;
+
   private final Backend backend;
   private final WriteAdmission admission;
   private final Passwords passwords;
   private final TokenProvider tokens;
+  private final LoginForwarding forwarding;
 
-  Logins(Backend backend, WriteAdmission admission, Passwords passwords, TokenProvider tokens) {
+  Logins(
+      Backend backend,
+      WriteAdmission admission,
+      Passwords passwords,
+      TokenProvider tokens,
+      LoginForwarding forwarding) {
     this.backend = backend;
     this.admission = admission;
     this.passwords = passwords;
     this.tokens = tokens;
+    this.forwarding = forwarding;
   }
 
   void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
@@ -42,7 +52,8 @@ final class Logins {
       // Other threads respond. Without a handler, a cancellation that they miss would throw there.
       call.setOnCancelHandler(() -> {});
     }
-    new Attempt(request, client, 1).start();
+    boolean forwards = forwarding.isOn().getAsBoolean() && backend.accounts().enabled();
+    new Attempt(request, client, forwards ? FORWARDED : 1).start();
   }
 
   /// One attempt: read the accounts linearizably, check the password, and propose the token. The
@@ -66,7 +77,7 @@ final class Logins {
     }
 
     void start() {
-      if (backend.readsAlone()) {
+      if (attempt == FORWARDED || backend.readsAlone()) {
         compare();
       } else {
         awaitFreshState();
@@ -109,6 +120,10 @@ final class Logins {
 
     /// @param cause only for the log, so that clients cannot learn whether a user exists
     private void reject(ApiError error, String cause) {
+      if (attempt == FORWARDED) {
+        retry();
+        return;
+      }
       RefusalLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
       fail(error);
     }
@@ -121,8 +136,50 @@ final class Logins {
         fail(ApiError.CANNOT_SIGN_TOKENS);
         return;
       }
+      var login = new AuthCommand.Authenticate(request.getName(), draft.digest(), authRevision);
+      if (attempt == FORWARDED) {
+        forward(login, draft);
+      } else {
+        admit(login, draft);
+      }
+    }
+
+    private void forward(AuthCommand.Authenticate login, TokenProvider.Draft draft) {
+      var _ =
+          forwarding
+              .leader()
+              .apply(login)
+              .whenComplete((done, failure) -> {
+                if (failure == null) {
+                  tokens.remember(done);
+                  issue(draft, done);
+                } else {
+                  retry();
+                }
+              });
+    }
+
+    private void retry() {
+      context.run(() -> new Attempt(request, client, attempt + 1).start());
+    }
+
+    /// This runs on a stage of the member, which must not wait for a signature.
+    private void issue(TokenProvider.Draft draft, Outcome.Authenticated done) {
+      Runnable sign =
+          () ->
+              respond(
+                  AuthenticateResponse.newBuilder()
+                      .setHeader(header(done.revision()))
+                      .setToken(draft.finish(done))
+                      .build());
+      if (!passwords.offerHashing(share(), this::isOpen, sign)) {
+        fail(ApiError.TOO_MANY_REQUESTS);
+      }
+    }
+
+    private void admit(AuthCommand.Authenticate login, TokenProvider.Draft draft) {
       admission.admit(
-          new AuthCommand.Authenticate(request.getName(), draft.digest(), authRevision),
+          login,
           new UnaryCall<>(backend, client) {
             @Override
             protected void answered(Answer answer) {
@@ -130,7 +187,7 @@ final class Logins {
                   answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
                       && reason == AuthRefusal.OLD_REVISION;
               if (stale && attempt < MAX_ATTEMPTS) {
-                context.run(() -> new Attempt(request, client, attempt + 1).start());
+                retry();
               } else {
                 super.answered(answer);
               }
@@ -139,17 +196,7 @@ final class Logins {
             @Override
             protected void succeeded(Answer answer) {
               if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
-                // This runs on a stage of the member, which must not wait for a signature.
-                Runnable sign =
-                    () ->
-                        respond(
-                            AuthenticateResponse.newBuilder()
-                                .setHeader(header(done.revision()))
-                                .setToken(draft.finish(done))
-                                .build());
-                if (!passwords.offerHashing(share(), this::isOpen, sign)) {
-                  fail(ApiError.TOO_MANY_REQUESTS);
-                }
+                issue(draft, done);
               } else {
                 throw Invariant.unreachable("signing in is answered by a token");
               }

@@ -125,20 +125,24 @@ final class SimpleTokens implements TokenProvider, StateObserver {
   @Override
   public void applied(Applied applied) {
     if (applied.view().accounts().enabled()) {
-      remember(applied.outcomes());
+      rememberAll(applied.outcomes());
     }
     processedIndex = applied.view().appliedIndex();
   }
 
-  private void remember(List<Outcome> outcomes) {
+  private void rememberAll(List<Outcome> outcomes) {
     for (Outcome outcome : outcomes) {
-      if (outcome
-          instanceof
-          Outcome.Authenticated(_, String user, Bytes digest, long authRevision, long index)) {
-        long expires = nanoTime.getAsLong() + ttlNanos;
-        given.put(digest, new Given(user, authRevision, index, expires));
+      if (outcome instanceof Outcome.Authenticated login) {
+        remember(login);
       }
     }
+  }
+
+  @Override
+  public void remember(Outcome.Authenticated login) {
+    long expires = nanoTime.getAsLong() + ttlNanos;
+    given.put(
+        login.tokenDigest(), new Given(login.user(), login.authRevision(), login.index(), expires));
   }
 
   /// Snapshots have no tokens, so users whose login this member missed must log in again.

@@ -35,5 +35,8 @@ interface TokenProvider {
   /// @throws UnsupportedOperationException if this member can only verify tokens
   Draft draft();
 
+  /// Accepts a token whose entry only another member has applied so far.
+  default void remember(Outcome.Authenticated login) {}
+
   Resolution resolve(String token, Accounts accounts);
 }

@@ -3,6 +3,7 @@ package io.kvorum.node.server.member;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.read.ReadView;
@@ -36,6 +37,7 @@ import io.kvorum.node.server.api.ResponseAccounting;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.auth.Authentication;
+import io.kvorum.node.server.auth.LoginForwarding;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
 import io.kvorum.node.server.auth.OperatorWitness;
 import io.kvorum.node.server.auth.TenancyService;
@@ -452,12 +454,18 @@ final class MemberParts {
             new ArchiveService(backend, admission),
             new StandbyService(backend, admission),
             new TenancyService(backend, admission),
-            authentication.service(admission),
+            authentication.service(admission, loginForwarding()),
             new HealthService(backend.clusterId(), backend));
     return Stream.concat(own, concurrency.services().stream())
         .map(service ->
             ServerInterceptors.intercept(service, accounting, authentication.interceptor(), gate))
         .toList();
+  }
+
+  private LoginForwarding loginForwarding() {
+    return new LoginForwarding(
+        () -> backend.verdict().step() == Verdict.Step.SEND_AWAY && leaderForLeases() != 0,
+        login -> network.leaderClient().proposeLogin(leaderForLeases(), login));
   }
 
   private long leaderForLeases() {

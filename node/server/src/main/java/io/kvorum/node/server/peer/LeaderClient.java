@@ -3,9 +3,11 @@ package io.kvorum.node.server.peer;
 import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
@@ -14,6 +16,7 @@ import io.kvorum.node.proto.peer.DrainRequest;
 import io.kvorum.node.proto.peer.HashStateRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.PromoteRequest;
+import io.kvorum.node.proto.peer.ProposeLoginRequest;
 import io.kvorum.node.proto.peer.ReadClockRequest;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.peer.TimeToLiveReply;
@@ -109,6 +112,26 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
         stub -> stub.promote(PromoteRequest.newBuilder().setId(memberId).build()),
         ClusterDescriptionCodec::read,
         ApiError.TIMED_OUT_CONNECTION_LOST);
+  }
+
+  public CompletableFuture<Outcome.Authenticated> proposeLogin(
+      long leaderId, AuthCommand.Authenticate login) {
+    var request =
+        ProposeLoginRequest.newBuilder()
+            .setUser(login.user())
+            .setTokenDigest(ByteString.copyFrom(login.tokenDigest().array()))
+            .setAuthRevision(login.authRevision())
+            .build();
+    return repeatable(
+        leaderId,
+        stub -> stub.proposeLogin(request),
+        reply ->
+            new Outcome.Authenticated(
+                reply.getRevision(),
+                login.user(),
+                login.tokenDigest(),
+                login.authRevision(),
+                reply.getIndex()));
   }
 
   /// Asks a member to send its clients away, and waits this long for it.

@@ -4,6 +4,9 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
@@ -21,6 +24,8 @@ import io.kvorum.node.proto.peer.Letter;
 import io.kvorum.node.proto.peer.Parcel;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.PromoteRequest;
+import io.kvorum.node.proto.peer.ProposeLoginReply;
+import io.kvorum.node.proto.peer.ProposeLoginRequest;
 import io.kvorum.node.proto.peer.ReadClockRequest;
 import io.kvorum.node.proto.peer.RenewLeaseReply;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
@@ -239,6 +244,34 @@ final class PeerService extends PeerGrpc.PeerImplBase {
             }));
     finish(
         promoted, client, cluster -> ClusterDescriptionCodec.write(backend.clusterId(), cluster));
+  }
+
+  @Override
+  public void proposeLogin(ProposeLoginRequest request, StreamObserver<ProposeLoginReply> client) {
+    var applied = new CompletableFuture<Outcome.Authenticated>();
+    backend.propose(
+        new AuthCommand.Authenticate(
+            request.getUser(),
+            Bytes.wrap(request.getTokenDigest().toByteArray()),
+            request.getAuthRevision()),
+        new PendingCall() {
+          @Override
+          protected void answered(Answer answer) {
+            if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
+              applied.complete(done);
+            } else {
+              applied.completeExceptionally(new CallFailedException(ApiError.AUTH_FAILED));
+            }
+          }
+        });
+    finish(
+        applied,
+        client,
+        done ->
+            ProposeLoginReply.newBuilder()
+                .setRevision(done.revision())
+                .setIndex(done.index())
+                .build());
   }
 
   @Override
