@@ -37,6 +37,14 @@ public final class CorruptionRules {
         .map(listed -> MembershipRules.removeReplaced(s, listed, DIFFERS, DIFFERS));
   }
 
+  /// A learner may have copied the wrong data, so its hash must not count. An unhealthy voter may
+  /// need its successor before the alarm can end, and a single voter is never compared.
+  static boolean blocksPromotion(Situation s) {
+    return alarms(s).findAny().isPresent()
+        && s.voters().size() > 1
+        && s.healthyVoters() == s.voters().size();
+  }
+
   /// What keeps the operator from ending the alarm, and what the owner can do.
   public static Optional<String> obstacle(Situation s) {
     if (!allAreHashed(s)) {

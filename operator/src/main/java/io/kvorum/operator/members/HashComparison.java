@@ -26,7 +26,7 @@ final class HashComparison {
   /// @param hash blocks, passes on the compact revision, and returns "" if it fails
   record Voter(String process, Function<LongConsumer, String> hash) {}
 
-  private Map<String, CompletableFuture<String>> calls = Map.of();
+  private final Map<String, CompletableFuture<String>> calls = new TreeMap<>();
   private Set<Long> compactions = Set.of();
   private List<StoreAlarm> alarms = List.of();
   private boolean hasFailed;
@@ -39,7 +39,9 @@ final class HashComparison {
       hasFailed = false;
       return Map.of();
     }
-    if (hasNewAlarm || !voters.values().stream().map(Voter::process).allMatch(calls::containsKey)) {
+    List<String> processes = voters.values().stream().map(Voter::process).toList();
+    keepOnly(processes);
+    if (hasNewAlarm || !calls.keySet().containsAll(processes)) {
       begin(voters);
     }
     var hashes = new TreeMap<String, String>();
@@ -52,16 +54,23 @@ final class HashComparison {
     }
     hasFailed = hashes.containsValue("") || compactions.size() > 1;
     if (hasFailed) {
-      calls = Map.of();
+      calls.clear();
       return Map.of();
     }
     return hashes;
   }
 
+  /// A voter that is away may install a snapshot. A running round outlives a missed call.
+  void keepOnly(List<String> processes) {
+    if (calls.values().stream().allMatch(CompletableFuture::isDone)) {
+      calls.keySet().retainAll(processes);
+    }
+  }
+
   private void begin(Map<String, Voter> voters) {
     Set<Long> seen = ConcurrentHashMap.newKeySet();
     compactions = seen;
-    calls = new TreeMap<>();
+    calls.clear();
     for (Voter voter : voters.values()) {
       calls.put(
           voter.process(),

@@ -164,6 +164,7 @@ public final class MemberCalls implements MemberStatusSource {
     var voters = new TreeMap<>(replies);
     voters.values().removeIf(StatusReply::learner);
     if (voters.size() < 2) {
+      comparison.keepOnly(List.of());
       return Map.of();
     }
     long revision =

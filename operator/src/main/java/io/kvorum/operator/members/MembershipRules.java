@@ -380,6 +380,9 @@ public final class MembershipRules {
               ? learner.name() + " is starting as a learner"
               : "learner %s is unhealthy: %s".formatted(learner.name(), s.diagnose(listed).why()));
     }
+    if (CorruptionRules.blocksPromotion(s)) {
+      return new Step.Wait(learner.name() + " is not promoted until the alarm CORRUPT ends");
+    }
     int votersAfter = s.voters().size() + 1;
     if (s.healthyVoters() + 1 < Situation.quorum(votersAfter)) {
       return new Step.Wait(

@@ -41,6 +41,15 @@ final class HashComparisonTest {
     assertThat(finish(Map.of("a", voter("second", 0, "z")))).containsValue("z");
   }
 
+  /// It may have installed a snapshot meanwhile, which needs no restart.
+  @Test
+  void voterThatWasAway_isHashedAgain() {
+    HashComparison.Voter stays = voter("a", 0, "x");
+    assertThat(finish(Map.of("a", stays, "b", voter("b", 0, "y")))).containsEntry("b", "y");
+    assertThat(finish(Map.of("a", stays))).containsOnlyKeys("a");
+    assertThat(finish(Map.of("a", stays, "b", voter("b", 0, "x")))).containsEntry("b", "x");
+  }
+
   @Test
   void compactionBetweenHashes_discardsThem() {
     assertThat(finish(Map.of("a", voter("a", 1, "x"), "b", voter("b", 2, "y")))).isEmpty();
