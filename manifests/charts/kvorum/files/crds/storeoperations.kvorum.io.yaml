@@ -248,16 +248,13 @@ spec:
                       workVolume:
                         description: 'A temporary volume for the Job''s files. It
                           needs three times the size of the database. Default: an
-                          emptyDir on the node. With a quota above 8Gi, full backups,
-                          verifications and restores get three times the quota, of
-                          the members'' StorageClass.'
+                          emptyDir on the node.'
                         properties:
                           size:
                             anyOf:
                             - type: integer
                             - type: string
-                            description: Size of the volume, such as 20Gi. 0 means
-                              an emptyDir.
+                            description: Size of the volume, such as 20Gi.
                             minimum: 1.0
                             pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
                             x-kubernetes-int-or-string: true
@@ -632,16 +629,13 @@ spec:
                       workVolume:
                         description: 'A temporary volume for the Job''s files. It
                           needs three times the size of the database. Default: an
-                          emptyDir on the node. With a quota above 8Gi, full backups,
-                          verifications and restores get three times the quota, of
-                          the members'' StorageClass.'
+                          emptyDir on the node.'
                         properties:
                           size:
                             anyOf:
                             - type: integer
                             - type: string
-                            description: Size of the volume, such as 20Gi. 0 means
-                              an emptyDir.
+                            description: Size of the volume, such as 20Gi.
                             minimum: 1.0
                             pattern: ^([1-9][0-9]{0,14}(\.[0-9]{1,3})?)([KMGTP]i|[kMGTP])?$
                             x-kubernetes-int-or-string: true

@@ -24,7 +24,7 @@ public record JobSpec(
             "Customizes the Pod, on top of the members' podTemplate. The members' sidecars, anti-affinity and spread constraints are left out.")
         @Nullable PodTemplateSpec podTemplate,
     @JsonPropertyDescription(
-            "A temporary volume for the Job's files. It needs three times the size of the database. Default: an emptyDir on the node. With a quota above 8Gi, full backups, verifications and restores get three times the quota, of the members' StorageClass.")
+            "A temporary volume for the Job's files. It needs three times the size of the database. Default: an emptyDir on the node.")
         @Nullable WorkVolume workVolume,
     @Min(1)
         @Max(604_800)
@@ -34,8 +34,7 @@ public record JobSpec(
   /// A volume that is deleted with the Job's Pod.
   @ApiType
   public record WorkVolume(
-      @Required @JsonPropertyDescription("Size of the volume, such as 20Gi. 0 means an emptyDir.")
-          Quantity size,
+      @Required @JsonPropertyDescription("Size of the volume, such as 20Gi.") Quantity size,
       @Size(max = 253)
           @JsonPropertyDescription("StorageClass of the volume. Default: the default StorageClass.")
           @Nullable String storageClassName) {}

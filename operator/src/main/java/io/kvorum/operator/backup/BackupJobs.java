@@ -33,10 +33,6 @@ final class BackupJobs {
     job.connect(source.members());
     job.flag("id", backup.getMetadata().getUid());
     job.flag("work-dir", CtlJob.WORK_DIR);
-    // Deltas are too frequent for a new volume each.
-    if (type != BackupType.DELTA) {
-      job.makeRoomForStore();
-    }
     job.flag("writer", settings.uid());
     Optional.ofNullable(source.restoredFrom())
         .map(RestoredData::ancestors)

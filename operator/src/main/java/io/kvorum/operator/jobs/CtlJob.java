@@ -11,7 +11,6 @@ import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
-import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
@@ -24,7 +23,6 @@ import io.kvorum.crds.JobSpec;
 import io.kvorum.crds.SecretKeyRef;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.model.BuiltInUser;
-import io.kvorum.operator.model.ByteSizes;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
 import io.kvorum.operator.model.Scheme;
@@ -57,9 +55,6 @@ public final class CtlJob {
   private static final String CLIENT_TLS_MOUNT = "/etc/kvorum/tls/client";
   private static final String S3_CA_MOUNT = "/etc/kvorum/tls/s3";
   private static final Duration DEFAULT_DEADLINE = Duration.ofHours(2);
-
-  /// A verification holds a backup, its restored data and the next backup.
-  private static final int WORK_COPIES = 3;
 
   /// How often Kubernetes replaces a Pod that was killed or evicted.
   private static final int BACKOFF_LIMIT = 3;
@@ -131,17 +126,6 @@ public final class CtlJob {
     return pod.setting(JobSpec::activeDeadlineSeconds)
         .map(Duration::ofSeconds)
         .orElse(DEFAULT_DEADLINE.multipliedBy(settings.sizeFactor()));
-  }
-
-  /// Makes room for copies of the whole store. Those of a large one would fill the node's disk.
-  public void makeRoomForStore() {
-    if (settings.sizeFactor() > 1 && pod.setting(JobSpec::workVolume).isEmpty()) {
-      var size = new Quantity(ByteSizes.text(WORK_COPIES * settings.quotaBytes()));
-      Volume work =
-          workVolume(new JobSpec.WorkVolume(size, settings.spec().storage().storageClassName()))
-              .build();
-      volumes.replaceAll(each -> each.getName().equals(work.getName()) ? work : each);
-    }
   }
 
   /// Adds `--name=value`, unless the value is null. As one argument, no value can become a flag.
@@ -401,7 +385,7 @@ public final class CtlJob {
 
   private VolumeBuilder workVolume(JobSpec.@Nullable WorkVolume asked) {
     VolumeBuilder volume = new VolumeBuilder().withName("work");
-    if (asked == null || ClusterSettings.bytes(asked.size()) == 0) {
+    if (asked == null) {
       return volume.withNewEmptyDir().endEmptyDir();
     }
     return volume

@@ -72,6 +72,18 @@ final class BackupReconcilerTest {
                 "CLUSTER-UID"));
   }
 
+  /// A class of local disks or a ResourceQuota may never grant it, and the Job would wait.
+  @Test
+  void largeQuota_claimsNoVolumeUnasked() {
+    world.cluster(
+        "storage: {size: 20Gi, storageClassName: local}, config: {quotaBackendBytes: 9Gi}");
+    world.backup("once", BUCKET);
+    world.reconcile();
+
+    assertThat(world.job().getSpec().getTemplate().getSpec().getVolumes())
+        .allMatch(volume -> volume.getEphemeral() == null);
+  }
+
   @Test
   void witnesses_areTheSpanOfAvailability_andTheProcessesOfHealthyMembers() {
     world

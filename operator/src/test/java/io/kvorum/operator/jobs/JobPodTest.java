@@ -40,19 +40,9 @@ final class JobPodTest {
   }
 
   @Test
-  void largeQuota_givesTimeAndAVolume() {
-    String large =
-        "storage: {size: 100Gi, storageClassName: fast}, config: {quotaBackendBytes: 48Gi}";
+  void largeQuota_givesMoreTime() {
+    String large = "storage: {size: 100Gi}, config: {quotaBackendBytes: 48Gi}";
     assertThat(job(PodPolicy.DEFAULT, large, "").deadline()).hasHours(12);
-    assertThat(volumesForStore(large, "")).contains("144Gi", "fast");
-    assertThat(volumesForStore(large, "workVolume: {size: 0}")).doesNotContain("ephemeral");
-    assertThat(volumesForStore("storage: {size: 100Gi}", "")).doesNotContain("ephemeral");
-  }
-
-  private static String volumesForStore(String cluster, String own) {
-    CtlJob job = job(PodPolicy.DEFAULT, cluster, own);
-    job.makeRoomForStore();
-    return Serialization.asJson(job.pod().getSpec().getVolumes());
   }
 
   @Test
