@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.io.File;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -493,7 +494,9 @@ public final class RocksStore implements KvStore {
       reader.open(table.toString());
       reader.verifyChecksum();
     } catch (RocksDBException e) {
-      throw failed("check " + table, e);
+      StoreFailure failure = StoreFailure.of("check " + table, e);
+      // Its checkpoint may have been deleted meanwhile.
+      throw Files.notExists(table) ? failure : reported(failure);
     }
   }
 

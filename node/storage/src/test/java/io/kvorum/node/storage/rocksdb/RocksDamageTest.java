@@ -139,6 +139,16 @@ final class RocksDamageTest {
     store.close();
   }
 
+  /// A member that fetches again ends its last checkpoint, of which a table may still be in flight.
+  @Test
+  void tableOfADeletedCheckpoint_doesNotStopTheSender() {
+    RocksStore store = RocksStore.open(folder, RocksFixture.SMALL, told::add);
+    assertThatThrownBy(() -> store.check(folder.resolve("sending/000009.sst")))
+        .isInstanceOf(StoreFailure.class);
+    store.close();
+    assertThat(told).isEmpty();
+  }
+
   private static void damage(Path path, int at) throws IOException {
     Path file = largest(path);
     byte[] content = Files.readAllBytes(file);
