@@ -26,6 +26,7 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   private static final int UNIT_BYTES = 512;
 
   public static final int HASH_BYTES = 32;
+  private static final int BUFFER_BYTES = 256 << 10;
 
   private final FileChannel channel;
   private final long databaseBytes;
@@ -76,19 +77,14 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
 
   /// Fails unless the hash is present and correct.
   public void requireHash() throws IOException {
-    requireEqual(storedHash(), hash());
-  }
-
-  /// The hash at the end of the file. Fails if there is none.
-  public byte[] storedHash() {
     if (!hashed) {
       throw new DamagedBackupException(
           "snapshot missing hash but --skip-hash-check=false: the file is truncated,"
               + " or it was copied from a data directory (then use --skip-hash-check)");
     }
     var expected = new byte[HASH_BYTES];
-    read(databaseBytes, expected);
-    return expected;
+    readFully(databaseBytes, expected);
+    requireEqual(expected, hash());
   }
 
   /// Fails unless two hashes are equal.
@@ -109,10 +105,13 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   }
 
   private byte[] hash() throws IOException {
-    try (var source = new HashingSource(this)) {
-      return source.hash();
-    } catch (UncheckedIOException e) {
-      throw new IOException(e.getMessage(), e);
+    try (var hash = new BackgroundHash()) {
+      for (long at = 0; at < databaseBytes; at += BUFFER_BYTES) {
+        var piece = new byte[(int) Math.min(BUFFER_BYTES, databaseBytes - at)];
+        readFully(at, piece);
+        hash.update(piece, piece.length);
+      }
+      return hash.finish();
     }
   }
 

@@ -6,8 +6,6 @@ import io.kvorum.node.backup.bolt.DamagedBoltException;
 import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.DamagedBackupException;
-import io.kvorum.node.backup.etcd.HashingSource;
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -108,19 +106,12 @@ final class Restore {
   /// Returns the result once the directory is durable.
   JsonObject run() {
     try (BackupFile file = open()) {
-      if (options.skipHashCheck()) {
-        return restore(file, () -> {});
+      if (!options.skipHashCheck()) {
+        progress.begin("checking the backup's hash");
+        file.requireHash();
       }
-      byte[] expected = file.storedHash();
-      try (var hashing = new HashingSource(file)) {
-        Runnable checkHash = () -> BackupFile.requireEqual(expected, hashing.hash());
-        try {
-          return restore(hashing, checkHash);
-        } catch (RuntimeException | Invariant.Violation failure) {
-          checkHash.run(); // Damage may look like any other failure.
-          throw failure;
-        }
-      }
+      progress.begin("restoring the keys", file.sizeBytes());
+      return restore(new BackupContents(BoltFile.open(new CountedFile(file, progress))));
     } catch (DamagedBackupException | DamagedBoltException damage) {
       throw new OfflineFailure(Reason.DAMAGED, options.backup() + ": " + damage.getMessage());
     } catch (IOException e) {
@@ -136,14 +127,11 @@ final class Restore {
     }
   }
 
-  private JsonObject restore(BoltFile.Source source, Runnable checkHash) {
-    progress.begin("restoring the keys", source.sizeBytes());
-    var file = new BackupContents(BoltFile.open(new CountedFile(source, progress)));
+  private JsonObject restore(BackupContents file) {
     file.requireKeys();
     try (RestoreTarget target =
         RestoreTarget.begin(options.dataDirectory(), options.logDirectory(), member.identity())) {
       JsonObject result = createState(file, target.folders().state());
-      checkHash.run();
       var identity = new LogIdentity(member.identity().clusterId(), member.identity().memberId());
       DiskLog.create(
               new SegmentFolder(target.folders().log()),
@@ -252,8 +240,7 @@ final class Restore {
   }
 
   /// Reports the bytes that are read as progress.
-  private record CountedFile(BoltFile.Source file, ProgressLines progress)
-      implements BoltFile.Source {
+  private record CountedFile(BackupFile file, ProgressLines progress) implements BoltFile.Source {
     @Override
     public long sizeBytes() {
       return file.sizeBytes();

@@ -90,7 +90,7 @@ final class RestoreCommandTest {
   }
 
   @Test
-  void alteredValue_isFoundByTheHash_beforeAMemberCanStart() throws IOException {
+  void alteredValue_isFoundByTheHash_andASoundFileCanFollow() throws IOException {
     history.add(MemberHistory.put("k", "v".repeat(600_000)));
     Path backup = history.save(folder.resolve("altered.db"));
     byte[] bytes = Files.readAllBytes(backup);
@@ -99,6 +99,8 @@ final class RestoreCommandTest {
     OfflineRun.of("restore-snapshot", backup, "--data-dir", folder.resolve("new"))
         .assertFailed("Damaged", "expected sha256");
     assertThat(folder.resolve("new/member/IDENTITY")).doesNotExist();
+    OfflineRun.of("restore-snapshot", history.save(backup), "--data-dir", folder.resolve("new"))
+        .success();
   }
 
   @Test
