@@ -46,9 +46,7 @@ public final class MembershipRules {
         s.ownVoters().size() == s.size() && s.learners().stream().anyMatch(ListedMember::healthy);
     boolean moves =
         s.listedMembers().stream().filter(listed -> listed.member() != null).count() > s.size()
-            && s.operation()
-                .filter(o -> o.type() == ChangeType.REPLACE_MEMBER || s.wasReplaced(o.target()))
-                .isPresent()
+            && s.operation().filter(o -> isReplacement(s, o)).isPresent()
             && s.leaving().isEmpty()
             && (catchesUp || s.operationIsYoungerThan(LEARNER_START_LIMIT));
     return moves && s.voters().stream().allMatch(voter -> isProbablyUp(s, voter))
@@ -80,6 +78,9 @@ public final class MembershipRules {
       return Optional.of(
           new Step.Wait(victim.name() + " is suspended, and is not removed until it is resumed"));
     }
+    if (isAwayDuringMove(s, victim)) {
+      return awaitHealthyVoters(s);
+    }
     String reason =
         count(s)
             + (victim.healthy() ? "" : "; " + s.diagnose(victim).why())
@@ -98,6 +99,23 @@ public final class MembershipRules {
     }
     return awaitHealthyVoters(s)
         .or(() -> Optional.of(removeReplaced(s, victim, reasonToRemove(s, victim), reason)));
+  }
+
+  /// Whether the voter would be removed in place of the one that is being replaced, although the
+  /// failure policy still waits for it.
+  private static boolean isAwayDuringMove(Situation s, ListedMember voter) {
+    return !voter.healthy()
+        && !isLeaving(s, voter)
+        && s.recordedSickness(voter).isEmpty()
+        && s.ownVoters().size() == s.size() + 1
+        && s.ownVoters().stream().noneMatch(each -> due(s, each))
+        && s.operation()
+            .filter(o -> isReplacement(s, o) && !o.target().equals(voter.name()))
+            .isPresent();
+  }
+
+  private static boolean isReplacement(Situation s, ClusterRecord.Operation operation) {
+    return operation.type() == ChangeType.REPLACE_MEMBER || s.wasReplaced(operation.target());
   }
 
   /// Saves the replacement in the cluster's record, because its cause may be forgotten before the

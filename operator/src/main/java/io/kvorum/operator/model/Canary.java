@@ -55,7 +55,8 @@ public record Canary(Situation s) {
 
   private boolean wakes() {
     return !s.clusterRecord().lastSeen().complete()
-        && members().stream().noneMatch(each -> each.answers() || failsWithNewSettings(each));
+        && members().stream()
+            .noneMatch(each -> each.answers() || isUnreachable(each) || failsWithNewSettings(each));
   }
 
   /// A successor is the canary even while it has no Pod.
@@ -65,21 +66,28 @@ public record Canary(Situation s) {
             || s.operation().filter(o -> o.type() == ChangeType.REPLACE_MEMBER).isPresent());
   }
 
-  /// An outdated Pod that is down, or was cut off first, may be the canary of an earlier edit.
+  /// An outdated Pod that is down, or was cut off first, may be the canary of an earlier edit. A
+  /// canary may also be between two Pods.
   private boolean mayBeCanary(ObservedMember other, ObservedMember waiting) {
-    boolean fails =
-        !other.answers()
-            || (other.record().phase() == MemberPhase.UNREACHABLE
-                && waiting.record().phase() != MemberPhase.UNREACHABLE);
+    boolean hasPod = other.pod() instanceof PodState.Present;
+    boolean getsPod = other.record().phase().votes() && DataSafety.hasData(other);
+    boolean isDown = !other.answers() && (hasPod || waiting.pod() instanceof PodState.Present);
+    boolean failedFirst = isUnreachable(other) && !isUnreachable(waiting);
     return s.operationIs(ChangeType.UPDATE_MEMBER, other.name())
         || hasNewSettings(other)
-        || (other.pod() instanceof PodState.Present && fails);
+        || ((hasPod || getsPod) && (isDown || failedFirst));
   }
 
-  /// Rule 3. No outage is timed without a quorum.
+  /// Only a cluster with a quorum records this.
+  private static boolean isUnreachable(ObservedMember member) {
+    return member.record().phase() == MemberPhase.UNREACHABLE;
+  }
+
+  /// Rule 3, for a Pod that may be deleted. No outage is timed without a quorum.
   public boolean failsWithOldSettings(ObservedMember member, PodState.Present pod) {
     StoreMemberRecord.Outage outage = member.record().outage();
     return s.needsNewPod(member, pod)
+        && s.objection(DataSafety.withoutPod(member, pod, "")).isEmpty()
         && (pod.trouble() != PodState.Trouble.NONE || s.isCrashLooping(member))
         && (member.answers() ? isStranded(member) : !pod.ready() && !awaitsNode(member))
         && (!s.hasQuorum() || (outage != null && isOverdue(outage.since())));
@@ -99,11 +107,13 @@ public record Canary(Situation s) {
   }
 
   /// Whether the member's node explains why it is down. But the edit may lead to other nodes, so
-  /// drained voters follow it if the quorum needs them and every canary runs on another node.
+  /// drained voters follow it if they wait for each other or the quorum needs them. Every canary
+  /// must run on another node by then.
   private boolean awaitsNode(ObservedMember member) {
     if (s.isDrained(member)) {
       List<ObservedMember> voters = s.spread().voters();
-      return !s.spread().isFatal((int) voters.stream().filter(s::isDrained).count())
+      int drained = (int) voters.stream().filter(s::isDrained).count();
+      return !(s.hasQuorum() ? drained > 1 : s.spread().isFatal(drained))
           || voters.stream().anyMatch(voter -> hasNewSettings(voter) && !hasMoved(voter));
     }
     return isNodeDown(member)

@@ -250,6 +250,97 @@ final class LostPodSimulationTest {
     run.until(run.sim.world::hasQuorum);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void voterThatIsAwayAtTheEndOfAMove_keepsItsCopy(boolean isDrained) {
+    var run = new Run(Clients.TLS, true);
+    Objects.requireNonNull(run.kubernetes.volumes.get("demo-3")).slow = true;
+    for (int round = 0; round < 8; round++) {
+      run.withoutOperator();
+      run.step();
+    }
+    run.until(() -> run.sim.world.store.voters().size() == 4);
+    if (isDrained) {
+      run.drain("demo-2");
+    } else {
+      run.lose("demo-2");
+    }
+    run.pass(Duration.ofMinutes(15));
+    run.uncordon();
+    run.until(() -> run.last instanceof Step.Done);
+
+    assertThat(run.sim.world.members()).containsExactly("demo-1", "demo-2", "demo-4");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void drainedCanary_doesNotPassAWrongEditOn(int lost) {
+    var run = new Run(Clients.TLS, true);
+    run.drain("demo-3");
+    run.pass(Duration.ofMinutes(1));
+    run.edit(Clients.TLS, Rest.WRONG);
+    run.pass(Duration.ofMinutes(1));
+    run.sim.world.members().stream().limit(lost).forEach(run::lose);
+
+    run.until(run.sim.world::hasQuorum);
+  }
+
+  @Test
+  void drainedCanaryOfAWokenCluster_doesNotPassAWrongEditOn() {
+    var run = new Run(Clients.TLS, true);
+    run.scale(0);
+    run.drain("demo-3");
+    run.replicas = 3;
+    run.edit(Clients.TLS, Rest.VALID);
+    run.pass(Duration.ofMinutes(3));
+    run.edit(Clients.TLS, Rest.WRONG);
+    run.pass(Duration.ofMinutes(3));
+    run.lose("demo-1");
+    run.lose("demo-2");
+
+    run.until(run.sim.world::hasQuorum);
+  }
+
+  @Test
+  void drainedCanaryWithoutAPod_staysTheCanary() {
+    var run = new Run(Clients.TLS, true);
+    run.drain("demo-3");
+    run.pass(Duration.ofMinutes(1));
+    run.edit(Clients.TLS, Rest.WRONG);
+    run.until(() -> run.last instanceof Step.DeletePod);
+    run.lose("demo-1");
+
+    run.until(run.sim.world::hasQuorum);
+  }
+
+  @Test
+  void cutOffVoterThatMustKeepItsPod_doesNotHoldUpAnEdit() {
+    var run = new Run(Clients.TLS, true);
+    run.cutOffVersion("1.0.0");
+    run.withoutOperator();
+    Objects.requireNonNull(run.kubernetes.volumes.get("demo-2")).terminating = true;
+    run.edit(Clients.TLS, Rest.NEWER);
+
+    run.until(run.sim.world::hasQuorum);
+  }
+
+  @Test
+  void twoOfFiveInACordonedPool_followAnEditToAnother() {
+    var run = new Run(Clients.TLS, true);
+    run.kubernetes.nodes = 10;
+    run.kubernetes.volumesMove = true;
+    run.scale(5);
+    run.kept.addAll(run.sim.world.members());
+    run.kubernetes.unplaceable.add(
+        Objects.requireNonNull(run.kubernetes.pods.get("demo-1")).template);
+    run.drain("demo-1");
+    run.drain("demo-2");
+    run.pass(Duration.ofMinutes(1));
+    run.edit(Clients.TLS, Rest.NEWER);
+
+    run.until(() -> run.last instanceof Step.Done);
+  }
+
   @Test
   void tlsThatWasTurnedOnInHibernation_holdsFromTheFirstPod() {
     var run = new Run(Clients.PLAINTEXT, true);
@@ -391,6 +482,12 @@ final class LostPodSimulationTest {
     void edit(Clients clients, Rest rest) {
       asked = clients;
       sim.apply(spec(rest));
+    }
+
+    void scale(int size) {
+      replicas = size;
+      edit(asked, Rest.VALID);
+      until(() -> last instanceof Step.Done);
     }
 
     void disturb(RandomGenerator random) {
@@ -550,12 +647,7 @@ final class LostPodSimulationTest {
         history.add(line);
       }
       wakes &= !kubernetes.clusterRecord.lastSeen().complete();
-      // A replacement that had begun before may end by removing any voter that is down.
-      var replaced = kubernetes.clusterRecord.lastReplacement();
-      require(
-          kubernetes.volumes.keySet().containsAll(kept)
-              || (replaced != null && !kept.contains(replaced.member())),
-          "a copy is given up");
+      require(kubernetes.volumes.keySet().containsAll(kept), "a copy is given up");
       if (last instanceof Step.CreatePod && kubernetes.pods.containsKey(last.member())) {
         checkNewPod(last.member());
       }
