@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("store")
 final class SickMemberIT {
   private static final String SENDS_AWAY = "sends its clients away";
+  private static final String PATIENT = "--dial-timeout=10s";
   private static final LockRequest LOCK =
       LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
 
@@ -173,17 +174,14 @@ final class SickMemberIT {
               Program.command(
                       "sh",
                       "-c",
-                      "while etcdctl \"$@\"; do :; done",
+                      "while sleep 1; do etcdctl \"$@\" put a 1; done",
                       "sh",
                       leader,
-                      root,
-                      "lock",
-                      "a",
-                      "sleep",
-                      "1")
+                      root)
                   .start();
           var renewer =
-              Program.command("etcdctl", only, root, "lease", "keep-alive", lease).start()) {
+              Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease)
+                  .start()) {
         renewer.awaitLine("keepalived", BOUND);
         try (Program _ = delaySyncs(sick, "300s")) {
           sick.program().awaitLine(SENDS_AWAY, BOUND);
@@ -200,8 +198,35 @@ final class SickMemberIT {
     }
   }
 
+  @Test
+  @Tag("nightly")
+  void loneClientWithAPassword_keepsItsLeaseBehindABlockedPort(@TempDir Path folder)
+      throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      String only = "--endpoints=" + sick.endpoint();
+      String leader = "--endpoints=" + cluster.leader().endpoint();
+      String root = "--user=root:secret";
+      var _ = etcdctl(only, "user", "add", "root:secret");
+      var _ = etcdctl(only, "auth", "enable");
+      String lease = etcdctl(only, root, "lease", "grant", "15").split(" ", 3)[1];
+      try (var renewer =
+          Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
+        renewer.awaitLine("keepalived", BOUND);
+        cluster.network().blockPort(sick.name());
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        Pacing.pause(Duration.ofSeconds(20));
+
+        assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
+        assertThat(etcdctl(only, "--user=root:guess", "get", "a", "--consistency=s", "-wjson"))
+            .isEmpty();
+        sick.program().awaitLine("rejected login", BOUND);
+      }
+    }
+  }
+
   private static String etcdctl(String... words) {
-    return Program.command("etcdctl").with(words).run(BOUND).output();
+    return Program.command("etcdctl", PATIENT).with(words).run(BOUND).output();
   }
 
   @Test

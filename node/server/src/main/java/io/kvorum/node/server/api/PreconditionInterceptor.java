@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
@@ -22,6 +23,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
       Context.keyWithDefault("leader-required", false);
 
   private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
+  private static final String LOGIN = AuthGrpc.getAuthenticateMethod().getFullMethodName();
 
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -71,7 +73,9 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     if (!leaderRequired) {
       return next.startCall(call, headers);
     }
-    if ((renews ? leaderForLeases.getAsLong() : backend.leader().memberId()) == 0) {
+    // etcd's Go client logs in before each stream, with the headers of that stream.
+    boolean isForwarded = renews || method.getFullMethodName().equals(LOGIN);
+    if ((isForwarded ? leaderForLeases.getAsLong() : backend.leader().memberId()) == 0) {
       return refused(call, ApiError.NO_LEADER);
     }
     return method.getType() == MethodDescriptor.MethodType.UNARY

@@ -25,7 +25,7 @@ final class Logins {
   /// An attempt is repeated when users or roles change during it. They rarely do.
   private static final int MAX_ATTEMPTS = 10;
 
-  /// The attempt of [LoginForwarding]. If it fails, the usual ones follow.
+  /// The attempt of [LoginForwarding]. The usual ones follow, if this member hears a leader.
   private static final int FORWARDED = 0;
 
   private final Backend backend;
@@ -52,8 +52,7 @@ final class Logins {
       // Other threads respond. Without a handler, a cancellation that they miss would throw there.
       call.setOnCancelHandler(() -> {});
     }
-    boolean forwards = forwarding.isOn().getAsBoolean() && backend.accounts().enabled();
-    new Attempt(request, client, forwards ? FORWARDED : 1).start();
+    new Attempt(request, client, forwarding.isOn().getAsBoolean() ? FORWARDED : 1).start();
   }
 
   /// One attempt: read the accounts linearizably, check the password, and propose the token. The
@@ -96,7 +95,9 @@ final class Logins {
 
     private void compare() {
       Accounts accounts = backend.accounts();
-      if (!accounts.enabled()) {
+      if (!accounts.enabled() && attempt == FORWARDED) {
+        retry();
+      } else if (!accounts.enabled()) {
         fail(ApiError.AUTH_NOT_ENABLED);
       } else if (!passwords.offerComparison(
           share(), this::isOpen, context.wrap(() -> compare(accounts)))) {
@@ -120,12 +121,13 @@ final class Logins {
 
     /// @param cause only for the log, so that clients cannot learn whether a user exists
     private void reject(ApiError error, String cause) {
+      // The next attempt may never get this far, and a guess must not go unnoticed.
+      RefusalLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
       if (attempt == FORWARDED) {
         retry();
-        return;
+      } else {
+        fail(error);
       }
-      RefusalLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
-      fail(error);
     }
 
     private void propose(long authRevision) {
@@ -160,7 +162,11 @@ final class Logins {
     }
 
     private void retry() {
-      context.run(() -> new Attempt(request, client, attempt + 1).start());
+      if (attempt == FORWARDED && backend.leader().memberId() == 0) {
+        fail(ApiError.NO_LEADER);
+      } else {
+        context.run(() -> new Attempt(request, client, attempt + 1).start());
+      }
     }
 
     /// This runs on a stage of the member, which must not wait for a signature.

@@ -464,7 +464,10 @@ final class MemberParts {
 
   private LoginForwarding loginForwarding() {
     return new LoginForwarding(
-        () -> backend.verdict().step() == Verdict.Step.SEND_AWAY && leaderForLeases() != 0,
+        () ->
+            backend.leader().memberId() == 0
+                ? leaderForLeases() != 0
+                : backend.verdict().step() == Verdict.Step.SEND_AWAY,
         login -> network.leaderClient().proposeLogin(leaderForLeases(), login));
   }
 
