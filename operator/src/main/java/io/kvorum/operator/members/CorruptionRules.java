@@ -37,12 +37,10 @@ public final class CorruptionRules {
         .map(listed -> MembershipRules.removeReplaced(s, listed, DIFFERS, DIFFERS));
   }
 
-  /// A learner may have copied the wrong data, so its hash must not count. An unhealthy voter may
-  /// need its successor before the alarm can end, and a single voter is never compared.
-  static boolean blocksPromotion(Situation s) {
-    return alarms(s).findAny().isPresent()
-        && s.voters().size() > 1
-        && s.healthyVoters() == s.voters().size();
+  /// A promotion or a removal could give the wrong data a majority, because a learner may have
+  /// copied it. A single voter is never compared.
+  static boolean keepsVoters(Situation s) {
+    return alarms(s).findAny().isPresent() && s.voters().size() > 1;
   }
 
   /// What keeps the operator from ending the alarm, and what the owner can do.

@@ -72,7 +72,11 @@ public final class MembershipRules {
     if (own.size() <= s.size()) {
       return Optional.empty();
     }
-    ListedMember victim = victim(s, own);
+    if (CorruptionRules.keepsVoters(s)
+        && own.stream().noneMatch(each -> due(s, each) || s.isToBeReplaced(each))) {
+      return Optional.of(new Step.Wait("no surplus voter is removed until the alarm CORRUPT ends"));
+    }
+    ListedMember victim = orSickVoter(s, victim(s, own));
     if (s.isSuspended(victim.member())) {
       return Optional.of(
           new Step.Wait(victim.name() + " is suspended, and is not removed until it is resumed"));
@@ -113,6 +117,18 @@ public final class MembershipRules {
             .isPresent();
   }
 
+  /// The quorum must not depend on a sick voter for as long as a drain or a person may take.
+  private static ListedMember orSickVoter(Situation s, ListedMember victim) {
+    ObservedMember member = Objects.requireNonNull(victim.member());
+    boolean staysAway =
+        isAwayDuringMove(s, victim) && (s.isDrained(member) || s.outlook(member).needsOwner());
+    return s.ownVoters().stream()
+        .filter(each -> staysAway && each.healthy() && s.recordedSickness(each).isPresent())
+        .filter(s::mayLose)
+        .findFirst()
+        .orElse(victim);
+  }
+
   private static boolean isReplacement(Situation s, ClusterRecord.Operation operation) {
     return operation.type() == ChangeType.REPLACE_MEMBER || s.wasReplaced(operation.target());
   }
@@ -148,6 +164,7 @@ public final class MembershipRules {
             Comparator.comparing(
                     (ListedMember listed) -> !(isLeaving(s, listed) && s.mayLose(listed)))
                 .thenComparing(ListedMember::healthy)
+                .thenComparing(listed -> listed.healthy() || !due(s, listed))
                 .thenComparing(listed -> !listed.sick())
                 .thenComparing(listed -> !s.isCrashLooping(Objects.requireNonNull(listed.member())))
                 .thenComparing(
@@ -398,7 +415,9 @@ public final class MembershipRules {
               ? learner.name() + " is starting as a learner"
               : "learner %s is unhealthy: %s".formatted(learner.name(), s.diagnose(listed).why()));
     }
-    if (CorruptionRules.blocksPromotion(s)) {
+    // The alarm cannot end while an unhealthy voter waits for this successor.
+    if (CorruptionRules.keepsVoters(s)
+        && s.voters().stream().noneMatch(each -> !each.healthy() && s.isToBeReplaced(each))) {
       return new Step.Wait(learner.name() + " is not promoted until the alarm CORRUPT ends");
     }
     int votersAfter = s.voters().size() + 1;

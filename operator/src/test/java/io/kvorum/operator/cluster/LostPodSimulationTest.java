@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Step;
+import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Seeds;
@@ -254,12 +255,7 @@ final class LostPodSimulationTest {
   @ValueSource(booleans = {false, true})
   void voterThatIsAwayAtTheEndOfAMove_keepsItsCopy(boolean isDrained) {
     var run = new Run(Clients.TLS, true);
-    Objects.requireNonNull(run.kubernetes.volumes.get("demo-3")).slow = true;
-    for (int round = 0; round < 8; round++) {
-      run.withoutOperator();
-      run.step();
-    }
-    run.until(() -> run.sim.world.store.voters().size() == 4);
+    run.promoteSuccessorOfSlow("demo-3");
     if (isDrained) {
       run.drain("demo-2");
     } else {
@@ -270,6 +266,92 @@ final class LostPodSimulationTest {
     run.until(() -> run.last instanceof Step.Done);
 
     assertThat(run.sim.world.members()).containsExactly("demo-1", "demo-2", "demo-4");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void voterThatIsAwayAtTheEndOfAMove_doesNotLeaveTheQuorumToTheSickOne(boolean isDrained) {
+    var run = new Run(Clients.TLS, true);
+    run.promoteSuccessorOfSlow("demo-3");
+    FakeKubernetes.Volume sick = run.volume("demo-3");
+    if (isDrained) {
+      run.drain("demo-2");
+    } else {
+      run.edit(Clients.TLS, Rest.WRONG);
+      run.lose("demo-2");
+    }
+    run.pass(Duration.ofMinutes(15));
+    sick.cutOff = true;
+    run.pass(Duration.ofMinutes(15));
+
+    assertThat(run.sim.world.hasQuorum()).isTrue();
+  }
+
+  @Test
+  void sickVoterThatDiesAtTheEndOfAMove_leavesBeforeADrainedOne() {
+    var run = new Run(Clients.TLS, true);
+    run.kubernetes.nodes = 10;
+    run.scale(5);
+    run.promoteSuccessorOfSlow("demo-2");
+    run.kept.add("demo-3");
+    run.drain("demo-3");
+    run.kubernetes.deadNodes.put(run.volume("demo-2").node, run.sim.world.now);
+    run.withoutOperator();
+    run.pass(Duration.ofMinutes(15));
+
+    assertThat(run.sim.world.members()).doesNotContain("demo-2");
+  }
+
+  @Test
+  void lostPodDuringCorrupt_letsNoLearnerBreakATie() {
+    var run = new Run(Clients.TLS, true);
+    run.kept.addAll(List.of("demo-2", "demo-3"));
+    run.replicas = 5;
+    run.edit(Clients.TLS, Rest.VALID);
+    run.until(() -> run.kubernetes.pods.containsKey("demo-5"));
+    run.corrupt("demo-1", "demo-4", "demo-5");
+    run.pass(Duration.ofMinutes(2));
+    run.lose("demo-2");
+
+    run.pass(Duration.ofMinutes(15));
+  }
+
+  @Test
+  void tieAtTheEndOfAMove_isNotBrokenByARemoval() {
+    var run = new Run(Clients.TLS, true);
+    run.kept.add("demo-2");
+    run.promoteSuccessorOfSlow("demo-3");
+    run.corrupt("demo-1", "demo-4");
+
+    run.pass(Duration.ofMinutes(15));
+  }
+
+  @Test
+  void scalingDownDuringCorrupt_keepsASoundVoter() {
+    var run = new Run(Clients.TLS, true);
+    run.corrupt("demo-1");
+    run.lose("demo-2");
+    run.scale(1);
+
+    assertThat(run.sim.world.members()).doesNotContain("demo-1");
+  }
+
+  @Test
+  void deadVoterDuringCorrupt_holdsUpNoScaling() {
+    for (int size : List.of(3, 7)) {
+      var run = new Run(Clients.TLS, true);
+      run.kubernetes.nodes = 10;
+      run.kubernetes.mostPods = 10;
+      run.scale(5);
+      run.replicas = size;
+      run.edit(Clients.TLS, Rest.VALID);
+      run.until(() -> size == 3 || run.last instanceof Step.CreatePod);
+      run.corrupt("demo-3");
+      run.kubernetes.deadNodes.put(run.volume("demo-2").node, run.sim.world.now);
+      run.withoutOperator();
+
+      run.until(() -> run.last instanceof Step.Done && !run.sim.world.store.isCorrupt());
+    }
   }
 
   @ParameterizedTest
@@ -488,6 +570,25 @@ final class LostPodSimulationTest {
       replicas = size;
       edit(asked, Rest.VALID);
       until(() -> last instanceof Step.Done);
+    }
+
+    FakeKubernetes.Volume volume(String member) {
+      return Objects.requireNonNull(kubernetes.volumes.get(member));
+    }
+
+    void promoteSuccessorOfSlow(String member) {
+      volume(member).slow = true;
+      for (int round = 0; round < 8; round++) {
+        withoutOperator();
+        step();
+      }
+      until(() -> sim.world.store.voters().size() > replicas);
+    }
+
+    void corrupt(String... members) {
+      List.of(members).forEach(member -> volume(member).wrongKeys = 1);
+      FakeStore store = sim.world.store;
+      store.alarms.add(new StoreAlarm(StoreAlarm.Type.CORRUPT, store.voters().getFirst().id()));
     }
 
     void disturb(RandomGenerator random) {
