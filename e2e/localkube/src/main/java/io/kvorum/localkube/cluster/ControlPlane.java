@@ -6,6 +6,7 @@ import io.kvorum.localkube.kubelet.Addresses;
 import io.kvorum.localkube.kubelet.Processes;
 import io.kvorum.localkube.programs.KubernetesPrograms;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,8 +78,10 @@ final class ControlPlane implements AutoCloseable {
     Files.writeString(folder.server("audit.yaml"), AUDIT_POLICY);
     // This store is never busy for long enough to repay the optimizing compiler.
     run("store", store(launcher), Processes.launcherEnvironment("-XX:TieredStopAtLevel=1"));
+    // The API server exits if it cannot reach its store in 20 seconds.
+    awaitReady("store", this::storeListens);
     runKubernetes(programs, "kube-apiserver", apiServer());
-    awaitReady(client);
+    awaitReady("kube-apiserver", client::isReady);
     runKubernetes(programs, "kube-controller-manager", component(controllerManager()));
     runKubernetes(programs, "kube-scheduler", component(List.of()));
     serving = true;
@@ -179,16 +183,25 @@ final class ControlPlane implements AutoCloseable {
     return name + " exited with code " + process.exitValue() + "; see " + log(name);
   }
 
-  private void awaitReady(ApiClient client) throws IOException, InterruptedException {
+  private boolean storeListens() {
+    try (var _ = new Socket(addresses.controlPlane(), STORE_PORT)) {
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  private void awaitReady(String name, BooleanSupplier isReady)
+      throws IOException, InterruptedException {
     long end = System.nanoTime() + START_BOUND.toNanos();
-    while (!client.isReady()) {
+    while (!isReady.getAsBoolean()) {
       for (Map.Entry<String, Process> each : running.entrySet()) {
         if (!each.getValue().isAlive()) {
           throw new IOException(exit(each.getKey(), each.getValue()));
         }
       }
       if (System.nanoTime() > end) {
-        throw new IOException("the API server did not become ready; see " + log("kube-apiserver"));
+        throw new IOException(name + " did not become ready; see " + log(name));
       }
       Thread.sleep(LOOK);
     }
