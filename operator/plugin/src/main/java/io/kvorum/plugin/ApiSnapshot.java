@@ -184,6 +184,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     List.of(),
                     0,
                     "",
+                    "",
                     Objects.requireNonNullElse(member.sickness(), ""),
                     Map.of())));
       }

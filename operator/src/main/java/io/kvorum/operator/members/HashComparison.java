@@ -2,84 +2,88 @@ package io.kvorum.operator.members;
 
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.StoreAlarm;
+import io.kvorum.operator.store.DataHash;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.LongConsumer;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
 
-/// Hashes the voters in the background, all at once and at one revision. A large store takes
-/// minutes, and ending the alarm takes several steps, so the hashes are kept.
+/// Decides when the voters are hashed, and which hashes still count. A large store takes minutes,
+/// and ending the alarm takes several steps, so the hashes are kept. It has no thread or clock.
 ///
-/// A new alarm, a new voter or a restart makes it begin again. So does a round in which a call has
-/// failed, or a compaction has come between two hashes.
+/// A new alarm or a new [Copy] begins a new round. So does a round in which a call has failed, or a
+/// compaction has come between two hashes.
 final class HashComparison {
-  /// A small store is compared within one observation.
-  private static final long FIRST_WAIT_MILLIS = 1_000;
+  /// A voter's data, until a restart or a snapshot may have changed it.
+  ///
+  /// @param stateId differs after a snapshot. It is empty for upstream etcd, whose hash therefore
+  ///   ends when the member misses one observation.
+  record Copy(String member, String process, String stateId) {}
 
-  /// @param process differs after a restart, which may have changed the data
-  /// @param hash blocks, passes on the compact revision, and returns "" if it fails
-  record Voter(String process, Function<LongConsumer, String> hash) {}
-
-  private final Map<String, CompletableFuture<String>> calls = new TreeMap<>();
-  private Set<Long> compactions = Set.of();
+  private final Map<Copy, Future<DataHash>> calls = new HashMap<>();
   private List<StoreAlarm> alarms = List.of();
   private boolean hasFailed;
 
-  /// The hashes so far, by the voters' names.
-  Map<String, String> poll(List<StoreAlarm> raised, Map<String, Voter> voters) {
-    boolean hasNewAlarm = !alarms.containsAll(raised);
+  /// The hashes of the voters that have answered, by name. Until a round ends, some are
+  /// [MemberHealth#HASHING]. It is empty while rounds fail.
+  ///
+  /// @param round starts to hash all `voters` at one revision
+  Map<String, String> poll(
+      List<StoreAlarm> raised, Set<Copy> voters, Supplier<Map<Copy, Future<DataHash>>> round) {
+    cancel(
+        calls.keySet().stream()
+            .filter(copy -> copy.stateId().isEmpty() && !voters.contains(copy))
+            .toList());
+    if (raised.isEmpty() || !alarms.containsAll(raised) || !calls.keySet().containsAll(voters)) {
+      cancel(calls.keySet());
+    }
     alarms = raised;
-    if (raised.isEmpty()) {
+    if (raised.isEmpty() || voters.size() < 2) {
       hasFailed = false;
       return Map.of();
     }
-    List<String> processes = voters.values().stream().map(Voter::process).toList();
-    keepOnly(processes);
-    if (hasNewAlarm || !calls.keySet().containsAll(processes)) {
-      begin(voters);
+    if (calls.isEmpty()) {
+      calls.putAll(round.get());
     }
+    return results(voters);
+  }
+
+  private Map<String, String> results(Set<Copy> voters) {
     var hashes = new TreeMap<String, String>();
-    voters.forEach((name, voter) ->
-        hashes.put(
-            name, Objects.requireNonNull(calls.get(voter.process())).getNow(MemberHealth.HASHING)));
-    if (hashes.containsValue(MemberHealth.HASHING)) {
-      // Attempts that keep failing are no progress.
-      return hasFailed ? Map.of() : hashes;
+    for (Copy copy : voters) {
+      Future<DataHash> call = Objects.requireNonNull(calls.get(copy));
+      hashes.put(
+          copy.member(),
+          switch (call.state()) {
+            case RUNNING -> MemberHealth.HASHING;
+            case SUCCESS -> call.resultNow().value();
+            case FAILED, CANCELLED -> "";
+          });
     }
-    hasFailed = hashes.containsValue("") || compactions.size() > 1;
-    if (hasFailed) {
-      calls.clear();
-      return Map.of();
+    if (hashes.containsValue("") || compactRevisions() > 1) {
+      hasFailed = true;
+      cancel(calls.keySet());
+    } else if (!hashes.containsValue(MemberHealth.HASHING)) {
+      hasFailed = false;
     }
-    return hashes;
+    // Attempts that keep failing are no progress.
+    return hasFailed ? Map.of() : hashes;
   }
 
-  /// A voter that is away may install a snapshot. A running round outlives a missed call.
-  void keepOnly(List<String> processes) {
-    if (calls.values().stream().allMatch(CompletableFuture::isDone)) {
-      calls.keySet().retainAll(processes);
-    }
+  private long compactRevisions() {
+    return calls.values().stream()
+        .filter(call -> call.state() == Future.State.SUCCESS)
+        .flatMapToLong(call -> call.resultNow().compactRevision().stream())
+        .distinct()
+        .count();
   }
 
-  private void begin(Map<String, Voter> voters) {
-    Set<Long> seen = ConcurrentHashMap.newKeySet();
-    compactions = seen;
-    calls.clear();
-    for (Voter voter : voters.values()) {
-      calls.put(
-          voter.process(),
-          CompletableFuture.supplyAsync(
-                  () -> voter.hash().apply(seen::add), Thread::startVirtualThread)
-              .exceptionally(_ -> ""));
-    }
-    CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new))
-        .completeOnTimeout(null, FIRST_WAIT_MILLIS, TimeUnit.MILLISECONDS)
-        .join();
+  private void cancel(Collection<Copy> copies) {
+    List.copyOf(copies).forEach(copy -> Objects.requireNonNull(calls.remove(copy)).cancel(true));
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.operator.members;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreMember;
@@ -25,6 +26,7 @@ import io.kvorum.operator.objects.MemberArguments;
 import io.kvorum.operator.objects.PodTemplate;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.operator.store.DataHash;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.MemberReply;
 import io.kvorum.operator.store.SpaceMemory;
@@ -32,14 +34,19 @@ import io.kvorum.operator.store.StatusReply;
 import io.kvorum.operator.store.StoreException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /// Fetches each member's status and the member list over the etcd API.
@@ -47,6 +54,8 @@ public final class MemberCalls implements MemberStatusSource {
 
   /// The number of members to ask for the member list before it counts as unknown.
   private static final int LIST_ATTEMPTS = 2;
+
+  private static final Duration FIRST_HASH_WAIT = Duration.ofSeconds(1);
 
   private final CertificateObserver certificates;
   private final AdminClient stores;
@@ -163,32 +172,39 @@ public final class MemberCalls implements MemberStatusSource {
       Map<String, Pod> pods) {
     var voters = new TreeMap<>(replies);
     voters.values().removeIf(StatusReply::learner);
-    if (voters.size() < 2) {
-      comparison.keepOnly(List.of());
-      return Map.of();
-    }
-    long revision =
-        voters.values().stream()
-            .map(StatusReply::revision)
-            .sorted()
-            .toList()
-            .get((voters.size() - 1) / 2);
-    var calls = new TreeMap<String, HashComparison.Voter>();
+    var copies = new HashMap<HashComparison.Copy, StatusReply>();
     voters.forEach((name, reply) -> {
-      MemberEndpoint endpoint = Objects.requireNonNull(endpoints.get(name));
-      calls.put(
-          name,
-          new HashComparison.Voter(
-              reply.memberId() + "/" + PodMapper.process(Objects.requireNonNull(pods.get(name))),
-              compacted ->
-                  stores.dataHash(endpoint, revision, reply.space().databaseBytes(), compacted)));
+      String process = PodMapper.process(Objects.requireNonNull(pods.get(name)));
+      copies.put(new HashComparison.Copy(name, process, reply.stateId()), reply);
     });
     return comparison.poll(
         voters.values().stream()
             .flatMap(reply -> reply.alarms().stream())
             .filter(alarm -> alarm.type() == StoreAlarm.Type.CORRUPT && !alarm.isFence())
             .toList(),
-        calls);
+        copies.keySet(),
+        () -> startHashes(copies, endpoints));
+  }
+
+  /// It waits briefly, so that a small store is compared within one observation.
+  private Map<HashComparison.Copy, Future<DataHash>> startHashes(
+      Map<HashComparison.Copy, StatusReply> voters, Map<String, MemberEndpoint> endpoints) {
+    long revision =
+        voters.values().stream()
+            .map(StatusReply::revision)
+            .sorted()
+            .toList()
+            .get((voters.size() - 1) / 2);
+    var calls = new HashMap<HashComparison.Copy, Future<DataHash>>();
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    voters.forEach((copy, reply) -> {
+      MemberEndpoint endpoint = Objects.requireNonNull(endpoints.get(copy.member()));
+      long bytes = reply.space().databaseBytes();
+      calls.put(copy, threads.submit(() -> stores.dataHash(endpoint, revision, bytes)));
+    });
+    threads.shutdown();
+    boolean _ = Uninterruptibles.awaitTerminationUninterruptibly(threads, FIRST_HASH_WAIT);
+    return calls;
   }
 
   private SpaceUsage space(ClusterSettings settings, Pod pod, StatusReply reply) {

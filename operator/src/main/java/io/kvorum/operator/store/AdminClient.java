@@ -58,6 +58,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -65,7 +66,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +107,7 @@ public final class AdminClient implements AutoCloseable {
   private static final Metadata.Key<String> THROTTLING = key("kvorum-throttling-millicores");
   private static final Metadata.Key<String> SICKNESS = key("kvorum-sickness");
   private static final Metadata.Key<String> SNAPSHOT = key("kvorum-snapshot");
+  private static final Metadata.Key<String> STATE_ID = key("kvorum-state-id");
   private static final Metadata.Key<String> WITNESS = key("kvorum-witness");
   private static final Metadata.Key<String> REQUIRES_LEADER = key("hasleader");
   private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
@@ -251,6 +252,7 @@ public final class AdminClient implements AutoCloseable {
             figure(trailers, DISK_TOTAL_BYTES, 0)),
         response.getErrorsList().stream().flatMap(error -> alarm(error).stream()).toList(),
         response.getHeader().getRevision(),
+        Objects.requireNonNullElse(trailers.get(STATE_ID), ""),
         "",
         Objects.requireNonNullElse(trailers.get(SICKNESS), ""),
         snapshotPercents(trailers));
@@ -440,10 +442,11 @@ public final class AdminClient implements AutoCloseable {
                 .defragment(DefragmentRequest.getDefaultInstance()));
   }
 
-  /// The hash of the member's keys up to a revision that a quorum has reached; empty if the member
-  /// does not tell. It begins at the last compaction, whose revision goes to `compacted`.
-  public String dataHash(
-      MemberEndpoint endpoint, long revision, long storeBytes, LongConsumer compacted) {
+  /// The hash of the member's keys up to a revision that a quorum has reached. An interrupt ends
+  /// it.
+  ///
+  /// @throws StoreException if the member does not tell
+  public DataHash dataHash(MemberEndpoint endpoint, long revision, long storeBytes) {
     var request = HashKVRequest.newBuilder().setRevision(revision).build();
     try {
       read(endpoint);
@@ -457,10 +460,13 @@ public final class AdminClient implements AutoCloseable {
                           LONG_CALL_MILLIS + storeBytes / HASHED_BYTES_PER_MILLI,
                           TimeUnit.MILLISECONDS)
                       .hashKV(request));
-      compacted.accept(hashed.getCompactRevision());
-      return Integer.toHexString(hashed.getHash());
+      return new DataHash(
+          Integer.toHexString(hashed.getHash()), OptionalLong.of(hashed.getCompactRevision()));
     } catch (StoreException e) {
-      return e.type() == ErrorType.FUTURE_REVISION ? "revisions are missing" : "";
+      if (e.type() != ErrorType.FUTURE_REVISION) {
+        throw e;
+      }
+      return new DataHash("revisions are missing", OptionalLong.empty());
     }
   }
 

@@ -9,6 +9,7 @@ import java.util.Map;
 /// `featureLevel` is 0 for upstream etcd. `throttlingMillicores` is its CPU limit while that slows
 /// it down, and otherwise 0. `sickness` is empty unless the member has found itself sick.
 /// `snapshotPercents` has the progress of the members that fetch a snapshot from it, by their IDs.
+/// `stateId` differs after a restart or an installed snapshot, and is empty for upstream etcd.
 public record StatusReply(
     String clusterId,
     String memberId,
@@ -20,6 +21,7 @@ public record StatusReply(
     SpaceUsage space,
     List<StoreAlarm> alarms,
     long revision,
+    String stateId,
     String dataHash,
     String sickness,
     Map<String, Integer> snapshotPercents) {
@@ -35,6 +37,7 @@ public record StatusReply(
         otherSpace,
         alarms,
         revision,
+        stateId,
         otherHash,
         sickness,
         snapshotPercents);
@@ -52,6 +55,7 @@ public record StatusReply(
         space,
         alarms,
         revision,
+        stateId,
         dataHash,
         sickness,
         snapshotPercents);

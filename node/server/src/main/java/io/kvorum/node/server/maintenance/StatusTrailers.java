@@ -9,13 +9,16 @@ import io.grpc.Status;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Answers the request header `kvorum-version` with trailers for what etcd's Status response has no
 /// field for. The version in that response is that of the etcd API, not of the product.
 ///
 /// @param snapshots the progress of the members that fetch a snapshot from this one
-public record StatusTrailers(String version, LocalStatus member, Supplier<List<String>> snapshots)
+/// @param stateId differs after a restart or an installed snapshot
+public record StatusTrailers(
+    String version, LocalStatus member, Supplier<List<String>> snapshots, LongSupplier stateId)
     implements ServerInterceptor {
   private static final Metadata.Key<String> VERSION = key("kvorum-version");
 
@@ -43,6 +46,7 @@ public record StatusTrailers(String version, LocalStatus member, Supplier<List<S
             trailers.put(key("kvorum-live-bytes"), Long.toString(summary.liveBytes()));
             trailers.put(key("kvorum-disk-free-bytes"), Long.toString(summary.diskFreeBytes()));
             trailers.put(key("kvorum-disk-total-bytes"), Long.toString(summary.diskTotalBytes()));
+            trailers.put(key("kvorum-state-id"), Long.toHexString(stateId.getAsLong()));
             snapshots.get().forEach(fetch -> trailers.put(key("kvorum-snapshot"), fetch));
             super.close(status, trailers);
           }

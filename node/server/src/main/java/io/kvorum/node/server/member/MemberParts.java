@@ -450,7 +450,11 @@ final class MemberParts {
                         backend,
                         config.auth().hasAdminPort(),
                         () -> raftStage.post(Replica::witnessed)),
-                    new StatusTrailers(Version.product(), backend, snapshotSender::progress)),
+                    new StatusTrailers(
+                        Version.product(),
+                        backend,
+                        snapshotSender::progress,
+                        () -> stateHolder.current().id())),
             new ArchiveService(backend, admission),
             new StandbyService(backend, admission),
             new TenancyService(backend, admission),
