@@ -154,6 +154,14 @@ final class JobMapper {
             .or(() -> end.map(ContainerStateTerminated::getMessage))
             .or(() -> end.map(each -> "exit code " + each.getExitCode()))
             .orElseGet(failed::getMessage);
+    // Only the kubelet's words tell which resource an eviction was about.
+    if (String.valueOf(why).matches("(?s).*ephemeral(-| local )storage.*")) {
+      return new JobState.Failed(
+          Reason.DISK_FULL,
+          "Job %s was evicted; a job.workVolume keeps its files off the node: %s"
+              .formatted(name, why),
+          true);
+    }
     return new JobState.Failed(
         Reason.JOB_FAILED, "Job %s failed: %s; %s".formatted(name, why, describe), true);
   }

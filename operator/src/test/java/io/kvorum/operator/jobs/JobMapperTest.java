@@ -34,6 +34,7 @@ final class JobMapperTest {
           ``       | terminated: {exitCode: 137}                                  | ``         | JOB_STARTING
           Failed   | terminated: {exitCode: 137}                                  | ``         | exit code 137
           Failed   | terminated: {exitCode: 137, reason: OOMKilled}               | ``         | OUT_OF_MEMORY
+          Failed   | terminated: {exitCode: 137, message: low on ephemeral-storage} | ``       | DISK_FULL
           FailureTarget | running: {}                                             | ``         | JOB_FAILED
           Complete | ``                                                           | ``         | RESULT_LOST
           """)

@@ -60,7 +60,9 @@ public final class ComparisonRun {
 
   public ComparisonResults run() {
     results.systems().forEach(system -> ProgressLine.say(system.toString()));
-    if (options.settleSeconds > 0) {
+    // These cases have no load, or one that lasts for minutes.
+    if (options.settleSeconds > 0
+        && !EnumSet.of(Kind.IDLE, Kind.LARGE, Kind.DISK).containsAll(options.cases)) {
       warmUpGenerator();
     }
     for (int round = 1; round <= options.rounds; round++) {

@@ -58,7 +58,7 @@ final class LargeClusterIT {
   private static final int TRANSACTIONS =
       MEGABYTES * 1_000 / (VALUE_BYTES * KEYS_PER_TRANSACTION / 1_000);
 
-  /// Above 8, so that the Jobs get the volumes of a large store.
+  /// Above 8, so that the Jobs get the deadlines of a large store.
   private static final long QUOTA_GIBIBYTES = Math.max(9, MEGABYTES / 500);
 
   /// Kubernetes compacts every five minutes. The steps of a small store would see none of that.

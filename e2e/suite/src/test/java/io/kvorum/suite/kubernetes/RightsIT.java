@@ -1,5 +1,7 @@
 package io.kvorum.suite.kubernetes;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -102,7 +104,7 @@ final class RightsIT {
     }
   }
 
-  private void liveALife() {
+  private void liveALife() throws IOException {
     kubernetes.applyCluster(
         "demo", "replicas: 2, storage: {size: 1Gi, retention: {whenDeleted: Delete}}");
     kubernetes.awaitSettled("demo", 2, BOUND);
@@ -126,6 +128,7 @@ final class RightsIT {
     awaitAsked("delete :persistentvolumeclaims");
     awaitAsked("delete kvorum.io:storemembers");
     backUp();
+    showAJobsProgress();
     kubernetes.apply("StoreUser", "app", "clusterRef: {name: demo}");
     awaitAsked("get kvorum.io:storeusers");
     awaitAsked("update kvorum.io:storeusers/status");
@@ -147,6 +150,20 @@ final class RightsIT {
     awaitAsked("create kvorum.io:storebackups");
     kubernetes.kubectl("delete", "kvbs", "daily");
     awaitAsked("delete batch:jobs");
+  }
+
+  /// The Job waits for an S3 server that never answers, so the operator sees it run.
+  private void showAJobsProgress() throws IOException {
+    try (var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      new BackupTrial(kubernetes).applyCredentials("any");
+      kubernetes.apply(
+          "StoreBackup",
+          "slow",
+          "clusterRef: {name: demo}, destination: {s3: {bucket: any, endpoint: 'http://127.0.0.1:%d', addressingStyle: Path, credentialsSecretRef: {name: s3}}}"
+              .formatted(silent.getLocalPort()));
+      awaitAsked("get :pods/log");
+      kubernetes.kubectl("delete", "storebackup", "slow");
+    }
   }
 
   /// It gives up its Lease, so that a successor need not wait.
