@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -185,10 +186,15 @@ final class SickMemberIT {
         renewer.awaitLine("keepalived", BOUND);
         try (Program _ = delaySyncs(sick, "300s")) {
           sick.program().awaitLine(SENDS_AWAY, BOUND);
-          Pacing.pause(Duration.ofSeconds(20));
+          awaitRenewalsBeyondTheTtl(renewer);
 
           assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
-          assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson"))
+          Program.Result read =
+              Program.command("etcdctl", only, root, "get", "a", "--consistency=s", "-wjson")
+                  .patient()
+                  .run(BOUND);
+          assertThat(read.output())
+              .as("%s%s", read.errors(), sick.program().errors())
               .contains("header");
           writer.kill();
           var _ = etcdctl(leader, root, "user", "add", "other:secret");
@@ -215,7 +221,7 @@ final class SickMemberIT {
         renewer.awaitLine("keepalived", BOUND);
         cluster.network().blockPort(sick.name());
         sick.program().awaitLine(SENDS_AWAY, BOUND);
-        Pacing.pause(Duration.ofSeconds(20));
+        awaitRenewalsBeyondTheTtl(renewer);
 
         assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
         assertThat(etcdctl(only, "--user=root:guess", "get", "a", "--consistency=s", "-wjson"))
@@ -223,6 +229,14 @@ final class SickMemberIT {
         sick.program().awaitLine("rejected login", BOUND);
       }
     }
+  }
+
+  /// The client renews after a third of the TTL. The first renewal may still use the old stream.
+  private static void awaitRenewalsBeyondTheTtl(Program renewer) {
+    LongSupplier renewals =
+        () -> renewer.output().lines().filter(line -> line.contains("keepalived")).count();
+    long before = renewals.getAsLong();
+    renewer.awaitWhileAlive("five more renewals", BOUND, () -> renewals.getAsLong() >= before + 5);
   }
 
   private static String etcdctl(String... words) {
