@@ -231,6 +231,30 @@ final class SickMemberIT {
     }
   }
 
+  @Test
+  @Tag("nightly")
+  void needlessPassword_costsNoLease(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      String only = "--endpoints=" + sick.endpoint();
+      String leader = "--endpoints=" + cluster.leader().endpoint();
+      String root = "--user=root:secret";
+      var _ = etcdctl(only, "user", "add", "root:secret");
+      String lease = etcdctl(only, "lease", "grant", "15").split(" ", 3)[1];
+      try (var renewer =
+          Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
+        renewer.awaitLine("keepalived", BOUND);
+        cluster.network().blockPort(sick.name());
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        awaitRenewalsBeyondTheTtl(renewer);
+
+        assertThat(etcdctl(leader, "lease", "list")).contains(lease);
+        assertThat(etcdctl(leader, "auth", "enable")).contains("Enabled");
+        assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson")).isEmpty();
+      }
+    }
+  }
+
   /// The client renews after a third of the TTL. The first renewal may still use the old stream.
   private static void awaitRenewalsBeyondTheTtl(Program renewer) {
     LongSupplier renewals =

@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
@@ -15,6 +16,7 @@ import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.runtime.logging.RefusalLog;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import java.util.Optional;
@@ -27,6 +29,10 @@ final class Logins {
 
   /// The attempt of [LoginForwarding]. The usual ones follow, if this member hears a leader.
   private static final int FORWARDED = 0;
+
+  /// A login that always fails. Its error tells whether authentication is enabled.
+  private static final AuthCommand.Authenticate NOBODY =
+      new AuthCommand.Authenticate("", Bytes.EMPTY, 0);
 
   private final Backend backend;
   private final WriteAdmission admission;
@@ -95,9 +101,7 @@ final class Logins {
 
     private void compare() {
       Accounts accounts = backend.accounts();
-      if (!accounts.enabled() && attempt == FORWARDED) {
-        retry();
-      } else if (!accounts.enabled()) {
+      if (!accounts.enabled() && attempt != FORWARDED) {
         fail(ApiError.AUTH_NOT_ENABLED);
       } else if (!passwords.offerComparison(
           share(), this::isOpen, context.wrap(() -> compare(accounts)))) {
@@ -107,7 +111,15 @@ final class Logins {
 
     private void compare(Accounts accounts) {
       Optional<User> user = accounts.user(request.getName());
-      if (user.isEmpty()) {
+      if (!accounts.enabled()) {
+        // The hash limits how many entries a stranger can cause.
+        passwords.matchDummyHash(request.getPassword());
+        var _ =
+            forwarding
+                .leader()
+                .apply(NOBODY)
+                .whenComplete((_, failure) -> confirmDisabled(failure));
+      } else if (user.isEmpty()) {
         passwords.matchDummyHash(request.getPassword());
         reject(ApiError.AUTH_FAILED, "no such user");
       } else if (user.get().passwordless()) {
@@ -116,6 +128,15 @@ final class Logins {
         propose(accounts.revision());
       } else {
         reject(ApiError.AUTH_FAILED, "invalid password");
+      }
+    }
+
+    /// Only the leader can tell. A client that hears this error drops its token.
+    private void confirmDisabled(Throwable failure) {
+      if (CallFailedException.errorOf(failure) == ApiError.AUTH_NOT_ENABLED) {
+        fail(ApiError.AUTH_NOT_ENABLED);
+      } else {
+        retry();
       }
     }
 

@@ -259,6 +259,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
           protected void answered(Answer answer) {
             if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
               applied.complete(done);
+            } else if (answer instanceof Answer.Applied(Outcome.Unauthorized(var reason))) {
+              applied.completeExceptionally(new CallFailedException(ApiErrors.of(reason)));
             } else {
               applied.completeExceptionally(new CallFailedException(ApiError.AUTH_FAILED));
             }
