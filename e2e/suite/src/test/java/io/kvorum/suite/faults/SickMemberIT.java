@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -185,10 +186,15 @@ final class SickMemberIT {
         renewer.awaitLine("keepalived", BOUND);
         try (Program _ = delaySyncs(sick, "300s")) {
           sick.program().awaitLine(SENDS_AWAY, BOUND);
-          Pacing.pause(Duration.ofSeconds(20));
+          awaitRenewalsBeyondTheTtl(renewer);
 
           assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
-          assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson"))
+          Program.Result read =
+              Program.command("etcdctl", only, root, "get", "a", "--consistency=s", "-wjson")
+                  .patient()
+                  .run(BOUND);
+          assertThat(read.output())
+              .as("%s%s", read.errors(), sick.program().errors())
               .contains("header");
           writer.kill();
           var _ = etcdctl(leader, root, "user", "add", "other:secret");
@@ -215,7 +221,7 @@ final class SickMemberIT {
         renewer.awaitLine("keepalived", BOUND);
         cluster.network().blockPort(sick.name());
         sick.program().awaitLine(SENDS_AWAY, BOUND);
-        Pacing.pause(Duration.ofSeconds(20));
+        awaitRenewalsBeyondTheTtl(renewer);
 
         assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
         assertThat(etcdctl(only, "--user=root:guess", "get", "a", "--consistency=s", "-wjson"))
@@ -223,6 +229,38 @@ final class SickMemberIT {
         sick.program().awaitLine("rejected login", BOUND);
       }
     }
+  }
+
+  @Test
+  @Tag("nightly")
+  void needlessPassword_costsNoLease(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      String only = "--endpoints=" + sick.endpoint();
+      String leader = "--endpoints=" + cluster.leader().endpoint();
+      String root = "--user=root:secret";
+      var _ = etcdctl(only, "user", "add", "root:secret");
+      String lease = etcdctl(only, "lease", "grant", "15").split(" ", 3)[1];
+      try (var renewer =
+          Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
+        renewer.awaitLine("keepalived", BOUND);
+        cluster.network().blockPort(sick.name());
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        awaitRenewalsBeyondTheTtl(renewer);
+
+        assertThat(etcdctl(leader, "lease", "list")).contains(lease);
+        assertThat(etcdctl(leader, "auth", "enable")).contains("Enabled");
+        assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson")).isEmpty();
+      }
+    }
+  }
+
+  /// The client renews after a third of the TTL. The first renewal may still use the old stream.
+  private static void awaitRenewalsBeyondTheTtl(Program renewer) {
+    LongSupplier renewals =
+        () -> renewer.output().lines().filter(line -> line.contains("keepalived")).count();
+    long before = renewals.getAsLong();
+    renewer.awaitWhileAlive("five more renewals", BOUND, () -> renewals.getAsLong() >= before + 5);
   }
 
   private static String etcdctl(String... words) {
