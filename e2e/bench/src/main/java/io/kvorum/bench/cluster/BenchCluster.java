@@ -271,7 +271,8 @@ public final class BenchCluster implements AutoCloseable {
       var request = CompactionRequest.newBuilder().setRevision(revision).build();
       var _ = call(leader, channel -> kv(channel, LONG_CALL).compact(request));
     }
-    return call(leader, BenchCluster::status).getHeader().getRevision();
+    var read = RangeRequest.newBuilder().setKey(KEY).build();
+    return call(leader, channel -> kv(channel, LONG_CALL).range(read)).getHeader().getRevision();
   }
 
   /// The number of keys that the member has.

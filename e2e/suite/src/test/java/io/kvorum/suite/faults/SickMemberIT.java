@@ -19,6 +19,7 @@ import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Pacing;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -197,7 +198,12 @@ final class SickMemberIT {
               .as("%s%s", read.errors(), sick.program().errors())
               .contains("header");
           writer.kill();
-          var _ = etcdctl(leader, root, "user", "add", "other:secret");
+          assertThat(etcdctl(leader, root, "role", "add", "missed")).contains("created");
+          assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson")).isNotEmpty();
+          var _ =
+              Program.command(
+                      "etcdctl", leader, root, "user", "passwd", "root", "--interactive=false")
+                  .run("new\n".getBytes(StandardCharsets.UTF_8), BOUND);
           assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson")).isEmpty();
         }
       }
@@ -220,6 +226,7 @@ final class SickMemberIT {
           Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
         renewer.awaitLine("keepalived", BOUND);
         cluster.network().blockPort(sick.name());
+        assertThat(etcdctl(leader, root, "role", "add", "missed")).contains("created");
         sick.program().awaitLine(SENDS_AWAY, BOUND);
         awaitRenewalsBeyondTheTtl(renewer);
 
@@ -250,7 +257,32 @@ final class SickMemberIT {
 
         assertThat(etcdctl(leader, "lease", "list")).contains(lease);
         assertThat(etcdctl(leader, "auth", "enable")).contains("Enabled");
-        assertThat(etcdctl(only, root, "get", "a", "--consistency=s", "-wjson")).isEmpty();
+        assertThat(etcdctl(only, "--user=root:guess", "get", "a", "--consistency=s", "-wjson"))
+            .isEmpty();
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void loneClientWithAPassword_keepsItsWatchInAPartition(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      String only = "--endpoints=" + sick.endpoint();
+      String root = "--user=root:secret";
+      var _ = etcdctl(only, "user", "add", "root:secret");
+      var _ = etcdctl(only, "auth", "enable");
+      try (var client = new SteadyGoClient(sick.endpoint(), root, "--ttl=600")) {
+        cluster.network().isolate(sick.name());
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        // The fault outlasts four rounds of sending away, and then a login's timeout.
+        Pacing.pause(Duration.ofSeconds(25));
+        Program.Result login =
+            Program.command("etcdctl", PATIENT, only, root, "get", "a").run(BOUND);
+        cluster.network().heal();
+        Await.until("it is ready", BOUND, () -> page(sick, "/readyz").startsWith("ok"));
+        client.finish();
+        assertThat(login.errors()).contains("cannot serve a login now");
       }
     }
   }

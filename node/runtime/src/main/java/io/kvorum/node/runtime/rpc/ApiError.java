@@ -85,6 +85,11 @@ public enum ApiError {
   AWAITING_AUTH(
       Status.Code.UNAVAILABLE,
       "kvorum: the cluster serves no clients until authentication is set up"),
+  /// Replaces each passing error of a login. etcd's Go client logs in before it resumes a watch,
+  /// and gives the watch up if the error has one of etcd's texts.
+  LOGIN_UNAVAILABLE(
+      Status.Code.UNAVAILABLE,
+      "kvorum: the member cannot serve a login now, because it reaches no quorum or is overloaded; try again"),
   STANDBY(
       Status.Code.FAILED_PRECONDITION,
       "kvorum: this cluster is a standby, and takes no writes until its cut-over"),

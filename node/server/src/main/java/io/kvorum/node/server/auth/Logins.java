@@ -1,6 +1,7 @@
 package io.kvorum.node.server.auth;
 
 import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
@@ -20,6 +21,7 @@ import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /// The `Authenticate` call: checks a password and issues a token.
 final class Logins {
@@ -30,13 +32,10 @@ final class Logins {
   /// The attempt of [LoginForwarding]. The usual ones follow, if this member hears a leader.
   private static final int FORWARDED = 0;
 
-  /// A login that always fails. Its error tells whether authentication is enabled.
-  private static final AuthCommand.Authenticate NOBODY =
-      new AuthCommand.Authenticate("", Bytes.EMPTY, 0);
-
   private final Backend backend;
   private final WriteAdmission admission;
   private final Passwords passwords;
+  private final RecentPasswords recent;
   private final TokenProvider tokens;
   private final LoginForwarding forwarding;
 
@@ -49,6 +48,7 @@ final class Logins {
     this.backend = backend;
     this.admission = admission;
     this.passwords = passwords;
+    this.recent = new RecentPasswords(passwords::matches, System::nanoTime);
     this.tokens = tokens;
     this.forwarding = forwarding;
   }
@@ -59,6 +59,14 @@ final class Logins {
       call.setOnCancelHandler(() -> {});
     }
     new Attempt(request, client, forwarding.isOn().getAsBoolean() ? FORWARDED : 1).start();
+  }
+
+  private static ApiError forLogin(ApiError error) {
+    boolean passes =
+        error.status().getCode() == Status.Code.UNAVAILABLE
+            || error == ApiError.DEADLINE_EXCEEDED
+            || error == ApiError.TOO_MANY_REQUESTS;
+    return passes ? ApiError.LOGIN_UNAVAILABLE : error;
   }
 
   /// One attempt: read the accounts linearizably, check the password, and propose the token. The
@@ -111,32 +119,15 @@ final class Logins {
 
     private void compare(Accounts accounts) {
       Optional<User> user = accounts.user(request.getName());
-      if (!accounts.enabled()) {
-        // The hash limits how many entries a stranger can cause.
-        passwords.matchDummyHash(request.getPassword());
-        var _ =
-            forwarding
-                .leader()
-                .apply(NOBODY)
-                .whenComplete((_, failure) -> confirmDisabled(failure));
-      } else if (user.isEmpty()) {
+      if (user.isEmpty()) {
         passwords.matchDummyHash(request.getPassword());
         reject(ApiError.AUTH_FAILED, "no such user");
       } else if (user.get().passwordless()) {
         reject(ApiError.PASSWORDLESS_USER, "the user has no password");
-      } else if (passwords.matches(request.getPassword(), user.get().passwordHash())) {
-        propose(accounts.revision());
+      } else if (recent.matches(request.getPassword(), user.get().passwordHash())) {
+        propose(user.get(), accounts.revision());
       } else {
         reject(ApiError.AUTH_FAILED, "invalid password");
-      }
-    }
-
-    /// Only the leader can tell. A client that hears this error drops its token.
-    private void confirmDisabled(Throwable failure) {
-      if (CallFailedException.errorOf(failure) == ApiError.AUTH_NOT_ENABLED) {
-        fail(ApiError.AUTH_NOT_ENABLED);
-      } else {
-        retry();
       }
     }
 
@@ -145,13 +136,13 @@ final class Logins {
       // The next attempt may never get this far, and a guess must not go unnoticed.
       RefusalLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
       if (attempt == FORWARDED) {
-        retry();
+        forward("", Bytes.EMPTY, _ -> retry());
       } else {
         fail(error);
       }
     }
 
-    private void propose(long authRevision) {
+    private void propose(User user, long authRevision) {
       TokenProvider.Draft draft;
       try {
         draft = tokens.draft();
@@ -159,27 +150,38 @@ final class Logins {
         fail(ApiError.CANNOT_SIGN_TOKENS);
         return;
       }
-      var login = new AuthCommand.Authenticate(request.getName(), draft.digest(), authRevision);
       if (attempt == FORWARDED) {
-        forward(login, draft);
+        forward(
+            user.passwordHash(),
+            draft.digest(),
+            done -> {
+              tokens.remember(done);
+              issue(draft, done);
+            });
       } else {
-        admit(login, draft);
+        admit(new AuthCommand.Authenticate(user.name(), draft.digest(), authRevision), draft);
       }
     }
 
-    private void forward(AuthCommand.Authenticate login, TokenProvider.Draft draft) {
+    private void forward(String hash, Bytes digest, Consumer<Outcome.Authenticated> onSuccess) {
       var _ =
           forwarding
               .leader()
-              .apply(login)
+              .propose(request.getName(), hash, digest)
               .whenComplete((done, failure) -> {
                 if (failure == null) {
-                  tokens.remember(done);
-                  issue(draft, done);
+                  onSuccess.accept(done);
+                } else if (CallFailedException.errorOf(failure) == ApiError.AUTH_NOT_ENABLED) {
+                  fail(ApiError.AUTH_NOT_ENABLED);
                 } else {
                   retry();
                 }
               });
+    }
+
+    @Override
+    public void fail(ApiError error) {
+      super.fail(forLogin(error));
     }
 
     private void retry() {
@@ -208,6 +210,11 @@ final class Logins {
       admission.admit(
           login,
           new UnaryCall<>(backend, client) {
+            @Override
+            public void fail(ApiError error) {
+              super.fail(forLogin(error));
+            }
+
             @Override
             protected void answered(Answer answer) {
               boolean stale =

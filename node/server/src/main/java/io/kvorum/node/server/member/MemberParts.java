@@ -472,7 +472,8 @@ final class MemberParts {
             backend.leader().memberId() == 0
                 ? leaderForLeases() != 0
                 : backend.verdict().step() == Verdict.Step.SEND_AWAY,
-        login -> network.leaderClient().proposeLogin(leaderForLeases(), login));
+        (user, hash, digest) ->
+            network.leaderClient().proposeLogin(leaderForLeases(), user, hash, digest));
   }
 
   private long leaderForLeases() {

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
@@ -115,23 +115,19 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   }
 
   public CompletableFuture<Outcome.Authenticated> proposeLogin(
-      long leaderId, AuthCommand.Authenticate login) {
+      long leaderId, String user, String passwordHash, Bytes tokenDigest) {
     var request =
         ProposeLoginRequest.newBuilder()
-            .setUser(login.user())
-            .setTokenDigest(ByteString.copyFrom(login.tokenDigest().array()))
-            .setAuthRevision(login.authRevision())
+            .setUser(user)
+            .setTokenDigest(ByteString.copyFrom(tokenDigest.array()))
+            .setPasswordHash(passwordHash)
             .build();
     return repeatable(
         leaderId,
         stub -> stub.proposeLogin(request),
         reply ->
             new Outcome.Authenticated(
-                reply.getRevision(),
-                login.user(),
-                login.tokenDigest(),
-                login.authRevision(),
-                reply.getIndex()));
+                reply.getRevision(), user, tokenDigest, reply.getAuthRevision(), reply.getIndex()));
   }
 
   /// Asks a member to send its clients away, and waits this long for it.

@@ -4,6 +4,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -248,19 +250,24 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void proposeLogin(ProposeLoginRequest request, StreamObserver<ProposeLoginReply> client) {
+    Accounts accounts = backend.accounts();
+    String hash = accounts.user(request.getUser()).map(User::passwordHash).orElse("");
+    if (!accounts.enabled() || hash.isEmpty() || !hash.equals(request.getPasswordHash())) {
+      client.onError(
+          (accounts.enabled() ? ApiError.AUTH_FAILED : ApiError.AUTH_NOT_ENABLED).exception());
+      return;
+    }
     var applied = new CompletableFuture<Outcome.Authenticated>();
     backend.propose(
         new AuthCommand.Authenticate(
             request.getUser(),
             Bytes.wrap(request.getTokenDigest().toByteArray()),
-            request.getAuthRevision()),
+            accounts.revision()),
         new PendingCall() {
           @Override
           protected void answered(Answer answer) {
             if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
               applied.complete(done);
-            } else if (answer instanceof Answer.Applied(Outcome.Unauthorized(var reason))) {
-              applied.completeExceptionally(new CallFailedException(ApiErrors.of(reason)));
             } else {
               applied.completeExceptionally(new CallFailedException(ApiError.AUTH_FAILED));
             }
@@ -273,6 +280,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
             ProposeLoginReply.newBuilder()
                 .setRevision(done.revision())
                 .setIndex(done.index())
+                .setAuthRevision(done.authRevision())
                 .build());
   }
 
