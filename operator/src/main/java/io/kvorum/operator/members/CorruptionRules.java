@@ -37,15 +37,30 @@ public final class CorruptionRules {
         .map(listed -> MembershipRules.removeReplaced(s, listed, DIFFERS, DIFFERS));
   }
 
-  /// A promotion or a removal could give the wrong data a majority, because a learner may have
-  /// copied it. A single voter is never compared.
-  static boolean keepsVoters(Situation s) {
+  /// Any member may have wrong data, also a learner that copied it. A single voter is never
+  /// compared.
+  static boolean doubtsData(Situation s) {
     return alarms(s).findAny().isPresent() && s.voters().size() > 1;
+  }
+
+  /// A removal must not decide whose data wins: the same hash has a quorum before and after it.
+  /// Until the hashes are known, a failed voter may leave if the quorum stays as large.
+  static boolean mayLose(Situation s, ListedMember voter) {
+    int quorum = Situation.quorum(s.voters().size() - 1);
+    List<String> staying =
+        s.voters().stream().filter(each -> !each.equals(voter)).map(CorruptionRules::hash).toList();
+    return !doubtsData(s)
+        || (healthyAreHashed(s)
+            ? soundHash(s)
+                .filter(hash -> Collections.frequency(staying, hash) >= quorum)
+                .isPresent()
+            : MembershipRules.due(s, voter) && quorum == Situation.quorum(s.voters().size()));
   }
 
   /// What keeps the operator from ending the alarm, and what the owner can do.
   public static Optional<String> obstacle(Situation s) {
-    if (!allAreHashed(s)) {
+    boolean hasFailedVoter = s.ownVoters().stream().anyMatch(each -> MembershipRules.due(s, each));
+    if (!(hasFailedVoter ? healthyAreHashed(s) : allAreHashed(s))) {
       return Optional.empty();
     }
     return soundHash(s).isEmpty()
@@ -110,9 +125,13 @@ public final class CorruptionRules {
   }
 
   private static boolean allAreHashed(Situation s) {
-    return !s.voters().isEmpty()
+    return healthyAreHashed(s) && s.healthyVoters() == s.voters().size();
+  }
+
+  private static boolean healthyAreHashed(Situation s) {
+    return s.hasQuorum()
         && progress(s).isEmpty()
-        && s.voters().stream().noneMatch(listed -> hash(listed).isEmpty());
+        && s.voters().stream().noneMatch(listed -> listed.healthy() && hash(listed).isEmpty());
   }
 
   private static String hash(ListedMember listed) {

@@ -177,6 +177,8 @@ public final class MemberCalls implements MemberStatusSource {
       String process = PodMapper.process(Objects.requireNonNull(pods.get(name)));
       copies.put(new HashComparison.Copy(name, process, reply.stateId()), reply);
     });
+    // A voter that is cut off may lack the revision, and would fail every round.
+    copies.values().removeIf(reply -> reply.leader().isEmpty());
     return comparison.poll(
         voters.values().stream()
             .flatMap(reply -> reply.alarms().stream())

@@ -72,10 +72,6 @@ public final class MembershipRules {
     if (own.size() <= s.size()) {
       return Optional.empty();
     }
-    if (CorruptionRules.keepsVoters(s)
-        && own.stream().noneMatch(each -> due(s, each) || s.isToBeReplaced(each))) {
-      return Optional.of(new Step.Wait("no surplus voter is removed until the alarm CORRUPT ends"));
-    }
     ListedMember victim = orSickVoter(s, victim(s, own));
     if (s.isSuspended(victim.member())) {
       return Optional.of(
@@ -124,7 +120,7 @@ public final class MembershipRules {
         isAwayDuringMove(s, victim) && (s.isDrained(member) || s.outlook(member).needsOwner());
     return s.ownVoters().stream()
         .filter(each -> staysAway && each.healthy() && s.recordedSickness(each).isPresent())
-        .filter(s::mayLose)
+        .filter(each -> mayLose(s, each))
         .findFirst()
         .orElse(victim);
   }
@@ -162,7 +158,7 @@ public final class MembershipRules {
     return own.stream()
         .min(
             Comparator.comparing(
-                    (ListedMember listed) -> !(isLeaving(s, listed) && s.mayLose(listed)))
+                    (ListedMember listed) -> !(isLeaving(s, listed) && mayLose(s, listed)))
                 .thenComparing(ListedMember::healthy)
                 .thenComparing(listed -> listed.healthy() || !due(s, listed))
                 .thenComparing(listed -> !listed.sick())
@@ -180,8 +176,8 @@ public final class MembershipRules {
   }
 
   private static Step remove(Situation s, ListedMember victim, String reason) {
-    if (!s.mayLose(victim)) {
-      return tooFewWithout(victim);
+    if (!mayLose(s, victim)) {
+      return tooFewWithout(s, victim);
     }
     Step step =
         s.leads(victim)
@@ -190,9 +186,16 @@ public final class MembershipRules {
     return s.within(ChangeType.REMOVE_MEMBER, victim.name(), reason, step);
   }
 
-  private static Step tooFewWithout(ListedMember listed) {
+  /// Every removal of a voter depends on this.
+  private static boolean mayLose(Situation s, ListedMember voter) {
+    return s.mayLose(voter) && CorruptionRules.mayLose(s, voter);
+  }
+
+  private static Step tooFewWithout(Situation s, ListedMember listed) {
     return new Step.Wait(
-        "removing %s would leave too few healthy voters for a quorum".formatted(listed.name()));
+        "removing %s would leave too few %s for a quorum"
+            .formatted(
+                listed.name(), s.mayLose(listed) ? "voters with the same data" : "healthy voters"));
   }
 
   static Step moveLeader(Situation s, ListedMember leader, String reason) {
@@ -226,7 +229,9 @@ public final class MembershipRules {
       return true;
     }
     boolean requested =
-        s.isToBeReplaced(listed) && s.learners().stream().allMatch(each -> each.member() == null);
+        s.isToBeReplaced(listed)
+            && (CorruptionRules.doubtsData(s)
+                || s.learners().stream().allMatch(each -> each.member() == null));
     return !listed.healthy() && (requested || s.outlook(member).isDue());
   }
 
@@ -239,8 +244,8 @@ public final class MembershipRules {
             + (s.isToBeReplaced(failed) && !diagnosis.dataIsLost()
                 ? "; " + reasonToRemove(s, failed)
                 : "");
-    if (!s.mayLose(failed)) {
-      return tooFewWithout(failed);
+    if (!mayLose(s, failed)) {
+      return tooFewWithout(s, failed);
     }
     Optional<String> successor =
         s.operation()
@@ -415,9 +420,7 @@ public final class MembershipRules {
               ? learner.name() + " is starting as a learner"
               : "learner %s is unhealthy: %s".formatted(learner.name(), s.diagnose(listed).why()));
     }
-    // The alarm cannot end while an unhealthy voter waits for this successor.
-    if (CorruptionRules.keepsVoters(s)
-        && s.voters().stream().noneMatch(each -> !each.healthy() && s.isToBeReplaced(each))) {
+    if (CorruptionRules.doubtsData(s)) {
       return new Step.Wait(learner.name() + " is not promoted until the alarm CORRUPT ends");
     }
     int votersAfter = s.voters().size() + 1;

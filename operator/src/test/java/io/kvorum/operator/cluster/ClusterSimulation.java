@@ -489,6 +489,10 @@ public final class ClusterSimulation {
     }
     store.started(entry.get().id());
     volume.identity = entry.get().id();
+    Volume source = volumeOf(String.valueOf(store.leader()));
+    if (source != null && source.wrongKeys != 0) {
+      volume.wrongKeys = source.wrongKeys;
+    }
     return true;
   }
 
@@ -743,6 +747,10 @@ public final class ClusterSimulation {
                             && kubernetes.node(named.getValue(), now) == PodState.NodeState.READY))
         .as("another has a node before %s", remove)
         .isTrue();
+  }
+
+  List<String> servingVoters() {
+    return runningVoters(Duration.ZERO).stream().map(this::nameOf).toList();
   }
 
   boolean serves(String name) {

@@ -27,6 +27,12 @@ final class WorldTest {
         Effort.choose(60, 1_000), random -> new World(random, PlannerSimulationTest::sound).run());
   }
 
+  @Test
+  @Tag("slow")
+  void everyFaultHistory_keepsItsInvariantsAndEnds() {
+    Seeds.forEach(Effort.choose(100, 1_000), random -> new FaultHistory(random).play());
+  }
+
   /// @param story where the search is shortest
   /// @param sign a part of the violation that the bug must cause
   private record Bug(
