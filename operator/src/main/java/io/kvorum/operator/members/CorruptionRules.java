@@ -1,5 +1,6 @@
 package io.kvorum.operator.members;
 
+import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.Situation;
@@ -7,6 +8,7 @@ import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -44,7 +46,7 @@ public final class CorruptionRules {
   }
 
   /// A removal must not decide whose data wins: the same hash has a quorum before and after it.
-  /// Until the hashes are known, a failed voter may leave if the quorum stays as large.
+  /// Until the hashes are known, only a broken voter may leave, if the quorum stays as large.
   static boolean mayLose(Situation s, ListedMember voter) {
     int quorum = Situation.quorum(s.voters().size() - 1);
     List<String> staying =
@@ -54,7 +56,15 @@ public final class CorruptionRules {
             ? soundHash(s)
                 .filter(hash -> Collections.frequency(staying, hash) >= quorum)
                 .isPresent()
-            : MembershipRules.due(s, voter) && quorum == Situation.quorum(s.voters().size()));
+            : isBroken(s, voter) && quorum == Situation.quorum(s.voters().size()));
+  }
+
+  /// Its data cannot settle a tie, or its restarts may keep the comparison from ending.
+  private static boolean isBroken(Situation s, ListedMember voter) {
+    return MembershipRules.due(s, voter)
+        && (s.diagnose(voter).dataIsLost()
+            || s.diagnose(voter).reason() == Reason.DAMAGED
+            || s.isCrashLooping(Objects.requireNonNull(voter.member())));
   }
 
   /// What keeps the operator from ending the alarm, and what the owner can do.

@@ -107,6 +107,9 @@ public final class ClusterSimulation {
   /// Whether a member that is cut off learns that the others serve.
   boolean hasWitness;
 
+  /// What stands for every hash while a comparison runs or fails.
+  Optional<String> unfinishedHash = Optional.empty();
+
   /// It takes effect with the next `follow`.
   boolean replacesAutomatically = true;
 
@@ -961,7 +964,7 @@ public final class ClusterSimulation {
         learner,
         space.usage(id),
         List.copyOf(store.alarms),
-        store.isCorrupt() ? "hash " + volume.wrongKeys : "",
+        store.isCorrupt() ? unfinishedHash.orElse("hash " + volume.wrongKeys) : "",
         clusterId(),
         isSick(name) ? "evidence" : "");
   }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
@@ -19,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -324,6 +326,24 @@ final class LostPodSimulationTest {
     run.corrupt("demo-1", "demo-4");
 
     run.pass(Duration.ofMinutes(15));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {MemberHealth.HASHING, ""})
+  void cutOffVoterDuringCorrupt_isKeptWhileHashesAreUnknown(String hash) {
+    var run = new Run(Clients.TLS, true);
+    var world = run.sim.world;
+    world.hasWitness = true;
+    world.unfinishedHash = Optional.of(hash);
+    run.kept.add("demo-3");
+    run.volume("demo-3").cutOff = true;
+    run.corrupt("demo-2");
+    run.pass(Duration.ofMinutes(5));
+    world.unfinishedHash = Optional.empty();
+    run.volume("demo-3").cutOff = false;
+    run.until(() -> run.last instanceof Step.Done);
+
+    assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
   }
 
   @Test
