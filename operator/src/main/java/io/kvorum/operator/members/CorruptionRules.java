@@ -79,9 +79,12 @@ public final class CorruptionRules {
         : differing(s)
             .filter(listed -> !mayRemove(s, listed))
             .map(listed ->
-                "the data of %s differs from the majority's; run %s"
+                "the data of %s differs from the majority's; %srun %s"
                     .formatted(
                         listed.name(),
+                        s.voters().stream().anyMatch(s::isToBeReplaced)
+                            ? "delete " + s.requester() + ", which waits for the alarm, and "
+                            : "",
                         listed.member() == null
                             ? "etcdctl member remove " + listed.entry().id()
                             : s.naming().kubectl("kvorum replace", listed.name())));

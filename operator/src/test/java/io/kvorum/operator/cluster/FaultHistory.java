@@ -3,6 +3,7 @@ package io.kvorum.operator.cluster;
 import io.kvorum.crds.OperationType;
 import io.kvorum.operator.members.CorruptionRules;
 import io.kvorum.operator.model.DesiredState;
+import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.OperationRequest;
 import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Situation;
@@ -16,10 +17,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// Faults, edits and requests in any order. The planner has only the stored records, so each step
 /// is also a restart of the operator.
@@ -37,6 +40,7 @@ final class FaultHistory {
     DRAIN,
     UNCORDON,
     WRONG_DATA,
+    UNFINISHED_HASHES,
     SCALE,
     EDIT,
     REPLACE,
@@ -55,6 +59,7 @@ final class FaultHistory {
   private final Map<String, Instant> lastServed = new HashMap<>();
   private Step last = new Step.Wait("");
   private boolean shrinks;
+  private @Nullable String successor;
 
   FaultHistory(RandomGenerator random) {
     this.random = random;
@@ -130,6 +135,8 @@ final class FaultHistory {
           volume.wrongKeys = 1;
         }
       }
+      case UNFINISHED_HASHES ->
+          world.unfinishedHash = Optional.of(any(List.of(MemberHealth.HASHING, "")));
       case SCALE -> {
         shrinks |= world.desired.replicas() == 5;
         world.scale(world.desired.replicas() == 5 ? 3 : 5);
@@ -188,6 +195,12 @@ final class FaultHistory {
 
     reconcile();
 
+    // A move whose successor fails is undone, which leaves all earlier copies.
+    if (last instanceof Step.Promote && world.store.voters().size() > world.desired.replicas()) {
+      successor = last.member();
+    } else if (last instanceof Step.Done) {
+      successor = null;
+    }
     require(voters(this::isWrong) < quorum(), "wrong data has a majority");
     require(!hadSoundCopy || voters(this::isSound) > 0, "the last sound copy is lost");
     if (last instanceof Step.RemoveMember(var member, var _, var _)) {
@@ -227,6 +240,7 @@ final class FaultHistory {
   }
 
   private void heal() {
+    world.unfinishedHash = Optional.empty();
     for (var volume : kubernetes.volumes.values()) {
       volume.cutOff = false;
       volume.slow = false;
@@ -236,6 +250,7 @@ final class FaultHistory {
   private boolean mayBeGivenUp(String member) {
     Instant since = lastServed.getOrDefault(member, Instant.MIN);
     return shrinks
+        || (member.equals(successor) && world.store.voters().size() == world.desired.replicas())
         || dispensable.contains(member)
         || !isSound(member)
         || world.now.isAfter(since.plus(world.desired.failurePolicy().replaceAfter()));

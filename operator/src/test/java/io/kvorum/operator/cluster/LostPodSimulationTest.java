@@ -6,8 +6,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.OperationType;
+import io.kvorum.operator.members.CorruptionRules;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.PodState;
+import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
 import io.kvorum.operator.objects.MemberArguments;
@@ -344,6 +347,21 @@ final class LostPodSimulationTest {
     run.until(() -> run.last instanceof Step.Done);
 
     assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
+  }
+
+  @Test
+  void requestThatWaitsForCorrupt_isNamedAsTheObstacle() {
+    var run = new Run(Clients.TLS, true);
+    var world = run.sim.world;
+    world.replacesAutomatically = false;
+    world.follow(true, List.of());
+    run.corrupt("demo-2");
+    world.ask(OperationType.REPLACE_MEMBER, "demo-3");
+    run.pass(Duration.ofMinutes(1));
+
+    assertThat(
+            CorruptionRules.obstacle(new Situation(world.desired, world.observe())).orElseThrow())
+        .contains("delete StoreOperation", "kvorum replace");
   }
 
   @Test

@@ -11,8 +11,10 @@ import java.util.function.BooleanSupplier;
 /// The password is checked against accounts that may be stale, so the leader confirms its hash. The
 /// member then judges its stale keys by its stale roles, as it does for a certificate.
 public record LoginForwarding(BooleanSupplier isOn, Leader leader) {
-  /// Proposes a login, and completes when it has applied it.
+  /// The member that leads.
   public interface Leader {
+    /// Completes when the leader has applied the login.
+    ///
     /// @param passwordHash empty if none has matched. The error then tells whether authentication
     ///   is enabled.
     CompletableFuture<Outcome.Authenticated> propose(
