@@ -1,5 +1,7 @@
 package io.kvorum.node.server.auth;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import java.security.SecureRandom;
@@ -16,7 +18,8 @@ import java.util.function.LongSupplier;
 final class RecentPasswords {
   static final Duration PERIOD = Duration.ofMinutes(5);
 
-  /// In one period. Each login costs every member a token, so cheap ones must be limited.
+  /// For one user in one period. Each login costs every member a token, so cheap ones must be
+  /// limited. All users have twice as many, and each must leave as many as it takes.
   static final int MAX_SPARED = 10_000;
 
   private final BiPredicate<String, String> bcrypt;
@@ -24,7 +27,9 @@ final class RecentPasswords {
   private final long salt = new SecureRandom().nextLong();
   private final Set<HashCode> matched = new HashSet<>();
   private long periodStartNanos;
-  private int spared;
+
+  /// The hash of each login that was spared.
+  private final Multiset<String> spared = HashMultiset.create();
 
   /// @param bcrypt takes a password and a hash
   RecentPasswords(BiPredicate<String, String> bcrypt, LongSupplier nanoTime) {
@@ -42,7 +47,7 @@ final class RecentPasswords {
             .putUnencodedChars(hash)
             .putUnencodedChars(password)
             .hash();
-    if (maybeSpare(digest)) {
+    if (maybeSpare(digest, hash)) {
       return true;
     }
     if (!bcrypt.test(password, hash)) {
@@ -54,13 +59,15 @@ final class RecentPasswords {
     return true;
   }
 
-  private synchronized boolean maybeSpare(HashCode digest) {
+  private synchronized boolean maybeSpare(HashCode digest, String hash) {
     long now = nanoTime.getAsLong();
     if (now - periodStartNanos >= PERIOD.toNanos()) {
       periodStartNanos = now;
-      spared = 0;
+      spared.clear();
       matched.clear();
     }
-    return matched.contains(digest) && spared++ < MAX_SPARED;
+    return matched.contains(digest)
+        && spared.count(hash) + spared.size() < 2 * MAX_SPARED
+        && spared.add(hash);
   }
 }

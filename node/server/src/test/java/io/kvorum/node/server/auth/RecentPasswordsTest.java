@@ -38,6 +38,16 @@ final class RecentPasswordsTest {
     assertThat(comparisons).isEqualTo(7);
   }
 
+  @Test
+  void floodOfOneUser_leavesRoomForAnother() {
+    logIn(3 * RecentPasswords.MAX_SPARED);
+    comparisons = 0;
+    for (int i = 0; i < 1_000; i++) {
+      assertThat(recent.matches("other", "#other")).isTrue();
+    }
+    assertThat(comparisons).isOne();
+  }
+
   private void logIn(int times) {
     for (int i = 0; i < times; i++) {
       assertThat(recent.matches("right", "#right")).isTrue();
