@@ -287,6 +287,47 @@ final class SickMemberIT {
     }
   }
 
+  @Test
+  @Tag("nightly")
+  void staleAccounts_admitNoFormerRoot_andCostNoLease(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      String only = "--endpoints=" + sick.endpoint();
+      String sound = cluster.leader().endpoint();
+      String leader = "--endpoints=" + sound;
+      String root = "--user=root:secret";
+      var _ = etcdctl(only, "user", "add", "root:secret");
+      var _ = etcdctl(only, "user", "add", "former:secret");
+      var _ = etcdctl(only, "user", "grant-role", "former", "root");
+      var _ = etcdctl(only, "auth", "enable");
+      String lease = etcdctl(only, root, "lease", "grant", "15").split(" ", 3)[1];
+      try (var renewer =
+              Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease)
+                  .start();
+          var _ = new SteadyGoClient(sound, root);
+          Program _ = delaySyncs(sick, "300s")) {
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        assertThat(etcdctl(leader, root, "user", "revoke-role", "former", "root"))
+            .contains("revoked");
+        var _ =
+            etcdctl(
+                only,
+                "--user=former:secret",
+                "member",
+                "add",
+                "x",
+                "--learner",
+                "--peer-urls=http://added:1");
+        assertThat(etcdctl(leader, root, "member", "list"))
+            .contains(sick.name())
+            .doesNotContain("added");
+
+        assertThat(etcdctl(leader, root, "auth", "disable")).contains("Disabled");
+        awaitRenewalsBeyondTheTtl(renewer);
+      }
+    }
+  }
+
   /// The client renews after a third of the TTL. The first renewal may still use the old stream.
   private static void awaitRenewalsBeyondTheTtl(Program renewer) {
     LongSupplier renewals =

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.auth;
 
+import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import java.util.concurrent.CompletableFuture;
@@ -9,13 +10,15 @@ import java.util.function.BooleanSupplier;
 /// it is sent away, it could not otherwise come back to renew its leases.
 ///
 /// The password is checked against accounts that may be stale, so the leader confirms its hash. The
-/// member then judges its stale keys by its stale roles, as it does for a certificate.
+/// member then judges its stale keys by its stale roles, as it does for a certificate. The leader
+/// also confirms the root role, because nothing checks a change of members again.
 public record LoginForwarding(BooleanSupplier isOn, Leader leader) {
   /// Proposes a login, and completes when it has applied it.
   public interface Leader {
-    /// @param passwordHash empty if none has matched. The error then tells whether authentication
-    ///   is enabled.
-    CompletableFuture<Outcome.Authenticated> propose(
-        String user, String passwordHash, Bytes tokenDigest);
+    /// Asks the leader to confirm the user.
+    ///
+    /// @param user as this member knows it, or without a hash if no password has matched. The error
+    ///   then tells whether authentication is enabled.
+    CompletableFuture<Outcome.Authenticated> propose(User user, Bytes tokenDigest);
   }
 }

@@ -20,6 +20,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -31,6 +32,9 @@ final class Logins {
 
   /// The attempt of [LoginForwarding]. The usual ones follow, if this member hears a leader.
   private static final int FORWARDED = 0;
+
+  /// Its login always fails. The error tells whether authentication is enabled.
+  private static final User NOBODY = new User("", "", false, List.of(), 0);
 
   private final Backend backend;
   private final WriteAdmission admission;
@@ -136,7 +140,7 @@ final class Logins {
       // The next attempt may never get this far, and a guess must not go unnoticed.
       RefusalLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
       if (attempt == FORWARDED) {
-        forward("", Bytes.EMPTY, _ -> retry());
+        forward(NOBODY, 0, Bytes.EMPTY, _ -> retry());
       } else {
         fail(error);
       }
@@ -152,7 +156,8 @@ final class Logins {
       }
       if (attempt == FORWARDED) {
         forward(
-            user.passwordHash(),
+            user,
+            authRevision,
             draft.digest(),
             done -> {
               tokens.remember(done);
@@ -163,18 +168,23 @@ final class Logins {
       }
     }
 
-    private void forward(String hash, Bytes digest, Consumer<Outcome.Authenticated> onSuccess) {
+    private void forward(
+        User user, long authRevision, Bytes digest, Consumer<Outcome.Authenticated> onSuccess) {
       var _ =
           forwarding
               .leader()
-              .propose(request.getName(), hash, digest)
+              .propose(user, digest)
               .whenComplete((done, failure) -> {
                 if (failure == null) {
                   onSuccess.accept(done);
-                } else if (CallFailedException.errorOf(failure) == ApiError.AUTH_NOT_ENABLED) {
-                  fail(ApiError.AUTH_NOT_ENABLED);
-                } else {
+                } else if (CallFailedException.errorOf(failure) != ApiError.AUTH_NOT_ENABLED) {
                   retry();
+                } else if (backend.accounts().enabled()) {
+                  // This member still asks for a token. It ends when the member has caught up.
+                  onSuccess.accept(
+                      new Outcome.Authenticated(0, user.name(), digest, authRevision, 0));
+                } else {
+                  fail(ApiError.AUTH_NOT_ENABLED);
                 }
               });
     }

@@ -472,8 +472,7 @@ final class MemberParts {
             backend.leader().memberId() == 0
                 ? leaderForLeases() != 0
                 : backend.verdict().step() == Verdict.Step.SEND_AWAY,
-        (user, hash, digest) ->
-            network.leaderClient().proposeLogin(leaderForLeases(), user, hash, digest));
+        (user, digest) -> network.leaderClient().proposeLogin(leaderForLeases(), user, digest));
   }
 
   private long leaderForLeases() {

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.MemberId;
@@ -115,19 +116,24 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   }
 
   public CompletableFuture<Outcome.Authenticated> proposeLogin(
-      long leaderId, String user, String passwordHash, Bytes tokenDigest) {
+      long leaderId, User user, Bytes tokenDigest) {
     var request =
         ProposeLoginRequest.newBuilder()
-            .setUser(user)
+            .setUser(user.name())
             .setTokenDigest(ByteString.copyFrom(tokenDigest.array()))
-            .setPasswordHash(passwordHash)
+            .setPasswordHash(user.passwordHash())
+            .setRoot(user.isRoot())
             .build();
     return repeatable(
         leaderId,
         stub -> stub.proposeLogin(request),
         reply ->
             new Outcome.Authenticated(
-                reply.getRevision(), user, tokenDigest, reply.getAuthRevision(), reply.getIndex()));
+                reply.getRevision(),
+                user.name(),
+                tokenDigest,
+                reply.getAuthRevision(),
+                reply.getIndex()));
   }
 
   /// Asks a member to send its clients away, and waits this long for it.

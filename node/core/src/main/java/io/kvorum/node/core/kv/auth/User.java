@@ -16,7 +16,7 @@ public record User(
     roles = List.copyOf(roles);
   }
 
-  boolean isRoot() {
+  public boolean isRoot() {
     return roles.contains(Accounts.ROOT);
   }
 
