@@ -3,6 +3,7 @@ package io.kvorum.suite.faults;
 import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.Closer;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -324,6 +326,37 @@ final class SickMemberIT {
 
         assertThat(etcdctl(leader, root, "auth", "disable")).contains("Disabled");
         awaitRenewalsBeyondTheTtl(renewer);
+      }
+    }
+  }
+
+  /// Such a client logs in at one member, and opens its stream at the next.
+  @Test
+  @Tag("nightly")
+  void clientsWithAPasswordAndTwoMembers_keepTheirLeases(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3);
+        var closer = Closer.create()) {
+      MemberProcess sick = cluster.start().follower();
+      String sound = cluster.leader().endpoint();
+      String both = "--endpoints=" + sick.endpoint() + "," + sound;
+      String root = "--user=root:secret";
+      var _ = etcdctl(both, "user", "add", "root:secret");
+      var _ = etcdctl(both, "auth", "enable");
+      var renewers = new ArrayList<Program>();
+      for (int i = 0; i < 16; i++) {
+        String lease = etcdctl(both, root, "lease", "grant", "9").split(" ", 3)[1];
+        var renewer =
+            Program.command("etcdctl", PATIENT, both, root, "lease", "keep-alive", lease).start();
+        closer.register(renewer::close);
+        renewer.awaitLine("keepalived", BOUND);
+        renewers.add(renewer);
+      }
+      try (var _ = new SteadyGoClient(sound, root);
+          Program _ = delaySyncs(sick, "300s")) {
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        awaitRenewalsBeyondTheTtl(renewers.getFirst());
+        awaitRenewalsBeyondTheTtl(renewers.getLast());
+        assertThat(renewers).noneMatch(renewer -> renewer.output().contains("expired"));
       }
     }
   }

@@ -30,9 +30,9 @@ public interface ResponsePieces {
   /// @param sent runs on the event loop when the piece has left; it may not run if the call ends
   void write(ByteBuf piece, Runnable sent);
 
-  /// Breaks off the response to a read, so that the client sees `Unavailable` or asks again. A
-  /// status in the middle of a message would reach it as `Internal`.
+  /// Breaks off a call that has had no effect, so that the client sees `Unavailable` or asks again.
+  /// A status in the middle of a message would reach it as `Internal`.
   default void refuse() {
-    throw Invariant.unreachable("only a gRPC proxy loses the source of a response");
+    throw Invariant.unreachable("only a call on HTTP/2 is refused");
   }
 }

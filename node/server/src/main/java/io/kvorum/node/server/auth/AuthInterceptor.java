@@ -14,12 +14,14 @@ import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.net.tls.CommonName;
+import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.stage.StateWaiters;
@@ -27,6 +29,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayDeque;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -47,17 +50,26 @@ final class AuthInterceptor implements ServerInterceptor {
 
   private static final String BEARER = "Bearer ";
 
+  /// It needs no token, but clients send their last one.
+  private static final String LOGIN = AuthGrpc.getAuthenticateMethod().getFullMethodName();
+
   private final Backend backend;
   private final TokenProvider tokens;
   private final AuthSettings settings;
   private final StateWaiters waits;
+  private final BooleanSupplier sendsAway;
 
   AuthInterceptor(
-      Backend backend, TokenProvider tokens, AuthSettings settings, StateWaiters waits) {
+      Backend backend,
+      TokenProvider tokens,
+      AuthSettings settings,
+      StateWaiters waits,
+      BooleanSupplier sendsAway) {
     this.backend = backend;
     this.tokens = tokens;
     this.settings = settings;
     this.waits = waits;
+    this.sendsAway = sendsAway;
   }
 
   @Override
@@ -92,9 +104,27 @@ final class AuthInterceptor implements ServerInterceptor {
       return admitted(call, headers, next, credentials, credentials.caller());
     }
     TokenProvider.Resolution resolved = tokens.resolve(token, backend.accounts());
-    return resolved instanceof TokenProvider.Resolution.Later(long index)
-        ? awaited(call, headers, next, credentials, index)
-        : admitted(call, headers, next, credentials, caller(resolved));
+    if (!(resolved instanceof TokenProvider.Resolution.Later(long index))
+        || call.getMethodDescriptor().getFullMethodName().equals(LOGIN)) {
+      return admitted(call, headers, next, credentials, caller(resolved));
+    }
+    return maybeSendAway(call, headers)
+        ? new ServerCall.Listener<>() {}
+        : awaited(call, headers, next, credentials, index);
+  }
+
+  /// A sick member may never apply the token, and the client knows the member that has issued it.
+  /// gRPC opens a refused stream at its next endpoint. After an error, a client with two endpoints
+  /// would log in there and come back here each time.
+  private boolean maybeSendAway(ServerCall<?, ?> call, Metadata headers) {
+    var transport = call.getAttributes().get(ResponsePieces.OF_TRANSPORT);
+    if (transport == null
+        || !sendsAway.getAsBoolean()
+        || call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.BIDI_STREAMING) {
+      return false;
+    }
+    transport.apply(call, headers).refuse();
+    return true;
   }
 
   boolean isClosed() {

@@ -12,6 +12,7 @@ import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.stage.StateWaiters;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /// Wires passwords, tokens, the interceptor and the Auth service together.
 public final class Authentication implements AutoCloseable {
@@ -24,8 +25,13 @@ public final class Authentication implements AutoCloseable {
 
   /// @param timeoutMillis how long a call waits for this member to apply its token
   /// @param appliedIndex the applied index at start
+  /// @param sendsAway whether the member is sick and sends its clients away
   public Authentication(
-      Backend backend, AuthSettings settings, long timeoutMillis, long appliedIndex) {
+      Backend backend,
+      AuthSettings settings,
+      long timeoutMillis,
+      long appliedIndex,
+      BooleanSupplier sendsAway) {
     this.backend = backend;
     this.passwords = new Passwords(settings.bcryptCost());
     simple = new SimpleTokens(settings.tokenTtl(), System::nanoTime, appliedIndex);
@@ -37,7 +43,7 @@ public final class Authentication implements AutoCloseable {
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries = new StateWaiters(timeoutNanos, System::nanoTime, simple::processedIndex);
-    interceptor = new AuthInterceptor(backend, tokens, settings, entries);
+    interceptor = new AuthInterceptor(backend, tokens, settings, entries, sendsAway);
   }
 
   /// The interceptor for all calls.

@@ -217,7 +217,11 @@ final class MemberParts {
     try (ReadView view = views.retain()) {
       authentication =
           new Authentication(
-              backend, config.auth(), timing.requestTimeoutMillis(), view.appliedIndex());
+              backend,
+              config.auth(),
+              timing.requestTimeoutMillis(),
+              view.appliedIndex(),
+              this::sendsAway);
       lessor =
           new Lessor(
               LeaseSettings.standard(timing.tickMillis(), timing.electionTicks()),
@@ -468,11 +472,12 @@ final class MemberParts {
 
   private LoginForwarding loginForwarding() {
     return new LoginForwarding(
-        () ->
-            backend.leader().memberId() == 0
-                ? leaderForLeases() != 0
-                : backend.verdict().step() == Verdict.Step.SEND_AWAY,
+        () -> backend.leader().memberId() == 0 ? leaderForLeases() != 0 : sendsAway(),
         (user, digest) -> network.leaderClient().proposeLogin(leaderForLeases(), user, digest));
+  }
+
+  private boolean sendsAway() {
+    return backend.verdict().step() == Verdict.Step.SEND_AWAY;
   }
 
   private long leaderForLeases() {
