@@ -46,7 +46,8 @@ public final class CorruptionRules {
   }
 
   /// A removal must not decide whose data wins: the same hash has a quorum before and after it.
-  /// Until the hashes are known, only a broken voter may leave, if the quorum stays as large.
+  /// Until the hashes are known, only a broken voter may leave, if the quorum stays as large or the
+  /// members have decided.
   static boolean mayLose(Situation s, ListedMember voter) {
     int quorum = Situation.quorum(s.voters().size() - 1);
     List<String> staying =
@@ -56,15 +57,27 @@ public final class CorruptionRules {
             ? soundHash(s)
                 .filter(hash -> Collections.frequency(staying, hash) >= quorum)
                 .isPresent()
-            : isBroken(s, voter) && quorum == Situation.quorum(s.voters().size()));
+            : isBroken(s, voter)
+                && (quorum == Situation.quorum(s.voters().size()) || isSettled(s)));
   }
 
-  /// Its data cannot settle a tie, or its restarts may keep the comparison from ending.
+  /// Whether each alarm is that of a Kvorum member that has lost against a majority and exited.
+  private static boolean isSettled(Situation s) {
+    return s.ownVoters().stream()
+        .filter(each -> s.diagnose(each).reason() == Reason.DAMAGED)
+        .map(each -> each.entry().id())
+        .toList()
+        .containsAll(alarms(s).map(StoreAlarm::memberId).toList());
+  }
+
+  /// Its data cannot settle a tie, or its restarts may keep the comparison from ending. Such a copy
+  /// may be sound, so only the owner gives it up.
   private static boolean isBroken(Situation s, ListedMember voter) {
     return MembershipRules.due(s, voter)
         && (s.diagnose(voter).dataIsLost()
             || s.diagnose(voter).reason() == Reason.DAMAGED
-            || s.isCrashLooping(Objects.requireNonNull(voter.member())));
+            || (s.isToBeReplaced(voter)
+                && s.isCrashLooping(Objects.requireNonNull(voter.member()))));
   }
 
   /// What keeps the operator from ending the alarm, and what the owner can do.

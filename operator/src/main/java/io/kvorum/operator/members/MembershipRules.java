@@ -215,7 +215,8 @@ public final class MembershipRules {
     return s.ownVoters().stream()
         .filter(listed -> !s.isSuspended(listed.member()) && due(s, listed))
         .min(
-            Comparator.comparing((ListedMember listed) -> !s.diagnose(listed).dataIsLost())
+            Comparator.comparing((ListedMember listed) -> !CorruptionRules.mayLose(s, listed))
+                .thenComparing(listed -> !s.diagnose(listed).dataIsLost())
                 .thenComparing(listed -> !s.wasReplaced(listed.name())))
         .map(listed -> replace(s, listed));
   }

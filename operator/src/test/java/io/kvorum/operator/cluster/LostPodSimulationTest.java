@@ -30,6 +30,7 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The settings with which a lost Pod returns while edits overtake each other. The planner has only
@@ -347,6 +348,57 @@ final class LostPodSimulationTest {
     run.until(() -> run.last instanceof Step.Done);
 
     assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"67, false, true", "67, true, false", "1, false, false"})
+  void fourthVoter_leavesWithoutHashes_onlyIfItsExitExplainsTheAlarm(
+      int exitCode, boolean othersDiffer, boolean leaves) {
+    var run = new Run(Clients.TLS, true);
+    var world = run.sim.world;
+    run.promoteSuccessorOfSlow("demo-3");
+    world.unfinishedHash = Optional.of(MemberHealth.HASHING);
+    FakeKubernetes.Volume failed = run.volume("demo-4");
+    failed.failsWith = exitCode;
+    Objects.requireNonNull(run.kubernetes.pods.get("demo-4")).exitsWith = exitCode;
+    world.store.alarms.add(
+        new StoreAlarm(StoreAlarm.Type.CORRUPT, Objects.requireNonNull(failed.identity)));
+    if (othersDiffer) {
+      run.corrupt("demo-1", "demo-2");
+    }
+    run.pass(Duration.ofMinutes(5));
+    run.volume("demo-3").cutOff = true;
+
+    assertThat(world.hasQuorum()).isEqualTo(leaves);
+    assertThat(world.store.voters()).hasSize(leaves ? 3 : 4);
+  }
+
+  @Test
+  void crashLoopingVoter_isKeptToSettleATie() {
+    var run = new Run(Clients.TLS, true);
+    run.sim.world.unfinishedHash = Optional.of(MemberHealth.HASHING);
+    run.kept.add("demo-3");
+    run.volume("demo-3").failsWith = 1;
+    run.corrupt("demo-2");
+
+    run.pass(Duration.ofMinutes(6));
+  }
+
+  @Test
+  void deadVoterThatWaitsForHashes_holdsUpNoOtherReplacement() {
+    var run = new Run(Clients.TLS, true);
+    var world = run.sim.world;
+    run.kubernetes.nodes = 10;
+    run.scale(5);
+    world.unfinishedHash = Optional.of(MemberHealth.HASHING);
+    run.corrupt("demo-3");
+    run.kubernetes.deadNodes.put(run.volume("demo-2").node, world.now);
+    run.volume("demo-3").failsWith = 1;
+    run.pass(Duration.ofMinutes(8));
+    world.ask(OperationType.REPLACE_MEMBER, "demo-3");
+    run.pass(Duration.ofMinutes(5));
+
+    assertThat(world.members()).contains("demo-2").doesNotContain("demo-3");
   }
 
   @Test
