@@ -107,11 +107,11 @@ public final class FailureDetector {
             + (s.mayBeSickFromEdit(member) ? "the last spec change, " : "")
             + "its node, its volume and its network";
     // A voter without a leader cannot be left: no member joins while it is there.
-    if (member.seesLeader() && hasRelapsed()) {
+    if (member.seesLeader() && s.spread().voters().stream().anyMatch(this::hasRelapsed)) {
       return needsOwner(
           Reason.SICK,
           why,
-          "its predecessor was sick too, so it is not replaced; "
+          "the last replacement did not help, so it is not replaced; "
               + advice
               + ", or run "
               + kubectl("kvorum replace"));
@@ -128,14 +128,17 @@ public final class FailureDetector {
         && !s.isOutdated(other.member(), theirs);
   }
 
-  private boolean hasRelapsed() {
+  /// This stops the moves of all sick voters, or two of them would be replaced in turns for ever.
+  private boolean hasRelapsed(ObservedMember successor) {
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
-    StoreMemberRecord.Outage outage = member.record().outage();
+    StoreMemberRecord.Outage outage = successor.record().outage();
     Instant since = outage == null ? s.observed().now() : outage.since();
     return latest != null
+        && successor.isSick()
+        && successor.seesLeader()
         && latest.sickness() != null
-        && member.serial() >= latest.sickness().firstSerial()
-        && s.spread().voters().stream().allMatch(voter -> voter.serial() <= member.serial())
+        && successor.serial() >= latest.sickness().firstSerial()
+        && s.spread().voters().stream().allMatch(voter -> voter.serial() <= successor.serial())
         && since.isBefore(latest.at().plus(RELAPSE));
   }
 

@@ -374,6 +374,21 @@ final class LostPodSimulationTest {
   }
 
   @Test
+  void cutOffVoter_isKeptWhileAWrongEditStopsItsSuccessor() {
+    var run = new Run(Clients.TLS, true);
+    run.kubernetes.nodes = 4;
+    run.sim.world.hasWitness = true;
+    run.kept.add("demo-3");
+    run.volume("demo-3").cutOff = true;
+    run.edit(Clients.TLS, Rest.WRONG);
+    run.pass(Duration.ofMinutes(20));
+    run.heal();
+    run.edit(Clients.TLS, Rest.VALID);
+
+    run.until(() -> run.last instanceof Step.Done);
+  }
+
+  @Test
   void crashLoopingVoter_isKeptToSettleATie() {
     var run = new Run(Clients.TLS, true);
     run.sim.world.unfinishedHash = Optional.of(MemberHealth.HASHING);

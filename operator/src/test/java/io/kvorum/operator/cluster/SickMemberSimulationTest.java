@@ -264,6 +264,33 @@ final class SickMemberSimulationTest {
   }
 
   @Test
+  void twoSickVotersWithSickSuccessors_areNotReplacedInTurns() {
+    world.kubernetes.nodes = 7;
+    world.scale(5);
+    runMinutes(2);
+    List<String> sound = List.of("demo-1", "demo-2", "demo-3");
+    world.afterTick =
+        () -> world.kubernetes.volumes.forEach((name, each) -> each.slow = !sound.contains(name));
+    runMinutes(45);
+    assertThat(world.nextName()).isEqualTo("demo-7");
+    scenario.status.requireReason(ConditionType.STALLED, Reason.SICK);
+
+    world.afterTick = () -> {};
+    volume("demo-6").slow = false;
+    runMinutes(5);
+    assertThat(world.members()).hasSize(5).contains("demo-6", "demo-7");
+  }
+
+  @Test
+  void voterThatIsSuspendedAtTheEndOfAMove_doesNotLeaveTheQuorumToTheSickOne() {
+    volume("demo-3").slow = true;
+    scenario.awaitHealthyVoters(_ -> world.store.voters().size() == 4);
+    world.suspend("demo-2");
+    runMinutes(5);
+    assertThat(world.members()).containsExactly("demo-1", "demo-2", "demo-4");
+  }
+
+  @Test
   void successorThatIsCutOff_isReplaced() {
     volume("demo-2").slow = true;
     runMinutes(4);
