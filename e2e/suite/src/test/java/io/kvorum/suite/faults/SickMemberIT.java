@@ -304,7 +304,14 @@ final class SickMemberIT {
       var _ = etcdctl(only, "auth", "enable");
       String lease = etcdctl(only, root, "lease", "grant", "15").split(" ", 3)[1];
       try (var renewer =
-              Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease)
+              Program.command(
+                      "etcdctl",
+                      PATIENT,
+                      only,
+                      "--user=former:secret",
+                      "lease",
+                      "keep-alive",
+                      lease)
                   .start();
           var _ = new SteadyGoClient(sound, root);
           Program _ = delaySyncs(sick, "300s")) {
@@ -323,6 +330,7 @@ final class SickMemberIT {
         assertThat(etcdctl(leader, root, "member", "list"))
             .contains(sick.name())
             .doesNotContain("added");
+        awaitRenewalsBeyondTheTtl(renewer);
 
         assertThat(etcdctl(leader, root, "auth", "disable")).contains("Disabled");
         awaitRenewalsBeyondTheTtl(renewer);
@@ -331,9 +339,11 @@ final class SickMemberIT {
   }
 
   /// Such a client logs in at one member, and opens its stream at the next.
-  @Test
   @Tag("nightly")
-  void clientsWithAPasswordAndTwoMembers_keepTheirLeases(@TempDir Path folder) throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void clientsWithAPasswordAndTwoMembers_keepTheirLeases(boolean disables, @TempDir Path folder)
+      throws IOException {
     try (var cluster = new FaultyCluster(folder, 3);
         var closer = Closer.create()) {
       MemberProcess sick = cluster.start().follower();
@@ -353,6 +363,10 @@ final class SickMemberIT {
       }
       try (var _ = new SteadyGoClient(sound, root);
           Program _ = delaySyncs(sick, "300s")) {
+        if (disables) {
+          sick.program().awaitLine("is sick", BOUND);
+          assertThat(etcdctl("--endpoints=" + sound, root, "auth", "disable")).contains("Disabled");
+        }
         sick.program().awaitLine(SENDS_AWAY, BOUND);
         awaitRenewalsBeyondTheTtl(renewers.getFirst());
         awaitRenewalsBeyondTheTtl(renewers.getLast());

@@ -13,10 +13,13 @@ import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
+import io.kvorum.node.runtime.rpc.ResponsePieces;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /// Rejects a call before its handler runs if a learner does not serve the method, if the client
-/// requires a leader and there is none, or if the client's API version is not UTF-8.
+/// requires a leader and there is none, or if the client's API version is not UTF-8. A stuck member
+/// refuses keep-alive streams.
 public final class PreconditionInterceptor implements ServerInterceptor {
   /// Whether the client requires a leader for this call.
   static final Context.Key<Boolean> LEADER_REQUIRED =
@@ -47,12 +50,14 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   private final Backend backend;
   private final OpenStreams streams;
   private final LongSupplier leaderForLeases;
+  private final BooleanSupplier isStuck;
 
   public PreconditionInterceptor(
-      Backend backend, OpenStreams streams, LongSupplier leaderForLeases) {
+      Backend backend, OpenStreams streams, LongSupplier leaderForLeases, BooleanSupplier isStuck) {
     this.backend = backend;
     this.streams = streams;
     this.leaderForLeases = leaderForLeases;
+    this.isStuck = isStuck;
   }
 
   @Override
@@ -68,6 +73,9 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
     if (renews) {
       streams.cameBack(backend.memory().current().host());
+      if (isStuck.getAsBoolean() && ResponsePieces.maybeRefuse(call, headers)) {
+        return new ServerCall.Listener<>() {};
+      }
     }
     boolean leaderRequired = "true".equals(headers.get(HAS_LEADER));
     if (!leaderRequired) {

@@ -101,9 +101,15 @@ final class AuthInterceptor implements ServerInterceptor {
       return known(call, headers, next, credentials);
     }
     if (token.isEmpty()) {
-      return admitted(call, headers, next, credentials, credentials.caller());
+      ClientIdentity caller = credentials.caller();
+      return caller.equals(ClientIdentity.Known.NOBODY) && maybeSendAway(call, headers)
+          ? new ServerCall.Listener<>() {}
+          : admitted(call, headers, next, credentials, caller);
     }
     TokenProvider.Resolution resolved = tokens.resolve(token, backend.accounts());
+    if (mayBeFormerRoot(call, resolved)) {
+      return admitted(call, headers, next, credentials, new ClientIdentity.BadToken());
+    }
     if (!(resolved instanceof TokenProvider.Resolution.Later(long index))
         || call.getMethodDescriptor().getFullMethodName().equals(LOGIN)) {
       return admitted(call, headers, next, credentials, caller(resolved));
@@ -113,18 +119,21 @@ final class AuthInterceptor implements ServerInterceptor {
         : awaited(call, headers, next, credentials, index);
   }
 
-  /// A sick member may never apply the token, and the client knows the member that has issued it.
-  /// gRPC opens a refused stream at its next endpoint. After an error, a client with two endpoints
-  /// would log in there and come back here each time.
+  /// Nothing checks root's methods again, so accounts that are older than the token must not allow
+  /// them. The client logs in again, and repeats the call.
+  private boolean mayBeFormerRoot(ServerCall<?, ?> call, TokenProvider.Resolution token) {
+    return token instanceof TokenProvider.Resolution.Valid(_, long authRevision)
+        && authRevision > backend.accounts().revision()
+        && (sendsAway.getAsBoolean() || backend.leader().memberId() == 0)
+        && Methods.named(call.getMethodDescriptor().getFullMethodName()).callers()
+            == Methods.Callers.ROOT;
+  }
+
+  /// A sick member may never apply the token, or the `auth disable` that made the client drop it.
   private boolean maybeSendAway(ServerCall<?, ?> call, Metadata headers) {
-    var transport = call.getAttributes().get(ResponsePieces.OF_TRANSPORT);
-    if (transport == null
-        || !sendsAway.getAsBoolean()
-        || call.getMethodDescriptor().getType() != MethodDescriptor.MethodType.BIDI_STREAMING) {
-      return false;
-    }
-    transport.apply(call, headers).refuse();
-    return true;
+    return sendsAway.getAsBoolean()
+        && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.BIDI_STREAMING
+        && ResponsePieces.maybeRefuse(call, headers);
   }
 
   boolean isClosed() {
@@ -179,7 +188,8 @@ final class AuthInterceptor implements ServerInterceptor {
 
   private static ClientIdentity caller(TokenProvider.Resolution token) {
     return switch (token) {
-      case TokenProvider.Resolution.Valid(Identity identity) -> new ClientIdentity.Known(identity);
+      case TokenProvider.Resolution.Valid(Identity identity, _) ->
+          new ClientIdentity.Known(identity);
       case TokenProvider.Resolution.Bad _, TokenProvider.Resolution.Later _ ->
           new ClientIdentity.BadToken();
     };

@@ -82,7 +82,7 @@ final class JwtTokens implements TokenProvider {
     String user = Objects.requireNonNullElse(claims.getStringClaim("username"), "");
     long revision = Objects.requireNonNullElse(claims.getLongClaim("revision"), 0L);
     return valid && revision > 0 && accounts.isTokenValid(user, revision)
-        ? new Resolution.Valid(new Identity(user, revision))
+        ? new Resolution.Valid(new Identity(user, revision), revision)
         : BAD;
   }
 

@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 /// it is sent away, it could not otherwise come back to renew its leases.
 ///
 /// The password is checked against accounts that may be stale, so the leader confirms its hash. The
-/// member then judges its stale keys by its stale roles, as it does for a certificate. The leader
-/// also confirms the root role, because nothing checks a change of members again.
+/// member then judges its stale keys by its stale roles, as it does for a certificate. Root's
+/// methods are the exception, see [AuthInterceptor].
 public record LoginForwarding(BooleanSupplier isOn, Leader leader) {
   /// The member that leads.
   public interface Leader {

@@ -119,7 +119,8 @@ final class SimpleTokens implements TokenProvider, StateObserver {
       return BAD;
     }
     known.expiresNanos = now + ttlNanos;
-    return new Resolution.Valid(new Identity(known.user, accounts.revision(), true));
+    return new Resolution.Valid(
+        new Identity(known.user, accounts.revision(), true), known.authRevision);
   }
 
   @Override

@@ -20,7 +20,8 @@ interface TokenProvider {
 
   /// The result of checking a token.
   sealed interface Resolution {
-    record Valid(Identity identity) implements Resolution {}
+    /// The login was at this revision of the accounts, which this member may not have reached.
+    record Valid(Identity identity, long authRevision) implements Resolution {}
 
     record Bad() implements Resolution {}
 

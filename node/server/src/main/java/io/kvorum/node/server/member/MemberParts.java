@@ -425,7 +425,9 @@ final class MemberParts {
   /// Creates the gRPC services for clients, each behind the interceptors.
   List<ServerServiceDefinition> services() {
     var accounting = new ResponseAccounting(backend.memory());
-    var gate = new PreconditionInterceptor(backend, streams, this::leaderForLeases);
+    var gate =
+        new PreconditionInterceptor(
+            backend, streams, this::leaderForLeases, () -> backend.verdict().stuck());
     var keys =
         new KvService(
             backend,

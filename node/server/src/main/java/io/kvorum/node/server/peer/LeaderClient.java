@@ -122,7 +122,6 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
             .setUser(user.name())
             .setTokenDigest(ByteString.copyFrom(tokenDigest.array()))
             .setPasswordHash(user.passwordHash())
-            .setRoot(user.isRoot())
             .build();
     return repeatable(
         leaderId,

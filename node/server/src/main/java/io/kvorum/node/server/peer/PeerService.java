@@ -251,12 +251,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   @Override
   public void proposeLogin(ProposeLoginRequest request, StreamObserver<ProposeLoginReply> client) {
     Accounts accounts = backend.accounts();
-    String hash =
-        accounts
-            .user(request.getUser())
-            .filter(user -> user.isRoot() || !request.getRoot())
-            .map(User::passwordHash)
-            .orElse("");
+    String hash = accounts.user(request.getUser()).map(User::passwordHash).orElse("");
+
     if (!accounts.enabled() || hash.isEmpty() || !hash.equals(request.getPasswordHash())) {
       client.onError(
           (accounts.enabled() ? ApiError.AUTH_FAILED : ApiError.AUTH_NOT_ENABLED).exception());

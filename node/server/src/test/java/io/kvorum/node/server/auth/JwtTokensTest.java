@@ -96,7 +96,7 @@ final class JwtTokensTest {
     String ofRoot = own.signed("root", revision).split("\\.", -1)[1];
 
     assertThat(own.resolve(token, accounts()))
-        .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("alice", revision)));
+        .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("alice", revision), revision));
     assertThat(
             List.of(
                 token + "A",

@@ -16,7 +16,7 @@ public record User(
     roles = List.copyOf(roles);
   }
 
-  public boolean isRoot() {
+  boolean isRoot() {
     return roles.contains(Accounts.ROOT);
   }
 
