@@ -58,16 +58,8 @@ public final class CorruptionRules {
                 .filter(hash -> Collections.frequency(staying, hash) >= quorum)
                 .isPresent()
             : isBroken(s, voter)
-                && (quorum == Situation.quorum(s.voters().size()) || isSettled(s)));
-  }
-
-  /// Whether each alarm is that of a Kvorum member that has lost against a majority and exited.
-  private static boolean isSettled(Situation s) {
-    return s.ownVoters().stream()
-        .filter(each -> s.diagnose(each).reason() == Reason.DAMAGED)
-        .map(each -> each.entry().id())
-        .toList()
-        .containsAll(alarms(s).map(StoreAlarm::memberId).toList());
+                && (quorum == Situation.quorum(s.voters().size())
+                    || alarms(s).allMatch(StoreAlarm::byMajority)));
   }
 
   /// Its data cannot settle a tie, or its restarts may keep the comparison from ending. Such a copy

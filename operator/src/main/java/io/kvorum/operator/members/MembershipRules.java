@@ -267,10 +267,8 @@ public final class MembershipRules {
     }
     return Optional.of(successor.get())
         .filter(_ -> !diagnosis.dataIsLost())
-        .flatMap(name ->
-            failed.healthy() || (holdsCapacity(failed) && !canTryEdit(s, name))
-                ? prepare(s, name)
-                : place(s, name))
+        .flatMap(
+            name -> failed.healthy() || holdsCapacity(failed) ? prepare(s, name) : place(s, name))
         .orElseGet(() ->
             s.leads(failed)
                 ? moveLeader(s, failed, why)
@@ -297,16 +295,6 @@ public final class MembershipRules {
         && pod.phase() == PodState.Phase.RUNNING
         && !pod.ready()
         && !pod.terminating();
-  }
-
-  /// Whether the replacement gets settings that no member has run, and may have room to try them.
-  private static boolean canTryEdit(Situation s, String name) {
-    ObservedMember next = s.member(name);
-    return s.observed().refused().acceptsPod()
-        && !s.canary().provesNewSettings()
-        && s.observed().refused().steps().keySet().stream()
-            .noneMatch(Step.CreatePod.class::isInstance)
-        && (next == null || !next.has(PodState.Trouble.UNSCHEDULABLE));
   }
 
   /// Whether the replacement's empty volume is bound to a lost node or cannot be mounted. Another

@@ -41,16 +41,28 @@ public record Canary(Situation s) {
     ObservedMember member = s.member(name);
     String proven = s.clusterRecord().lastSeen().podSettings();
     if (member == null
-        || !member.record().phase().votes()
         || proven == null
         || proven.equals(s.desired().podSettings())
         || s.operationIs(ChangeType.UPDATE_MEMBER, name)
         || wakes()) {
       return false;
     }
+    if (!member.record().phase().votes()) {
+      return replacesRemovedCopy(member);
+    }
     return (expectsSuccessor() && !s.wasReplaced(name))
         || members().stream()
             .anyMatch(other -> !other.equals(member) && mayBeCanary(other, member));
+  }
+
+  /// A sick voter that is cut off leaves before its successor joins, so that one is no canary. If
+  /// it fails, the next one is.
+  private boolean replacesRemovedCopy(ObservedMember member) {
+    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    return latest != null
+        && latest.sickness() != null
+        && latest.sickness().firstSerial() == member.serial()
+        && s.spread().voters().stream().noneMatch(voter -> voter.name().equals(latest.member()));
   }
 
   private boolean wakes() {

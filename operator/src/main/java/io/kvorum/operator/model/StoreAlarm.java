@@ -1,7 +1,14 @@
 package io.kvorum.operator.model;
 
 /// An alarm of the store, and the ID of the member that raised it.
-public record StoreAlarm(Type type, String memberId) {
+///
+/// @param byMajority whether Kvorum's members have found that this one differs from their majority
+public record StoreAlarm(Type type, String memberId, boolean byMajority) {
+
+  public StoreAlarm(Type type, String memberId) {
+    this(type, memberId, false);
+  }
+
   /// As in etcd's API.
   public enum Type {
     NOSPACE,

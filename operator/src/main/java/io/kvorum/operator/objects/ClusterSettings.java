@@ -34,6 +34,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -127,14 +128,19 @@ public final class ClusterSettings {
   /// produce an invalid Pod, or while another member is trying it.
   ///
   /// Those may come from an edit that never reached this member. So it keeps its own client TLS, as
-  /// far as the spec still asks for it.
+  /// far as the spec still asks for it. A new member takes the strictest of the others.
   public ClusterSettings forPod(ObservedState observed, String member) {
     String proven = observed.clusterRecord().lastSeen().podSettings();
     if (proven == null || !new Situation(desired(), observed).canary().getsOldSettings(member)) {
       return this;
     }
     ClusterSettings earlier = withPodSettings(proven);
-    TlsSpec.ClientAuth own = observed.clusterRecord().lastSeen().clientTls().get(member);
+    Map<String, TlsSpec.ClientAuth> all = observed.clusterRecord().lastSeen().clientTls();
+    boolean votes =
+        observed.members().stream()
+            .anyMatch(each -> each.name().equals(member) && each.record().phase().votes());
+    TlsSpec.ClientAuth own =
+        votes ? all.get(member) : all.values().stream().min(Comparator.naturalOrder()).orElse(null);
     TlsSpec.ClientAuth least = desired().isStricterThan(own) ? own : desired().clientTls();
     return least == null || earlier.desired().isStricterThan(least)
         ? earlier

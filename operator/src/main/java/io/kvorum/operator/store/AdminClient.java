@@ -108,6 +108,7 @@ public final class AdminClient implements AutoCloseable {
   private static final Metadata.Key<String> SICKNESS = key("kvorum-sickness");
   private static final Metadata.Key<String> SNAPSHOT = key("kvorum-snapshot");
   private static final Metadata.Key<String> STATE_ID = key("kvorum-state-id");
+  private static final Metadata.Key<String> BY_MAJORITY = key("kvorum-corrupt-by-majority");
   private static final Metadata.Key<String> WITNESS = key("kvorum-witness");
   private static final Metadata.Key<String> REQUIRES_LEADER = key("hasleader");
   private static final Metadata.Key<String> LIVE_BYTES = key("kvorum-live-bytes");
@@ -250,7 +251,9 @@ public final class AdminClient implements AutoCloseable {
             figure(trailers, LIVE_BYTES, response.getDbSizeInUse()),
             figure(trailers, DISK_FREE_BYTES, 0),
             figure(trailers, DISK_TOTAL_BYTES, 0)),
-        response.getErrorsList().stream().flatMap(error -> alarm(error).stream()).toList(),
+        response.getErrorsList().stream()
+            .flatMap(error -> alarm(error, trailers).stream())
+            .toList(),
         response.getHeader().getRevision(),
         Objects.requireNonNullElse(trailers.get(STATE_ID), ""),
         "",
@@ -273,13 +276,17 @@ public final class AdminClient implements AutoCloseable {
   }
 
   /// Status gives each alarm in protobuf's text format.
-  private static Optional<StoreAlarm> alarm(String error) {
+  private static Optional<StoreAlarm> alarm(String error, Metadata trailers) {
     try {
       AlarmMember alarm = TextFormat.parse(error, AlarmMember.class);
       return Stream.of(StoreAlarm.Type.values())
           .filter(type -> type.name().equals(alarm.getAlarm().name()))
           .findFirst()
-          .map(type -> new StoreAlarm(type, hex(alarm.getMemberID())));
+          .map(type ->
+              new StoreAlarm(
+                  type,
+                  hex(alarm.getMemberID()),
+                  type == StoreAlarm.Type.CORRUPT && trailers.containsKey(BY_MAJORITY)));
     } catch (TextFormat.ParseException _) {
       return Optional.empty();
     }

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The settings with which a lost Pod returns while edits overtake each other. The planner has only
@@ -351,9 +352,14 @@ final class LostPodSimulationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"67, false, true", "67, true, false", "1, false, false"})
-  void fourthVoter_leavesWithoutHashes_onlyIfItsExitExplainsTheAlarm(
-      int exitCode, boolean othersDiffer, boolean leaves) {
+  @CsvSource({
+    "67, true, false, true",
+    "67, false, false, false",
+    "67, true, true, false",
+    "1, false, false, false"
+  })
+  void fourthVoter_leavesWithoutHashes_onlyIfAMajorityHasRaisedTheAlarm(
+      int exitCode, boolean byMajority, boolean othersDiffer, boolean leaves) {
     var run = new Run(Clients.TLS, true);
     var world = run.sim.world;
     run.promoteSuccessorOfSlow("demo-3");
@@ -362,7 +368,8 @@ final class LostPodSimulationTest {
     failed.failsWith = exitCode;
     Objects.requireNonNull(run.kubernetes.pods.get("demo-4")).exitsWith = exitCode;
     world.store.alarms.add(
-        new StoreAlarm(StoreAlarm.Type.CORRUPT, Objects.requireNonNull(failed.identity)));
+        new StoreAlarm(
+            StoreAlarm.Type.CORRUPT, Objects.requireNonNull(failed.identity), byMajority));
     if (othersDiffer) {
       run.corrupt("demo-1", "demo-2");
     }
@@ -373,18 +380,22 @@ final class LostPodSimulationTest {
     assertThat(world.store.voters()).hasSize(leaves ? 3 : 4);
   }
 
-  @Test
-  void cutOffVoter_isKeptWhileAWrongEditStopsItsSuccessor() {
+  @ParameterizedTest
+  @EnumSource
+  void wrongEdit_doesNotStopTheSuccessorOfACutOffVoter(Defect defect) {
     var run = new Run(Clients.TLS, true);
-    run.kubernetes.nodes = 4;
+    run.kubernetes.mostPods = 3;
     run.sim.world.hasWitness = true;
-    run.kept.add("demo-3");
+    run.breakVersion("1.0.1", defect);
     run.volume("demo-3").cutOff = true;
-    run.edit(Clients.TLS, Rest.WRONG);
-    run.pass(Duration.ofMinutes(20));
-    run.heal();
-    run.edit(Clients.TLS, Rest.VALID);
+    run.edit(Clients.TLS, Rest.NEWER);
+    run.until(() -> run.last instanceof Step.Promote);
+    assertThat(run.last.member()).isEqualTo("demo-4");
 
+    run.kept.addAll(List.of("demo-1", "demo-2", "demo-4"));
+    run.pass(Duration.ofMinutes(20));
+    assertThat(run.sim.world.hasQuorum()).isTrue();
+    run.edit(Clients.TLS, Rest.VALID);
     run.until(() -> run.last instanceof Step.Done);
   }
 

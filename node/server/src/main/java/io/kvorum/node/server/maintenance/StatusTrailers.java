@@ -47,11 +47,23 @@ public record StatusTrailers(
             trailers.put(key("kvorum-disk-free-bytes"), Long.toString(summary.diskFreeBytes()));
             trailers.put(key("kvorum-disk-total-bytes"), Long.toString(summary.diskTotalBytes()));
             trailers.put(key("kvorum-state-id"), Long.toHexString(stateId.getAsLong()));
+            if (isCorruptByMajority(summary.alarms())) {
+              trailers.put(key("kvorum-corrupt-by-majority"), "true");
+            }
             snapshots.get().forEach(fetch -> trailers.put(key("kvorum-snapshot"), fetch));
             super.close(status, trailers);
           }
         },
         headers);
+  }
+
+  /// Whether there are alarms CORRUPT, and no client has raised any of them.
+  private static boolean isCorruptByMajority(List<LocalStatus.AlarmRaised> alarms) {
+    var corrupt =
+        alarms.stream()
+            .filter(each -> each.kind() == LocalStatus.AlarmRaised.Kind.CORRUPT)
+            .toList();
+    return !corrupt.isEmpty() && corrupt.stream().allMatch(LocalStatus.AlarmRaised::isItsOwn);
   }
 
   private static Metadata.Key<String> key(String name) {
