@@ -72,7 +72,7 @@ final class LostPodSimulationTest {
     }
   }
 
-  private enum Defect {
+  enum Defect {
     IMAGE,
     UNSCHEDULABLE,
     CRASH,

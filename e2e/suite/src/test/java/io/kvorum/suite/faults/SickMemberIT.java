@@ -353,8 +353,8 @@ final class SickMemberIT {
       var _ = etcdctl(both, "user", "add", "root:secret");
       var _ = etcdctl(both, "auth", "enable");
       var renewers = new ArrayList<Program>();
-      for (int i = 0; i < 16; i++) {
-        String lease = etcdctl(both, root, "lease", "grant", "9").split(" ", 3)[1];
+      for (int i = 0; i < 40; i++) {
+        String lease = etcdctl(both, root, "lease", "grant", "12").split(" ", 3)[1];
         var renewer =
             Program.command("etcdctl", PATIENT, both, root, "lease", "keep-alive", lease).start();
         closer.register(renewer::close);

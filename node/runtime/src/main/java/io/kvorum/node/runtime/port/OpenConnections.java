@@ -54,8 +54,15 @@ final class OpenConnections {
     if (refuseMillis > 0) {
       refusedUntilNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(refuseMillis);
     }
-    // A task of the loop does not run before a connection has its handlers.
-    open.forEach((channel, connection) -> channel.eventLoop().execute(connection.drain()));
+    open.keySet().forEach(this::drain);
+  }
+
+  void drain(Channel channel) {
+    Open connection = open.get(channel);
+    if (connection != null) {
+      // A task of the loop does not run before a connection has its handlers.
+      channel.eventLoop().execute(connection.drain());
+    }
   }
 
   /// Whether the drain is complete. It may block briefly.

@@ -14,6 +14,7 @@ import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.kvorum.node.runtime.rpc.StreamRefusal;
 import io.kvorum.node.runtime.tls.ServerTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
@@ -245,6 +246,7 @@ final class PortProtocols {
               .set(
                   ResponsePieces.OF_TRANSPORT,
                   (call, headers) -> new GrpcPieces(grpcHandler, ctx.channel(), call, headers))
+              .set(StreamRefusal.DRAIN, () -> open.drain(ctx.channel()))
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
               .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
               .set(

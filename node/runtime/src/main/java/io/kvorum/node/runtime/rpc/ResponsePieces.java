@@ -22,17 +22,6 @@ public interface ResponsePieces {
   /// hold it whole. A response that comes so has the header too, with the length of them all.
   Metadata.Key<String> SPLIT = Metadata.Key.of("kvorum-split", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// Refuses the call that is just starting, unless it has not come by gRPC. The client's gRPC then
-  /// tries its next endpoint. After an error, etcd's Go client with a password and two endpoints
-  /// would log in at the other one, and come back each time.
-  static boolean maybeRefuse(ServerCall<?, ?> call, Metadata headers) {
-    var transport = call.getAttributes().get(OF_TRANSPORT);
-    if (transport != null) {
-      transport.apply(call, headers).refuse();
-    }
-    return transport != null;
-  }
-
   /// Announces the length of all pieces together.
   void begin(int bytes);
 

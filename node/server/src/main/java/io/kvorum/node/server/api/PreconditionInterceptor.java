@@ -13,7 +13,7 @@ import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
-import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.kvorum.node.runtime.rpc.StreamRefusal;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -73,7 +73,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
     if (renews) {
       streams.cameBack(backend.memory().current().host());
-      if (isStuck.getAsBoolean() && ResponsePieces.maybeRefuse(call, headers)) {
+      if (isStuck.getAsBoolean() && StreamRefusal.maybeRefuse(call, headers)) {
         return new ServerCall.Listener<>() {};
       }
     }

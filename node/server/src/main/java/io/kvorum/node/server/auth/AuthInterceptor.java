@@ -21,7 +21,7 @@ import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
-import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.kvorum.node.runtime.rpc.StreamRefusal;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.stage.StateWaiters;
@@ -133,7 +133,7 @@ final class AuthInterceptor implements ServerInterceptor {
   private boolean maybeSendAway(ServerCall<?, ?> call, Metadata headers) {
     return sendsAway.getAsBoolean()
         && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.BIDI_STREAMING
-        && ResponsePieces.maybeRefuse(call, headers);
+        && StreamRefusal.maybeRefuse(call, headers);
   }
 
   boolean isClosed() {
