@@ -458,6 +458,9 @@ public final class MembershipRules {
     if (listed.healthy()) {
       return Optional.empty();
     }
+    if (s.canary().givesUpSuccessor(learner)) {
+      return Optional.of("it fails with the old Pod spec");
+    }
     MemberDiagnosis diagnosis = s.diagnose(listed);
     if (diagnosis.dataIsLost()
         || (diagnosis.remedy().replaces() && hasLostItsNode(listed, learner))) {

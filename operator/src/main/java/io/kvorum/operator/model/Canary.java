@@ -56,13 +56,33 @@ public record Canary(Situation s) {
   }
 
   /// A sick voter that is cut off leaves before its successor joins, so that one is no canary. If
-  /// it fails, the next one is.
+  /// it fails, the next ones try the new and the old settings in turns.
   private boolean replacesRemovedCopy(ObservedMember member) {
+    int attempt = attempt(member);
+    return attempt == 1
+        || (attempt % 2 == 1 && s.spread().voters().size() == s.desired().replicas() - 1);
+  }
+
+  /// Which successor of a removed sick voter this is, counted from 1.
+  private int attempt(ObservedMember member) {
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
     return latest != null
-        && latest.sickness() != null
-        && latest.sickness().firstSerial() == member.serial()
-        && s.spread().voters().stream().noneMatch(voter -> voter.name().equals(latest.member()));
+            && latest.sickness() != null
+            && s.spread().voters().stream().noneMatch(voter -> voter.name().equals(latest.member()))
+        ? member.serial() - latest.sickness().firstSerial() + 1
+        : 0;
+  }
+
+  /// Rule 3 for the first such successor. Later ones get the full time to start.
+  public boolean givesUpSuccessor(ObservedMember learner) {
+    return attempt(learner) == 1
+        && !learner.answers()
+        && learner.pod() instanceof PodState.Present pod
+        && s.needsNewPod(learner, pod)
+        && (s.isCrashLooping(learner)
+            || learner.has(PodState.Trouble.IMAGE)
+            || (learner.has(PodState.Trouble.UNSCHEDULABLE)
+                && !s.operationIsYoungerThan(OLD_SETTINGS_LIMIT)));
   }
 
   private boolean wakes() {

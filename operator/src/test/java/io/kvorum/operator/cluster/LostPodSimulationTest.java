@@ -59,7 +59,7 @@ final class LostPodSimulationTest {
     }
   }
 
-  private enum Rest {
+  enum Rest {
     VALID("version: 1.0.0"),
     NEWER("version: 1.0.1"),
     WRONG("version: 1.0.0, image: {repository: missing}"),
@@ -397,6 +397,26 @@ final class LostPodSimulationTest {
     assertThat(run.sim.world.hasQuorum()).isTrue();
     run.edit(Clients.TLS, Rest.VALID);
     run.until(() -> run.last instanceof Step.Done);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NEWER, 3", "WRONG, 13"})
+  void successorThatFailsWithTheOldSettings_isFollowedByOneThatWorks(Rest edit, int minutes) {
+    var run = new Run(Clients.TLS, true);
+    run.sim.world.hasWitness = true;
+    run.volume("demo-3").cutOff = true;
+    run.edit(Clients.TLS, edit);
+    run.sim.onNewPod =
+        name -> {
+          if (name.equals("demo-4")) {
+            Objects.requireNonNull(run.kubernetes.pods.get(name)).defect = PodState.Trouble.IMAGE;
+          }
+        };
+    run.until(() -> run.kubernetes.pods.containsKey("demo-4"));
+    run.pass(Duration.ofMinutes(minutes));
+
+    assertThat(run.sim.world.store.voters()).hasSize(3);
+    assertThat(run.sim.world.members()).doesNotContain("demo-3", "demo-4");
   }
 
   @Test
