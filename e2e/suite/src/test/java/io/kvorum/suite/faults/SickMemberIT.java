@@ -2,12 +2,19 @@ package io.kvorum.suite.faults;
 
 import static io.kvorum.suite.faults.FaultyCluster.BOUND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.io.Closer;
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.node.proto.etcd.HashRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.lock.LockRequest;
@@ -334,6 +341,46 @@ final class SickMemberIT {
 
         assertThat(etcdctl(leader, root, "auth", "disable")).contains("Disabled");
         awaitRenewalsBeyondTheTtl(renewer);
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void formerRoot_staysOutWhenAStaleMemberLeavesTheLadder(@TempDir Path folder) throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      MemberProcess leader = cluster.leader();
+      MemberProcess third = cluster.member(3 - cluster.indexOf(sick) - cluster.indexOf(leader));
+      String only = "--endpoints=" + sick.endpoint();
+      String sound = "--endpoints=" + leader.endpoint();
+      String root = "--user=root:secret";
+      var _ = etcdctl(only, "user", "add", "root:secret");
+      var _ = etcdctl(only, "user", "add", "former:secret");
+      var _ = etcdctl(only, "user", "grant-role", "former", "root");
+      var _ = etcdctl(only, "auth", "enable");
+      try (var client = new StoreClient(sick.endpoint());
+          var _ = new SteadyGoClient(leader.endpoint(), root);
+          Program _ = delaySyncs(sick, "300s")) {
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        assertThat(etcdctl(sound, root, "user", "revoke-role", "former", "root"))
+            .contains("revoked");
+        var login =
+            AuthenticateRequest.newBuilder().setName("former").setPassword("secret").build();
+        var headers = new Metadata();
+        headers.put(
+            Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+            AuthGrpc.newBlockingStub(client.channel()).authenticate(login).getToken());
+
+        cluster.network().isolate(third.name());
+        sick.program().awaitLine("no longer counts as sick", BOUND);
+
+        var former =
+            MaintenanceGrpc.newBlockingStub(client.channel())
+                .withDeadlineAfter(BOUND)
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+        assertThatThrownBy(() -> former.hash(HashRequest.getDefaultInstance()))
+            .hasMessageContaining("invalid auth token");
       }
     }
   }

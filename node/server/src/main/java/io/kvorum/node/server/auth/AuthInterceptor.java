@@ -124,7 +124,6 @@ final class AuthInterceptor implements ServerInterceptor {
   private boolean mayBeFormerRoot(ServerCall<?, ?> call, TokenProvider.Resolution token) {
     return token instanceof TokenProvider.Resolution.Valid(_, long authRevision)
         && authRevision > backend.accounts().revision()
-        && (sendsAway.getAsBoolean() || backend.leader().memberId() == 0)
         && Methods.named(call.getMethodDescriptor().getFullMethodName()).callers()
             == Methods.Callers.ROOT;
   }

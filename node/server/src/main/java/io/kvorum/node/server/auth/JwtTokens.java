@@ -12,6 +12,7 @@ import java.text.ParseException;
 import java.time.Instant;
 import java.util.Date;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /// JSON web tokens (RFC 7519) with the claims `username`, `revision` and `exp`. They are
@@ -24,6 +25,9 @@ final class JwtTokens implements TokenProvider {
   private final TokenSpec.Jwt spec;
   private final JwtKeys keys;
   private final LongSupplier unixSeconds;
+
+  /// The highest that the leader has confirmed. Other signers may claim one that never comes.
+  private final AtomicLong confirmedRevision = new AtomicLong();
 
   JwtTokens(TokenSpec.Jwt spec, JwtKeys keys, LongSupplier unixSeconds) {
     this.spec = spec;
@@ -63,6 +67,11 @@ final class JwtTokens implements TokenProvider {
   }
 
   @Override
+  public void remember(Outcome.Authenticated login) {
+    confirmedRevision.accumulateAndGet(login.authRevision(), Math::max);
+  }
+
+  @Override
   public Resolution resolve(String token, Accounts accounts) {
     try {
       SignedJWT parsed = SignedJWT.parse(token);
@@ -82,7 +91,8 @@ final class JwtTokens implements TokenProvider {
     String user = Objects.requireNonNullElse(claims.getStringClaim("username"), "");
     long revision = Objects.requireNonNullElse(claims.getLongClaim("revision"), 0L);
     return valid && revision > 0 && accounts.isTokenValid(user, revision)
-        ? new Resolution.Valid(new Identity(user, revision), revision)
+        ? new Resolution.Valid(
+            new Identity(user, revision), Math.min(revision, confirmedRevision.get()))
         : BAD;
   }
 

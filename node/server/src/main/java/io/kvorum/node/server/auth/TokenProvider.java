@@ -20,7 +20,7 @@ interface TokenProvider {
 
   /// The result of checking a token.
   sealed interface Resolution {
-    /// The login was at this revision of the accounts, which this member may not have reached.
+    /// The login is known to have seen this revision of the accounts. This member may not have.
     record Valid(Identity identity, long authRevision) implements Resolution {}
 
     record Bad() implements Resolution {}
@@ -37,7 +37,7 @@ interface TokenProvider {
   Draft draft();
 
   /// Accepts a token whose entry only another member has applied so far.
-  default void remember(Outcome.Authenticated login) {}
+  void remember(Outcome.Authenticated login);
 
   Resolution resolve(String token, Accounts accounts);
 }

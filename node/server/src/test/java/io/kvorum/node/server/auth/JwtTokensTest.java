@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.runtime.config.SignMethod;
 import io.kvorum.node.runtime.config.TokenSpec;
@@ -86,6 +87,15 @@ final class JwtTokensTest {
         .encodeToString(json.getBytes(StandardCharsets.UTF_8));
   }
 
+  @Test
+  void futureRevision_countsOnlyAsFarAsTheLeaderHasConfirmed() {
+    tokens.remember(new Outcome.Authenticated(0, "root", tokens.draft().digest(), 20, 0));
+    tokens.remember(new Outcome.Authenticated(0, "root", tokens.draft().digest(), 10, 0));
+
+    assertThat(tokens.resolve(tokens.signed("root", 1_000), accounts()))
+        .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("root", 1_000), 20));
+  }
+
   @ParameterizedTest
   @EnumSource
   void tokenOfEveryMethod_counts_unlessItIsAltered(SignMethod method) throws Exception {
@@ -96,7 +106,7 @@ final class JwtTokensTest {
     String ofRoot = own.signed("root", revision).split("\\.", -1)[1];
 
     assertThat(own.resolve(token, accounts()))
-        .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("alice", revision), revision));
+        .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("alice", revision), 0));
     assertThat(
             List.of(
                 token + "A",
