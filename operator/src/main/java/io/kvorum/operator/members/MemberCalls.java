@@ -1,6 +1,5 @@
 package io.kvorum.operator.members;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreMember;
@@ -44,13 +43,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Fetches each member's status and the member list over the etcd API.
 public final class MemberCalls implements MemberStatusSource {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberCalls.class);
 
   /// The number of members to ask for the member list before it counts as unknown.
   private static final int LIST_ATTEMPTS = 2;
@@ -197,16 +199,39 @@ public final class MemberCalls implements MemberStatusSource {
             .sorted()
             .toList()
             .get((voters.size() - 1) / 2);
-    var calls = new HashMap<HashComparison.Copy, Future<DataHash>>();
-    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    var calls = new HashMap<HashComparison.Copy, CompletableFuture<DataHash>>();
     voters.forEach((copy, reply) -> {
       MemberEndpoint endpoint = Objects.requireNonNull(endpoints.get(copy.member()));
-      long bytes = reply.space().databaseBytes();
-      calls.put(copy, threads.submit(() -> stores.dataHash(endpoint, revision, bytes)));
+      calls.put(copy, startHash(endpoint, revision, reply.space().databaseBytes()));
     });
-    threads.shutdown();
-    boolean _ = Uninterruptibles.awaitTerminationUninterruptibly(threads, FIRST_HASH_WAIT);
-    return calls;
+    CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new))
+        .exceptionally(_ -> null)
+        .completeOnTimeout(null, FIRST_HASH_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
+    return Map.copyOf(calls);
+  }
+
+  /// Cancelling the result ends the call.
+  private CompletableFuture<DataHash> startHash(
+      MemberEndpoint endpoint, long revision, long bytes) {
+    var hash = new CompletableFuture<DataHash>();
+    Thread call =
+        Thread.startVirtualThread(() -> {
+          try {
+            hash.complete(stores.dataHash(endpoint, revision, bytes));
+          } catch (RuntimeException failure) {
+            if (hash.completeExceptionally(failure)) {
+              LOG.warn("cannot hash the data of {}: {}", endpoint.host(), failure.toString());
+            }
+          }
+        });
+    var _ =
+        hash.whenComplete((_, _) -> {
+          if (hash.isCancelled()) {
+            call.interrupt();
+          }
+        });
+    return hash;
   }
 
   private SpaceUsage space(ClusterSettings settings, Pod pod, StatusReply reply) {

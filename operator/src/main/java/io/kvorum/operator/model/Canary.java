@@ -76,13 +76,13 @@ public record Canary(Situation s) {
   /// Rule 3 for the first such successor. Later ones get the full time to start.
   public boolean givesUpSuccessor(ObservedMember learner) {
     return attempt(learner) == 1
-        && !learner.answers()
+        && !learner.seesLeader()
+        && s.catchUp(learner).isEmpty()
         && learner.pod() instanceof PodState.Present pod
         && s.needsNewPod(learner, pod)
         && (s.isCrashLooping(learner)
             || learner.has(PodState.Trouble.IMAGE)
-            || (learner.has(PodState.Trouble.UNSCHEDULABLE)
-                && !s.operationIsYoungerThan(OLD_SETTINGS_LIMIT)));
+            || (!learner.isReady() && !s.operationIsYoungerThan(OLD_SETTINGS_LIMIT)));
   }
 
   private boolean wakes() {

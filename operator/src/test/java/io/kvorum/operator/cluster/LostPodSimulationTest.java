@@ -400,6 +400,25 @@ final class LostPodSimulationTest {
   }
 
   @ParameterizedTest
+  @EnumSource
+  void oldSettingsThatStartNoPod_delayARepairOnlyBriefly(Defect defect) {
+    var run = new Run(Clients.TLS, true);
+    run.sim.world.hasWitness = true;
+    run.volume("demo-3").cutOff = true;
+    run.edit(Clients.TLS, Rest.NEWER);
+    run.sim.onNewPod =
+        name -> {
+          if (name.equals("demo-4")) {
+            run.breakPod(name, defect);
+          }
+        };
+    run.until(() -> run.kubernetes.pods.containsKey("demo-4"));
+    run.pass(Duration.ofMinutes(5));
+
+    assertThat(run.sim.world.store.voters()).hasSize(3);
+  }
+
+  @ParameterizedTest
   @CsvSource({"NEWER, 3", "WRONG, 13"})
   void successorThatFailsWithTheOldSettings_isFollowedByOneThatWorks(Rest edit, int minutes) {
     var run = new Run(Clients.TLS, true);
@@ -756,21 +775,25 @@ final class LostPodSimulationTest {
       history.add(version + " breaks: " + defect);
       sim.onNewPod =
           name -> {
-            var pod = Objects.requireNonNull(kubernetes.pods.get(name));
             if (sim.pod(name).getSpec().getContainers().getFirst().getImage().contains(version)) {
-              switch (defect) {
-                case IMAGE -> pod.defect = PodState.Trouble.IMAGE;
-                case UNSCHEDULABLE -> pod.defect = PodState.Trouble.UNSCHEDULABLE;
-                case CRASH -> {
-                  pod.exitsWith = 1;
-                  pod.running = false;
-                }
-                case CUT_OFF -> pod.cutOff = true;
-              }
+              breakPod(name, defect);
             }
           };
       kubernetes.pods.keySet().forEach(sim.onNewPod);
       sim.world.tick(Duration.ofSeconds(1));
+    }
+
+    void breakPod(String name, Defect defect) {
+      var pod = Objects.requireNonNull(kubernetes.pods.get(name));
+      switch (defect) {
+        case IMAGE -> pod.defect = PodState.Trouble.IMAGE;
+        case UNSCHEDULABLE -> pod.defect = PodState.Trouble.UNSCHEDULABLE;
+        case CRASH -> {
+          pod.exitsWith = 1;
+          pod.running = false;
+        }
+        case CUT_OFF -> pod.cutOff = true;
+      }
     }
 
     /// Stops at any step of a replacement or of scaling, or does neither.
