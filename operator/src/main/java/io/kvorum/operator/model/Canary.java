@@ -59,8 +59,11 @@ public record Canary(Situation s) {
   /// it fails, the next ones try the new and the old settings in turns.
   private boolean replacesRemovedCopy(ObservedMember member) {
     int attempt = attempt(member);
-    return attempt == 1
-        || (attempt % 2 == 1 && s.spread().voters().size() == s.desired().replicas() - 1);
+    List<ObservedMember> voters = s.spread().voters();
+    int missing = s.desired().replicas() - voters.size();
+    boolean isUnrepaired =
+        voters.size() > 1 && voters.stream().allMatch(voter -> attempt(voter) < 1);
+    return attempt == 1 || (attempt % 2 == 1 && (missing == 1 || (missing > 1 && isUnrepaired)));
   }
 
   /// Which successor of a removed sick voter this is, counted from 1.

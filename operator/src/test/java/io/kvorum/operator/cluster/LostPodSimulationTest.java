@@ -419,9 +419,11 @@ final class LostPodSimulationTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"NEWER, 3", "WRONG, 13"})
-  void successorThatFailsWithTheOldSettings_isFollowedByOneThatWorks(Rest edit, int minutes) {
+  @CsvSource({"NEWER, 3, 3", "WRONG, 3, 13", "WRONG, 5, 13"})
+  void successorThatFailsWithTheOldSettings_isFollowedByOneThatWorks(
+      Rest edit, int replicas, int minutes) {
     var run = new Run(Clients.TLS, true);
+    run.replicas = replicas;
     run.sim.world.hasWitness = true;
     run.volume("demo-3").cutOff = true;
     run.edit(Clients.TLS, edit);
