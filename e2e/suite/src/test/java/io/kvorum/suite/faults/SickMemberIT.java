@@ -31,6 +31,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -380,7 +381,7 @@ final class SickMemberIT {
                 .withDeadlineAfter(BOUND)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
         assertThatThrownBy(() -> former.hash(HashRequest.getDefaultInstance()))
-            .hasMessageContaining("invalid auth token");
+            .hasMessageContaining("request timed out");
       }
     }
   }
@@ -418,6 +419,38 @@ final class SickMemberIT {
         awaitRenewalsBeyondTheTtl(renewers.getFirst());
         awaitRenewalsBeyondTheTtl(renewers.getLast());
         assertThat(renewers).noneMatch(renewer -> renewer.output().contains("expired"));
+      }
+    }
+  }
+
+  @Test
+  @Tag("nightly")
+  void watchOnASlowMember_getsAPermissionThatWasJustGranted(@TempDir Path folder)
+      throws IOException {
+    try (var cluster = new FaultyCluster(folder, 3)) {
+      MemberProcess sick = cluster.start().follower();
+      String only = "--endpoints=" + sick.endpoint();
+      String sound = cluster.leader().endpoint();
+      String leader = "--endpoints=" + sound;
+      String root = "--user=root:secret";
+      var _ = etcdctl(leader, "user", "add", "root:secret");
+      var _ = etcdctl(leader, "user", "add", "app:secret");
+      var _ = etcdctl(leader, "role", "add", "app");
+      var _ = etcdctl(leader, "user", "grant-role", "app", "app");
+      var _ = etcdctl(leader, "auth", "enable");
+      try (var _ = new SteadyGoClient(sound, root);
+          Program _ = delaySyncs(sick, "1500ms")) {
+        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        for (String key : List.of("a", "b", "c")) {
+          var _ = etcdctl(leader, root, "put", key, "visible");
+          var _ = etcdctl(leader, root, "role", "grant-permission", "app", "read", key);
+          try (Program watch =
+              Program.command(
+                      "etcdctl", PATIENT, only, "--user=app:secret", "watch", "--rev=1", key)
+                  .start()) {
+            watch.awaitLine("visible", BOUND);
+          }
+        }
       }
     }
   }

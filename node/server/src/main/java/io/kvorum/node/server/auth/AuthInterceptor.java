@@ -15,6 +15,7 @@ import io.kvorum.node.core.kv.model.Tenant;
 import io.kvorum.node.net.tls.CertificateRole;
 import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.limits.Share;
@@ -31,6 +32,7 @@ import io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -107,8 +109,17 @@ final class AuthInterceptor implements ServerInterceptor {
           : admitted(call, headers, next, credentials, caller);
     }
     TokenProvider.Resolution resolved = tokens.resolve(token, backend.accounts());
-    if (mayBeFormerRoot(call, resolved)) {
-      return admitted(call, headers, next, credentials, new ClientIdentity.BadToken());
+    if (awaitedIndex(resolved) > 0 && needsFreshAccounts(call)) {
+      return awaited(
+          call,
+          awaitedIndex(resolved),
+          () -> {
+            if (isAhead(token)) {
+              call.close(ApiError.TIMED_OUT.status(), new Metadata());
+              return new ServerCall.Listener<>() {};
+            }
+            return admitted(call, headers, next, credentials, credentials.caller());
+          });
     }
     if (!(resolved instanceof TokenProvider.Resolution.Later(long index))
         || call.getMethodDescriptor().getFullMethodName().equals(LOGIN)) {
@@ -116,16 +127,24 @@ final class AuthInterceptor implements ServerInterceptor {
     }
     return maybeSendAway(call, headers)
         ? new ServerCall.Listener<>() {}
-        : awaited(call, headers, next, credentials, index);
+        : awaited(
+            call, index, () -> admitted(call, headers, next, credentials, credentials.caller()));
   }
 
-  /// Nothing checks root's methods again, so accounts that are older than the token must not allow
-  /// them. The client logs in again, and repeats the call.
-  private boolean mayBeFormerRoot(ServerCall<?, ?> call, TokenProvider.Resolution token) {
-    return token instanceof TokenProvider.Resolution.Valid(_, long authRevision)
-        && authRevision > backend.accounts().revision()
-        && Methods.named(call.getMethodDescriptor().getFullMethodName()).callers()
-            == Methods.Callers.ROOT;
+  /// Nothing checks root's methods again, and no client repeats a watch that was denied.
+  private static boolean needsFreshAccounts(ServerCall<?, ?> call) {
+    String method = call.getMethodDescriptor().getFullMethodName();
+    return method.equals(WatchGrpc.getWatchMethod().getFullMethodName())
+        || Methods.named(method).callers() == Methods.Callers.ROOT;
+  }
+
+  /// Whether the token's login has seen newer accounts than this member.
+  private boolean isAhead(String token) {
+    return awaitedIndex(tokens.resolve(token, backend.accounts())) > 0;
+  }
+
+  private static long awaitedIndex(TokenProvider.Resolution token) {
+    return token instanceof TokenProvider.Resolution.Valid(_, long index) ? index : 0;
   }
 
   /// A sick member may never apply the token, or the `auth disable` that made the client drop it.
@@ -176,6 +195,9 @@ final class AuthInterceptor implements ServerInterceptor {
   /// Identifies the caller of an HTTP page that is not part of the gateway.
   ClientIdentity caller(HttpCall call) {
     String token = withoutScheme(call.header("authorization"));
+    if (!token.isEmpty() && isAhead(token)) {
+      return new ClientIdentity.BadToken();
+    }
     return token.isEmpty()
         ? named(settings.certificateNames() ? call.client().commonName() : "", call.client().role())
         : caller(token);
@@ -240,12 +262,8 @@ final class AuthInterceptor implements ServerInterceptor {
     };
   }
 
-  private <Q, S> ServerCall.Listener<Q> awaited(
-      ServerCall<Q, S> call,
-      Metadata headers,
-      ServerCallHandler<Q, S> next,
-      ClientIdentity.Credentials credentials,
-      long index) {
+  private <Q> ServerCall.Listener<Q> awaited(
+      ServerCall<Q, ?> call, long index, Supplier<ServerCall.Listener<Q>> start) {
     var listener = new Deferred<Q>();
     EventExecutor current = ThreadExecutorMap.currentExecutor();
     EventExecutor home = current == null ? ImmediateEventExecutor.INSTANCE : current;
@@ -253,7 +271,7 @@ final class AuthInterceptor implements ServerInterceptor {
         Context.current()
             .wrap(() -> {
               if (!call.isCancelled()) {
-                listener.goOn(admitted(call, headers, next, credentials, credentials.caller()));
+                listener.goOn(start.get());
               }
             });
     waits.until(index, () -> home.execute(goOn));

@@ -12,7 +12,6 @@ import java.text.ParseException;
 import java.time.Instant;
 import java.util.Date;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /// JSON web tokens (RFC 7519) with the claims `username`, `revision` and `exp`. They are
@@ -26,8 +25,10 @@ final class JwtTokens implements TokenProvider {
   private final JwtKeys keys;
   private final LongSupplier unixSeconds;
 
-  /// The highest that the leader has confirmed. Other signers may claim one that never comes.
-  private final AtomicLong confirmedRevision = new AtomicLong();
+  /// The first login at the highest revision that the leader has confirmed. Other signers may claim
+  /// a revision that never comes.
+  private volatile Outcome.Authenticated confirmed =
+      new Outcome.Authenticated(0, "", Bytes.EMPTY, 0, 0);
 
   JwtTokens(TokenSpec.Jwt spec, JwtKeys keys, LongSupplier unixSeconds) {
     this.spec = spec;
@@ -67,8 +68,10 @@ final class JwtTokens implements TokenProvider {
   }
 
   @Override
-  public void remember(Outcome.Authenticated login) {
-    confirmedRevision.accumulateAndGet(login.authRevision(), Math::max);
+  public synchronized void remember(Outcome.Authenticated login) {
+    if (login.authRevision() > confirmed.authRevision()) {
+      confirmed = login;
+    }
   }
 
   @Override
@@ -90,9 +93,9 @@ final class JwtTokens implements TokenProvider {
             && (until == null || now().isBefore(until.toInstant()));
     String user = Objects.requireNonNullElse(claims.getStringClaim("username"), "");
     long revision = Objects.requireNonNullElse(claims.getLongClaim("revision"), 0L);
+    boolean isAhead = Math.min(revision, confirmed.authRevision()) > accounts.revision();
     return valid && revision > 0 && accounts.isTokenValid(user, revision)
-        ? new Resolution.Valid(
-            new Identity(user, revision), Math.min(revision, confirmedRevision.get()))
+        ? new Resolution.Valid(new Identity(user, revision), isAhead ? confirmed.index() : 0)
         : BAD;
   }
 

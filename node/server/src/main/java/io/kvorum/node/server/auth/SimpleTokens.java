@@ -120,7 +120,8 @@ final class SimpleTokens implements TokenProvider, StateObserver {
     }
     known.expiresNanos = now + ttlNanos;
     return new Resolution.Valid(
-        new Identity(known.user, accounts.revision(), true), known.authRevision);
+        new Identity(known.user, accounts.revision(), true),
+        known.authRevision > accounts.revision() ? index : 0);
   }
 
   @Override

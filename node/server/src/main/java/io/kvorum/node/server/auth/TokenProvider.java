@@ -20,8 +20,11 @@ interface TokenProvider {
 
   /// The result of checking a token.
   sealed interface Resolution {
-    /// The login is known to have seen this revision of the accounts. This member may not have.
-    record Valid(Identity identity, long authRevision) implements Resolution {}
+    /// The token names a user.
+    ///
+    /// @param awaitedIndex 0, unless the login has seen newer accounts than this member. It has
+    ///   them once it has applied this entry.
+    record Valid(Identity identity, long awaitedIndex) implements Resolution {}
 
     record Bad() implements Resolution {}
 

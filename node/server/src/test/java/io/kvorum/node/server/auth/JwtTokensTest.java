@@ -89,11 +89,11 @@ final class JwtTokensTest {
 
   @Test
   void futureRevision_countsOnlyAsFarAsTheLeaderHasConfirmed() {
-    tokens.remember(new Outcome.Authenticated(0, "root", tokens.draft().digest(), 20, 0));
-    tokens.remember(new Outcome.Authenticated(0, "root", tokens.draft().digest(), 10, 0));
+    tokens.remember(new Outcome.Authenticated(0, "root", tokens.draft().digest(), 20, 77));
+    tokens.remember(new Outcome.Authenticated(0, "root", tokens.draft().digest(), 10, 55));
 
     assertThat(tokens.resolve(tokens.signed("root", 1_000), accounts()))
-        .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("root", 1_000), 20));
+        .isEqualTo(new TokenProvider.Resolution.Valid(new Identity("root", 1_000), 77));
   }
 
   @ParameterizedTest
