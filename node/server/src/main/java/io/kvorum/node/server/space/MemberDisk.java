@@ -41,7 +41,15 @@ public final class MemberDisk {
   /// @param actual the state's disk as it is
   /// @param usable the fuller disk of state and log, without the space for the copy
   /// @param liveBytes the disk space of the current values
-  record Measurement(DiskSpace actual, DiskSpace usable, long liveBytes, long reserveBytes) {}
+  /// @param temporaryBytes see [RocksStore#temporaryBytes]; measured only within the margin
+  record Measurement(
+      DiskSpace actual, DiskSpace usable, long liveBytes, long reserveBytes, long temporaryBytes) {
+    /// Whether half of the margin is gone. A RocksDB compaction returns its space in a moment, so
+    /// that counts as free as far as the reserve can stand in for it.
+    boolean isNearlyFull() {
+      return actual.freeBytes() + Math.min(temporaryBytes, reserveBytes) < actual.marginBytes() / 2;
+    }
+  }
 
   public MemberDisk(MemberConfig.Folders folders, StateHolder stateHolder, DiskReserve reserve) {
     state = folders.state();
@@ -49,7 +57,7 @@ public final class MemberDisk {
     this.stateHolder = stateHolder;
     this.reserve = reserve;
     DiskSpace actual = DiskSpace.of(state);
-    latest = new Measurement(actual, actual, 0, 0);
+    latest = new Measurement(actual, actual, 0, 0, 0);
   }
 
   /// The space for new data, as last measured.
@@ -74,9 +82,15 @@ public final class MemberDisk {
 
   /// @param liveBytes the size of the current values, before compression
   Measurement measure(long liveBytes) {
-    DiskSpace actual = DiskSpace.of(state);
-    long reserveBytes = reserve.bytes();
     RocksStore store = stateHolder.current().store();
+    DiskSpace actual = DiskSpace.of(state);
+    long temporary = 0;
+    if (actual.spareBytes() < 0) {
+      temporary = store.temporaryBytes();
+      // The compaction may have ended in between.
+      actual = DiskSpace.of(state);
+    }
+    long reserveBytes = reserve.bytes();
     store.limitMerges(
         actual.freeBytes()
             + reserveBytes
@@ -88,7 +102,7 @@ public final class MemberDisk {
     DiskSpace ofLog = DiskSpace.of(log);
     boolean isLogFuller =
         ofLog.spareBytes() < ofLog.marginBytes() && ofLog.spareBytes() < ofState.spareBytes();
-    var now = new Measurement(actual, isLogFuller ? ofLog : ofState, live, reserveBytes);
+    var now = new Measurement(actual, isLogFuller ? ofLog : ofState, live, reserveBytes, temporary);
     latest = now;
     return now;
   }

@@ -38,13 +38,13 @@ final class SpaceAlarm {
   /// Returns whether the alarm should be raised from now on.
   ///
   /// @param usedBytes what counts against the quota
-  /// @param isNearlyFull whether there is no time to wait for room
   synchronized boolean step(
-      long nowNanos, boolean isRaised, long usedBytes, DiskSpace disk, boolean isNearlyFull) {
+      long nowNanos, boolean isRaised, long usedBytes, MemberDisk.Measurement measured) {
+    DiskSpace disk = measured.usable();
     if (disk.spareBytes() >= 0) {
       lastRoomNanos = nowNanos;
     }
-    boolean isDiskFull = isNearlyFull || nowNanos - lastRoomNanos >= GRACE_NANOS;
+    boolean isDiskFull = measured.isNearlyFull() || nowNanos - lastRoomNanos >= GRACE_NANOS;
     wasDiskFull = isDiskFull || (wasDiskFull && disk.spareBytes() < disk.marginBytes() / 2);
     if (wasDiskFull
         || disk.spareBytes() < 0

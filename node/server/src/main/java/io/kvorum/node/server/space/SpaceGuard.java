@@ -205,9 +205,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   /// A learner does not stop the cluster's writes for its own disk, because nobody depends on it.
   private void followAlarm(long nowNanos, ReadView view, MemberDisk.Measurement disk) {
     boolean isRaised = view.alarms().contains(own);
-    boolean isWanted =
-        alarm.step(
-            nowNanos, isRaised, usedBytes(view), disk.usable(), disk.actual().isNearlyFull());
+    boolean isWanted = alarm.step(nowNanos, isRaised, usedBytes(view), disk);
     if (isRaised && !isWanted) {
       changeAlarm(Alarm.Action.DEACTIVATE, "there is room again");
     } else if (isWanted && !isRaised && !backend.isLearner()) {

@@ -103,14 +103,26 @@ final class SpaceRulesTest {
     long[] freeEachSecond = {99, 99, 101, 99, 99, 99, 101, 149, 149, 151, 151, 101, 49};
     var raised = new StringBuilder("-");
     for (int i = 0; i < freeEachSecond.length; i++) {
-      var disk = new DiskSpace(freeEachSecond[i], 800);
+      MemberDisk.Measurement disk = disk(freeEachSecond[i], 0, 0);
       boolean isRaised = raised.charAt(i) == '!';
-      raised.append(
-          alarm.step((i + 1) * 10L * TICK_NANOS, isRaised, 0, disk, disk.isNearlyFull())
-              ? '!'
-              : '-');
+      raised.append(alarm.step((i + 1) * 10L * TICK_NANOS, isRaised, 0, disk) ? '!' : '-');
     }
     assertThat(raised).hasToString("------!!!!---!");
+  }
+
+  @Test
+  void diskAlarm_waitsForACompaction_whileTheReserveCoversIt() {
+    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 90, 150))).isFalse();
+    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 20, 150))).isTrue();
+    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 90, 20))).isTrue();
+    assertThat(new SpaceAlarm(QUOTA, 0).step(30 * TICK_NANOS, false, 0, disk(25, 90, 150)))
+        .isTrue();
+  }
+
+  /// Its margin is 100 bytes.
+  private static MemberDisk.Measurement disk(long free, long reserve, long temporary) {
+    var disk = new DiskSpace(free, 800);
+    return new MemberDisk.Measurement(disk, disk, 0, reserve, temporary);
   }
 
   @Test
@@ -118,7 +130,7 @@ final class SpaceRulesTest {
     var alarm = new SpaceAlarm(1_000, 0);
     alarm.refused(300, 0);
 
-    assertThat(alarm.step(100 * TICK_NANOS, true, 690, DiskSpace.PLENTY, false)).isTrue();
-    assertThat(alarm.step(200 * TICK_NANOS, true, 640, DiskSpace.PLENTY, false)).isFalse();
+    assertThat(alarm.step(100 * TICK_NANOS, true, 690, disk(800, 0, 0))).isTrue();
+    assertThat(alarm.step(200 * TICK_NANOS, true, 640, disk(800, 0, 0))).isFalse();
   }
 }

@@ -31,9 +31,4 @@ public record DiskSpace(long freeBytes, long totalBytes) {
   public long spareBytes() {
     return freeBytes - marginBytes();
   }
-
-  /// Whether half of the margin is gone.
-  public boolean isNearlyFull() {
-    return freeBytes < marginBytes() / 2;
-  }
 }

@@ -371,6 +371,21 @@ public final class RocksStore implements KvStore {
     return events.fileBytes + events.unflushedBytes();
   }
 
+  /// The size of the table files that are not part of the state: the output of running compactions,
+  /// and the input of those that have just ended. It lists the directory.
+  public long temporaryBytes() {
+    users.enter();
+    try {
+      File[] tables = new File(db.getName()).listFiles(file -> isTable(file.toPath()));
+      long all = tables == null ? 0 : Arrays.stream(tables).mapToLong(File::length).sum();
+      return Math.max(0, all - db.getAggregatedLongProperty("rocksdb.live-sst-files-size"));
+    } catch (RocksDBException e) {
+      throw failed("ask for the size of the files", e);
+    } finally {
+      users.leave();
+    }
+  }
+
   /// How many merges have ended. Each leaves files that only open iterators still use.
   long merges() {
     return events.merges.get();

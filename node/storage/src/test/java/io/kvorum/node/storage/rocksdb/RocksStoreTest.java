@@ -140,10 +140,12 @@ final class RocksStoreTest {
       put(store, "b", "newer");
       store.defragment();
       assertThat(tableFiles()).isGreaterThan(files);
+      assertThat(store.temporaryBytes()).isPositive();
       assertThat(cursor.next()).isTrue();
 
       assertThat(cursor.value()).isEqualTo(bytes("b"));
       Await.until("the old file is gone", Duration.ofMinutes(1), () -> tableFiles() == files);
+      assertThat(store.temporaryBytes()).isZero();
     }
     store.close();
   }
