@@ -29,7 +29,7 @@ public final class RolloutRules {
     List<ListedMember> learners =
         s.learners().stream().filter(listed -> listed.member() != null).toList();
     boolean noRoom =
-        learners.stream().anyMatch(RolloutRules::isUnschedulable)
+        learners.stream().anyMatch(listed -> lacksRoom(s, listed))
             || s.observed().refused().steps().keySet().stream()
                 .anyMatch(
                     step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
@@ -53,8 +53,10 @@ public final class RolloutRules {
                     "its Pod cannot be scheduled; a new learner is added after the voters are updated"));
   }
 
-  private static boolean isUnschedulable(ListedMember listed) {
+  /// The new settings may be what fits no node, so a repair tries the old ones first.
+  private static boolean lacksRoom(Situation s, ListedMember listed) {
     return listed.member() != null
+        && !s.canary().precedesOldSettings(listed.member())
         && listed.member().pod() instanceof PodState.Present pod
         && pod.trouble() == PodState.Trouble.UNSCHEDULABLE;
   }

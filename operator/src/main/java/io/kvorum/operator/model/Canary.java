@@ -59,11 +59,29 @@ public record Canary(Situation s) {
   /// it fails, the next ones try the new and the old settings in turns.
   private boolean replacesRemovedCopy(ObservedMember member) {
     int attempt = attempt(member);
+    return attempt == 1 || (attempt % 2 == 1 && needsRepair());
+  }
+
+  /// Whether the next successor gets the old settings if this one fails.
+  public boolean precedesOldSettings(ObservedMember learner) {
+    int attempt = attempt(learner);
+    return attempt > 0 && attempt % 2 == 0 && needsRepair() && !provesNewSettings();
+  }
+
+  private boolean needsRepair() {
     List<ObservedMember> voters = s.spread().voters();
     int missing = s.desired().replicas() - voters.size();
-    boolean isUnrepaired =
-        voters.size() > 1 && voters.stream().allMatch(voter -> attempt(voter) < 1);
-    return attempt == 1 || (attempt % 2 == 1 && (missing == 1 || (missing > 1 && isUnrepaired)));
+    return missing == 1
+        || isBetweenSizes()
+        || (voters.size() > 1
+            && missing > 1
+            && voters.stream().allMatch(voter -> attempt(voter) < 1));
+  }
+
+  /// The size may have been raised since the removal. Then a repair ends at the next odd one.
+  private boolean isBetweenSizes() {
+    int voters = s.spread().voters().size();
+    return voters % 2 == 0 && voters < s.desired().replicas();
   }
 
   /// Which successor of a removed sick voter this is, counted from 1.
@@ -71,7 +89,8 @@ public record Canary(Situation s) {
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
     return latest != null
             && latest.sickness() != null
-            && s.spread().voters().stream().noneMatch(voter -> voter.name().equals(latest.member()))
+            && (isBetweenSizes()
+                || s.spread().voters().stream().noneMatch(voter -> s.wasReplaced(voter.name())))
         ? member.serial() - latest.sickness().firstSerial() + 1
         : 0;
   }

@@ -440,6 +440,26 @@ final class LostPodSimulationTest {
     assertThat(run.sim.world.members()).doesNotContain("demo-3", "demo-4");
   }
 
+  @ParameterizedTest
+  @CsvSource({"UNSCHEDULABLE, 5, false", "UNSCHEDULABLE, 5, true", "IMAGE, 7, false"})
+  void wrongEdit_doesNotStopTheRepairOfTwoCutOffVoters(
+      Defect defect, int replicas, boolean secondReturns) {
+    var run = new Run(Clients.TLS, true);
+    run.kubernetes.nodes = 10;
+    run.scale(5);
+    run.sim.world.hasWitness = true;
+    run.breakVersion("1.0.1", defect);
+    run.volume("demo-4").cutOff = true;
+    run.volume("demo-5").cutOff = true;
+    run.replicas = replicas;
+    run.edit(Clients.TLS, Rest.NEWER);
+    run.until(() -> run.kubernetes.records.containsKey("demo-7"));
+    run.volume("demo-5").cutOff = !secondReturns;
+    run.pass(Duration.ofMinutes(15));
+
+    assertThat(run.sim.world.store.voters()).hasSize(5);
+  }
+
   @Test
   void crashLoopingVoter_isKeptToSettleATie() {
     var run = new Run(Clients.TLS, true);
@@ -650,6 +670,38 @@ final class LostPodSimulationTest {
         });
   }
 
+  @Test
+  @Tag("slow")
+  void cutOffVoters_areReplacedWhicheverSettingsAreBroken() {
+    Seeds.forEach(Effort.choose(6, 40), LostPodSimulationTest::replaceCutOffVoters);
+  }
+
+  private static void replaceCutOffVoters(RandomGenerator random) {
+    var run = new Run(Clients.TLS, true);
+    var world = run.sim.world;
+    int size = any(random, List.of(3, 5));
+    run.kubernetes.nodes = 10;
+    run.scale(size);
+    world.hasWitness = true;
+    Rest sound = any(random, List.of(Rest.VALID, Rest.NEWER));
+    run.breakNewPods(
+        sound == Rest.VALID ? "1.0.1" : "1.0.0", any(random, List.of(Defect.values())));
+    world.members().stream().limit(size / 2).forEach(member -> run.volume(member).cutOff = true);
+    world.members().stream().skip(size / 2).forEach(run.kept::add);
+    run.edit(Clients.TLS, Rest.NEWER);
+    run.until(() -> run.last instanceof Step.RemoveMember);
+    run.steps(random);
+    run.edit(Clients.TLS, any(random, List.of(Rest.VALID, Rest.NEWER, Rest.REJECTED)));
+    run.steps(random);
+    run.heal();
+    run.replicas += 2 * random.nextInt(2);
+    run.edit(Clients.TLS, Rest.NEWER);
+    run.until(() -> !world.hasQuorum() || world.store.voters().size() >= size);
+    run.require(world.hasQuorum(), "the quorum is lost");
+    run.edit(Clients.TLS, sound);
+    run.until(() -> run.last instanceof Step.Done);
+  }
+
   private static Run disturbed(RandomGenerator random, String broken, List<Rest> edits) {
     var run = new Run(any(random, List.of(Clients.values())), true);
     run.mostWrongPods = Integer.MAX_VALUE;
@@ -774,6 +826,12 @@ final class LostPodSimulationTest {
 
     /// A Pod that runs already needs neither its image nor the scheduler.
     void breakVersion(String version, Defect defect) {
+      breakNewPods(version, defect);
+      kubernetes.pods.keySet().forEach(sim.onNewPod);
+      sim.world.tick(Duration.ofSeconds(1));
+    }
+
+    void breakNewPods(String version, Defect defect) {
       history.add(version + " breaks: " + defect);
       sim.onNewPod =
           name -> {
@@ -781,8 +839,6 @@ final class LostPodSimulationTest {
               breakPod(name, defect);
             }
           };
-      kubernetes.pods.keySet().forEach(sim.onNewPod);
-      sim.world.tick(Duration.ofSeconds(1));
     }
 
     void breakPod(String name, Defect defect) {
