@@ -425,8 +425,7 @@ final class SickMemberIT {
 
   @Test
   @Tag("nightly")
-  void watchOnASlowMember_getsAPermissionThatWasJustGranted(@TempDir Path folder)
-      throws IOException {
+  void slowMember_servesUsersWhoseRolesHaveJustChanged(@TempDir Path folder) throws IOException {
     try (var cluster = new FaultyCluster(folder, 3)) {
       MemberProcess sick = cluster.start().follower();
       String only = "--endpoints=" + sick.endpoint();
@@ -451,6 +450,9 @@ final class SickMemberIT {
             watch.awaitLine("visible", BOUND);
           }
         }
+        var _ = etcdctl(leader, root, "user", "grant-role", "app", "root");
+        assertThat(etcdctl(only, "--user=app:secret", "user", "add", "new:secret"))
+            .contains("created");
       }
     }
   }

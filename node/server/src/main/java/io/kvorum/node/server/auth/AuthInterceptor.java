@@ -131,10 +131,13 @@ final class AuthInterceptor implements ServerInterceptor {
             call, index, () -> admitted(call, headers, next, credentials, credentials.caller()));
   }
 
-  /// Nothing checks root's methods again, and no client repeats a watch that was denied.
+  /// Nothing checks root's methods again, and no client repeats a watch that was denied. Only root
+  /// may have a password hashed.
   private static boolean needsFreshAccounts(ServerCall<?, ?> call) {
     String method = call.getMethodDescriptor().getFullMethodName();
     return method.equals(WatchGrpc.getWatchMethod().getFullMethodName())
+        || method.equals(AuthGrpc.getUserAddMethod().getFullMethodName())
+        || method.equals(AuthGrpc.getUserChangePasswordMethod().getFullMethodName())
         || Methods.named(method).callers() == Methods.Callers.ROOT;
   }
 
