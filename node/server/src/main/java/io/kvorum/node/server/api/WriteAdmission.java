@@ -168,7 +168,7 @@ public final class WriteAdmission implements StateObserver {
       for (Write write : next) {
         ApiError refusal = write.refusalAtItsTurn();
         if (refusal != null) {
-          successors.addAll(scheduler.finish(write.ticket(), 0, 0));
+          successors.addAll(scheduler.finish(write.ticket(), 0, 0, 0));
           write.fail(refusal);
         } else {
           write.propose();
@@ -192,6 +192,7 @@ public final class WriteAdmission implements StateObserver {
 
     private long quotaCost;
     private long storedBytes;
+    private long copiedBytes;
 
     /// Until when it may find Raft full; 0 before the first time.
     private long deadlineNanos;
@@ -358,7 +359,8 @@ public final class WriteAdmission implements StateObserver {
     }
 
     @Override
-    protected void stored(long bytes) {
+    protected void stored(long bytes, long copied) {
+      copiedBytes = copied;
       storedBytes = bytes;
       call.applied();
     }
@@ -378,7 +380,7 @@ public final class WriteAdmission implements StateObserver {
             case Answer.Applied(Outcome.AnswerLeftOut _) -> maxRequestBytes;
             case Answer _ -> 0;
           };
-      proposeAll(scheduler.finish(ticket(), stored, returned));
+      proposeAll(scheduler.finish(ticket(), stored, copiedBytes, returned));
       if (unnamed != null
           && answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
           && reason == AuthRefusal.USER_EMPTY

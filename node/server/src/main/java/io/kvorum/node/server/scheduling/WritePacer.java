@@ -84,16 +84,17 @@ final class WritePacer {
   /// Replaces a write's estimate by what it has stored.
   ///
   /// @param borrowedBytes the result of [#charge]
-  void settle(Bucket bucket, WriteCost cost, long borrowedBytes, long storedBytes) {
+  void settle(
+      Bucket bucket, WriteCost cost, long borrowedBytes, long storedBytes, long copiedBytes) {
     unsettledBytes -= cost.storedBytes();
     settledBytes += storedBytes;
     long excess = storedBytes - cost.storedBytes();
-    // Without copies, a large excess comes from deletions, also in a transaction that puts.
-    if (excess > 0 && cost.copies() == 0) {
+    // Beyond the copied values, a large excess comes from deletions, also in a transaction that
+    // puts.
+    if (excess > 0) {
       double room = Math.max(0, MAX_DELETION_TICKS * allowance.pacedBytes() - bucket.owedBytes);
-      var _ = spend(bucket, Math.min(excess, (long) (room + burstBytes + cost.storedBytes())));
-    } else if (excess > 0) {
-      var _ = spend(bucket, excess);
+      long most = (long) (room + burstBytes + cost.storedBytes() + copiedBytes);
+      var _ = spend(bucket, Math.min(excess, most));
     } else {
       owe(bucket, -Math.clamp(bucket.owedBytes, 0, (double) Math.min(borrowedBytes, -excess)));
     }

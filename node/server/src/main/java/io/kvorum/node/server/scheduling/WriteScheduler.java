@@ -127,8 +127,9 @@ public final class WriteScheduler<T> {
   }
 
   /// Ends a write that has started, and returns those that start now.
-  public synchronized List<T> finish(Ticket<T> ticket, long storedBytes, long returnedBytes) {
-    Flow<T> flow = settle(ticket, storedBytes);
+  public synchronized List<T> finish(
+      Ticket<T> ticket, long storedBytes, long copiedBytes, long returnedBytes) {
+    Flow<T> flow = settle(ticket, storedBytes, copiedBytes);
     long extra = storedBytes + returnedBytes - ticket.cost.workBytes();
     flow.extraWorkBytes = Math.clamp(extra, flow.extraWorkBytes * 7 / 8, SHARED_WINDOW_BYTES);
     flow.isPaused = false;
@@ -139,7 +140,7 @@ public final class WriteScheduler<T> {
 
   /// Takes back a write for which Raft had no room. It starts again later.
   public synchronized void requeue(Ticket<T> ticket) {
-    Flow<T> flow = settle(ticket, 0);
+    Flow<T> flow = settle(ticket, 0, 0);
     flow.isPaused = true;
     enqueue(flow, ticket);
   }
@@ -278,7 +279,7 @@ public final class WriteScheduler<T> {
         : lastWriteTick + SHARED_TICKS;
   }
 
-  private Flow<T> settle(Ticket<T> ticket, long storedBytes) {
+  private Flow<T> settle(Ticket<T> ticket, long storedBytes, long copiedBytes) {
     Invariant.check(ticket.isInFlight, "a write ends after it has started");
     ticket.isInFlight = false;
     WriteCost cost = ticket.cost;
@@ -292,7 +293,7 @@ public final class WriteScheduler<T> {
         cost.storedBytes() > 0
             ? flow
             : flow(new Key(ticket.key.owner(), WriteCost.Kind.storing(storedBytes)));
-    pacer.settle(payer.bucket, cost, ticket.borrowedBytes, storedBytes);
+    pacer.settle(payer.bucket, cost, ticket.borrowedBytes, storedBytes, copiedBytes);
     return flow;
   }
 }

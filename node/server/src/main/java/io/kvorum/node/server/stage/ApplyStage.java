@@ -329,7 +329,8 @@ public final class ApplyStage {
       Caller caller = work.callers().get(i);
       Answer answer = batch.answers().get(i);
       if (caller instanceof PendingCall call) {
-        call.stored(batch.applied().writes().storedBytes(i));
+        call.stored(
+            batch.applied().writes().storedBytes(i), batch.applied().writes().copiedBytes(i));
       }
       if (caller != null) {
         answers.answer(caller, answer);

@@ -42,7 +42,7 @@ public abstract class PendingCall implements Caller {
   }
 
   /// Receives what its command has added to the store, before the answer and on a stage's thread.
-  protected void stored(long bytes) {}
+  protected void stored(long bytes, long copied) {}
 
   /// Receives the answer to a request. From then on the call may make another request.
   protected abstract void answered(Answer answer);

@@ -125,7 +125,7 @@ final class WriteSchedulerTest {
         answers++;
         slowest = Math.max(slowest, now - sent);
         members.forEach(each -> each.sawWriter(tenant));
-        member.finish(ticket, bytes, 0).forEach(Client::start);
+        member.finish(ticket, bytes, ticket.cost.copies() * bytes, 0).forEach(Client::start);
         events.add(new Event(now + pause, this::send));
       }
     }
@@ -215,9 +215,9 @@ final class WriteSchedulerTest {
   @Test
   void deletion_isChargedButNotPaced_andAFailedWriteIsRefunded() {
     ticks(1, PACED);
-    scheduler.finish(offer("fails", LARGE, Offer.STARTS), 0, 0);
-    scheduler.finish(offer("fails again", LARGE, Offer.STARTS), 0, 0);
-    scheduler.finish(offer("deletion", put(0), Offer.STARTS), RATE, 0);
+    scheduler.finish(offer("fails", LARGE, Offer.STARTS), 0, 0, 0);
+    scheduler.finish(offer("fails again", LARGE, Offer.STARTS), 0, 0, 0);
+    scheduler.finish(offer("deletion", put(0), Offer.STARTS), RATE, 0, 0);
 
     offer("another deletion", put(0), Offer.STARTS);
     offer("large", LARGE, Offer.WAITS_FOR_SPACE);
@@ -227,7 +227,7 @@ final class WriteSchedulerTest {
   @Test
   void hugeDeletion_delaysLaterPutsForASecond() {
     ticks(1, PACED);
-    scheduler.finish(offer("deletion", put(0), Offer.STARTS), 100 * RATE, 0);
+    scheduler.finish(offer("deletion", put(0), Offer.STARTS), 100 * RATE, 0, 0);
     scheduler.tick(PACED, 100 * RATE, true);
     offer("large", LARGE, Offer.WAITS_FOR_SPACE);
     assertThat(ticks(10, PACED)).containsExactly("large");
@@ -236,11 +236,26 @@ final class WriteSchedulerTest {
   @Test
   void hugeDeletion_inATransactionThatAlsoPuts_delaysLaterPutsForASecond() {
     ticks(1, PACED);
-    scheduler.finish(offer("replacement", SMALL, Offer.STARTS), 100 * RATE, 0);
+    scheduler.finish(offer("replacement", SMALL, Offer.STARTS), 100 * RATE, 0, 0);
     scheduler.tick(PACED, 100 * RATE, true);
     offer("small", SMALL, Offer.WAITS_FOR_SPACE);
 
     assertThat(ticks(10, PACED)).containsExactly("small");
+  }
+
+  @Test
+  void hugeDeletion_besideACopy_costsASecond_butAGrownValueCostsItsSize() {
+    var copy = new WriteCost(Kind.SMALL, 50, 300, 1, 0);
+    ticks(1, PACED);
+    scheduler.finish(offer("deletion", copy, Offer.STARTS), 100 * RATE, 1, 0);
+    scheduler.tick(PACED, 100 * RATE, true);
+    var grown = offer("grown", copy, Offer.WAITS_FOR_SPACE);
+    assertThat(ticks(10, PACED)).containsExactly("grown");
+
+    scheduler.finish(grown, 10 * RATE, 10 * RATE, 0);
+    scheduler.tick(PACED, 10 * RATE, true);
+    offer("small", SMALL, Offer.WAITS_FOR_SPACE);
+    assertThat(ticks(30, PACED)).isEmpty();
   }
 
   @Test
@@ -297,7 +312,7 @@ final class WriteSchedulerTest {
     offer("second", LARGE, Offer.WAITS_FOR_TURN);
     offer("third", LARGE, Offer.WAITS_FOR_TURN);
     assertThat(ticks(WriteScheduler.SILENT_TICKS, Allowance.UNLIMITED)).containsExactly("second");
-    assertThat(scheduler.finish(lost, 0, 0)).isEmpty();
+    assertThat(scheduler.finish(lost, 0, 0, 0)).isEmpty();
     assertThat(scheduler.tick(Allowance.UNLIMITED, 0, false)).containsExactly("third");
 
     ticks(WriteScheduler.SHARED_TICKS, Allowance.UNLIMITED);

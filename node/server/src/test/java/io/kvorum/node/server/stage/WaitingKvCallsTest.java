@@ -136,7 +136,7 @@ final class WaitingKvCallsTest {
     service.put(PutRequest.newBuilder().setKey(KEY).setPrevKv(true).build(), client);
     Outcome outcome = apply(proposed.getFirst().command());
     var call = (PendingCall) proposed.getFirst().caller();
-    call.stored(0);
+    call.stored(0, 0);
     call.answered(new Answer.Applied(outcome));
     assertThat(client.response).isNotDone();
     return client;

@@ -83,6 +83,7 @@ final class CommandApplier implements Access.Leases {
   List<Outcome> apply(List<Committed> batch) {
     var outcomes = new ArrayList<Outcome>(batch.size());
     workspace.writeCounts.storedBytes = new long[batch.size()];
+    workspace.writeCounts.copiedBytes = new long[batch.size()];
     for (Committed entry : batch) {
       if (entry.index() <= state.appliedIndex()) {
         outcomes.add(new Outcome.AlreadyApplied(state.revision()));
@@ -94,7 +95,9 @@ final class CommandApplier implements Access.Leases {
           entry.index(),
           state.appliedIndex());
       long before = workspace.addedBytes();
+      workspace.writeCounts.copiedByEntry = 0;
       outcomes.add(apply(entry));
+      workspace.writeCounts.copiedBytes[outcomes.size() - 1] = workspace.writeCounts.copiedByEntry;
       workspace.writeCounts.storedBytes[outcomes.size() - 1] = workspace.addedBytes() - before;
       workspace.endEntry();
       state = state.applied(entry.index(), entry.term());

@@ -115,6 +115,7 @@ final class TxnWrite {
     maybeCommitPart();
     KeyValue previous = put.previousWanted() ? maybeShown(put.key()) : null;
     StoredVersion old = put.ignoreValue() ? workspace.get(put.key()) : workspace.head(put.key());
+    workspace.writeCounts.copiedByEntry += put.ignoreValue() && old != null ? old.valueLength() : 0;
     workspace.put(put.key(), old == null ? first(put) : next(put, old));
     sub++;
     return new Outcome.PutDone(main, previous);

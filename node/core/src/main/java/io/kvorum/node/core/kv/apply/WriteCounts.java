@@ -10,11 +10,18 @@ public final class WriteCounts {
   long putBytes;
   long deletes;
   long[] storedBytes = {};
+  long[] copiedBytes = {};
+  long copiedByEntry;
   final Set<Object> writers = new LinkedHashSet<>();
 
   /// What the entry at this position in the batch has added to the history.
   public long storedBytes(int position) {
     return storedBytes[position];
+  }
+
+  /// The part of [#storedBytes] that is values kept by `ignore_value`.
+  public long copiedBytes(int position) {
+    return copiedBytes[position];
   }
 
   /// Who has asked to change keys or leases: the prefixes of tenants, and the names of other users.
