@@ -283,7 +283,8 @@ public final class SpaceGuard implements WriteAdmission.Space {
     int members = Math.max(1, backend.cluster().membership().voters().size());
     var allowance =
         new Allowance(
-            disk.spareBytes() / WRITE_AMPLIFICATION / members,
+            // Writes wait only below the margin, where the alarm ends their wait.
+            Math.ceilDiv(disk.spareBytes() + 1, WRITE_AMPLIFICATION * members),
             relief.burstBytes() / members,
             relief.bytesPerSecond() * seconds,
             members);
