@@ -51,6 +51,10 @@ final class WritePacer {
       return owedBytes <= 0;
     }
 
+    boolean hasSavings() {
+      return owedBytes < 0;
+    }
+
     private double neededBytes() {
       return owedBytes + wantedBytes;
     }

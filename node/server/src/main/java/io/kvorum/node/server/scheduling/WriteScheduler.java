@@ -77,6 +77,9 @@ public final class WriteScheduler<T> {
     long emptiedTick;
     int silentTicks;
 
+    /// Its savings wait for a retry. Otherwise a costly write would time out every time.
+    long keptUntilTick;
+
     /// Whether Raft has had no room, and neither an answer nor a tick has come since.
     boolean isPaused;
   }
@@ -151,6 +154,7 @@ public final class WriteScheduler<T> {
     for (Flow<T> flow : flows.values()) {
       for (Ticket<T> ticket : flow.waiting.stream().filter(matches).toList()) {
         flow.turns.cancel(ticket.share, ticket);
+        flow.keptUntilTick = flow.bucket.hasSavings() ? tick + SHARED_TICKS : 0;
         removed.add(dequeued(flow, ticket));
       }
     }
@@ -176,7 +180,11 @@ public final class WriteScheduler<T> {
     hasWindows = isServing;
     flows
         .values()
-        .removeIf(flow -> flow.inFlight == 0 && flow.waiting.isEmpty() && flow.bucket.isEmpty());
+        .removeIf(flow ->
+            flow.inFlight == 0
+                && flow.waiting.isEmpty()
+                && flow.bucket.isEmpty()
+                && tick >= flow.keptUntilTick);
     for (Flow<T> flow : flows.values()) {
       Ticket<T> next = flow.turns.peek();
       flow.bucket.wantedBytes = next == null ? 0 : next.cost.storedBytes();
@@ -196,7 +204,7 @@ public final class WriteScheduler<T> {
     return started;
   }
 
-  /// Whether no write waits, is in flight or has left a debt.
+  /// Whether no write waits, is in flight or has left a debt or savings.
   public synchronized boolean isEmpty() {
     return flows.isEmpty();
   }

@@ -259,6 +259,21 @@ final class WriteSchedulerTest {
   }
 
   @Test
+  void retry_keepsWhatTheTimedOutWriteHasSaved_forAMinute() {
+    var copies = new WriteCost(Kind.LARGE, 50, (2 << 20) + 8 * RATE, 16, 0);
+    ticks(1, PACED);
+    for (int pause : List.of(WriteScheduler.SHARED_TICKS, 10)) {
+      offer("times out", copies, Offer.WAITS_FOR_SPACE);
+      assertThat(ticks((int) (7 * copies.storedBytes() / RATE), PACED)).isEmpty();
+      assertThat(scheduler.removeIf(_ -> true)).hasSize(1);
+      ticks(pause, PACED);
+    }
+    offer("retry", copies, Offer.WAITS_FOR_SPACE);
+
+    assertThat(ticks((int) (4 * copies.storedBytes() / RATE), PACED)).containsExactly("retry");
+  }
+
+  @Test
   void flood_leavesRoomInTheQueue_forANeighboursBacklog() {
     ticks(1, new Allowance(0, 0, 0, 1));
     flood(put(10_000));
