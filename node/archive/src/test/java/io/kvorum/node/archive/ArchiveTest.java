@@ -187,6 +187,19 @@ final class ArchiveTest {
   }
 
   @Test
+  void verification_needsNoHold_ifTheStoreCompactsDuringEachUpload() {
+    fixture.destination.atCall =
+        () -> {
+          write();
+          fixture.store.compactRevision = fixture.store.revision();
+        };
+    BackupRequest held = ArchiveFixture.request("a", "", KEEP_ONE);
+    var request = new BackupRequest(held.labels(), held.writer(), false, 0, 1, KEEP_ONE);
+
+    assertThat(fixture.run(Run.VERIFY, request).backup().proof()).isNotNull();
+  }
+
+  @Test
   void hold_movesOnlyAfterTheManifest() {
     writeAnd(Run.FULL);
     fixture.destination.atCall =

@@ -51,6 +51,8 @@ final class ModelStore implements LiveStore {
   int cachedHashes;
 
   private final InstantSource clock;
+  private boolean hashesSnapshots;
+  private Map<Long, KvHash> snapshotHashes = Map.of();
 
   ModelStore(InstantSource clock) {
     this.clock = clock;
@@ -114,6 +116,12 @@ final class ModelStore implements LiveStore {
   public void saveSnapshot(Path file) {
     atCall.run();
     state().write(file);
+    snapshotHashes = hashesSnapshots ? Map.of(revision(), hashOf(revision())) : Map.of();
+  }
+
+  @Override
+  public void hashSnapshots() {
+    hashesSnapshots = !isEtcd;
   }
 
   @Override
@@ -175,8 +183,12 @@ final class ModelStore implements LiveStore {
       return Optional.of(new KvHash(state().compactedAt(-1).hash(revision), -1));
     }
     return revision < compactRevision
-        ? Optional.empty()
-        : Optional.of(new KvHash(state().hash(revision) + (isCorrupt ? 1 : 0), compactRevision));
+        ? Optional.ofNullable(snapshotHashes.get(revision))
+        : Optional.of(hashOf(revision));
+  }
+
+  private KvHash hashOf(long revision) {
+    return new KvHash(state().hash(revision) + (isCorrupt ? 1 : 0), compactRevision);
   }
 
   @Override

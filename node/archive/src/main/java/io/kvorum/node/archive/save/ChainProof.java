@@ -33,6 +33,8 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
 
   ChainWriter.Saved run() {
     reportNewDamage();
+    // Saving a large store takes longer than Kubernetes keeps its history.
+    writer.archiver().store().hashSnapshots();
     var labels = new BackupManifest.Labels(writer.request().labels().owner(), "");
     String gap = "";
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {

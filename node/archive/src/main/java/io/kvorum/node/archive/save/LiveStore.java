@@ -38,6 +38,10 @@ public interface LiveStore {
   /// Saves a snapshot, and checks the hash at its end.
   void saveSnapshot(Path file);
 
+  /// From now on, hashes the revision of each snapshot while it is saved. [#hash] then answers for
+  /// the last one even after a compaction. It does nothing on etcd.
+  void hashSnapshots();
+
   /// Passes the answers of `Archive.Changes` to the receiver for as long as it returns true.
   ChangesOutcome changes(long firstRevision, long maxBytes, Predicate<ChangesResponse> receiver);
 

@@ -111,7 +111,8 @@ final class FollowerChoice {
                 origin(candidate),
                 timeout,
                 () -> startTime(candidate.client()),
-                progress);
+                progress,
+                new SnapshotHash(candidate.client()));
         var _ = member.revision();
         return member;
       } catch (StatusRuntimeException e) {

@@ -47,7 +47,8 @@ record RemoteMember(
     BackupManifest.Origin origin,
     Duration timeout,
     Supplier<Optional<Instant>> start,
-    Consumer<String> progress)
+    Consumer<String> progress,
+    SnapshotHash snapshotHash)
     implements LiveStore, AutoCloseable {
 
   /// Reads linearizably, after which the member has every finished write. It also renews the token.
@@ -83,7 +84,11 @@ record RemoteMember(
     var _ = revision();
     try {
       SnapshotDownload.save(
-          client.stream(), file, 0, ProgressStream.begin(progress, "reading a snapshot"));
+          client.stream(),
+          file,
+          0,
+          ProgressStream.begin(progress, "reading a snapshot"),
+          snapshotHash::maybeBegin);
     } catch (CtlFailure e) {
       throw failure(client.endpoint().text(), e.type(), e.text());
     } catch (IOException e) {
@@ -91,6 +96,11 @@ record RemoteMember(
     }
     // A snapshot does not name its cluster.
     var _ = revision();
+  }
+
+  @Override
+  public void hashSnapshots() {
+    snapshotHash.enable();
   }
 
   @Override
@@ -128,18 +138,24 @@ record RemoteMember(
 
   @Override
   public Optional<KvHash> hash(long revision) {
+    progress.accept("waiting for the member's hash");
+    return snapshotHash
+        .await(revision)
+        .or(() -> hashNow(revision))
+        .map(answer ->
+            new KvHash(Integer.toUnsignedLong(answer.getHash()), answer.getCompactRevision()));
+  }
+
+  private Optional<HashKVResponse> hashNow(long revision) {
     // etcd hashes its compact revision only if it is asked for the newest. Otherwise 3.4 fails,
     // and later versions return the hash from before that compaction.
     Optional<HashKVResponse> newest = revision() == revision ? hashKv(0) : Optional.empty();
     return newest
         .filter(answer -> answer.getHeader().getRevision() == revision)
-        .or(() -> hashKv(revision))
-        .map(answer ->
-            new KvHash(Integer.toUnsignedLong(answer.getHash()), answer.getCompactRevision()));
+        .or(() -> hashKv(revision));
   }
 
   private Optional<HashKVResponse> hashKv(long revision) {
-    progress.accept("waiting for the member's hash");
     try {
       return Optional.of(
           MaintenanceGrpc.newBlockingStub(client.stream())

@@ -382,7 +382,7 @@ final class SourceConnection implements Stores.Source {
 
   void download(Path file, IntConsumer percent) throws StoreFailure, IOException {
     try {
-      var _ = SnapshotDownload.save(client.stream(), file, 0, percent);
+      var _ = SnapshotDownload.save(client.stream(), file, 0, percent, _ -> {});
     } catch (CtlFailure e) {
       throw RemoteStores.failure(Side.SOURCE, e.type(), e.text());
     }

@@ -90,6 +90,7 @@ public final class SnapshotCommands {
             client.stream(),
             Path.of(file),
             bounded ? invocation.settings().commandTimeout().toNanos() : 0,
+            _ -> {},
             _ -> {});
     invocation.println("Snapshot saved at " + file);
     if (!version.isEmpty()) {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 
 /// Streams one member's snapshot to a file.
 public final class SnapshotDownload {
@@ -23,8 +24,10 @@ public final class SnapshotDownload {
   /// Downloads the snapshot, verifies its hash and moves the file into place.
   ///
   /// @param timeoutNanos 0 for no timeout
+  /// @param revision gets the snapshot's revision at its start; etcd does not tell it
   /// @return the member's storage version; empty before etcd 3.6
-  public static String save(Channel channel, Path file, long timeoutNanos, IntConsumer percent)
+  public static String save(
+      Channel channel, Path file, long timeoutNanos, IntConsumer percent, LongConsumer revision)
       throws CtlFailure, IOException {
     var stub = MaintenanceGrpc.newBlockingStub(channel).withWaitForReady();
     if (timeoutNanos > 0) {
@@ -38,6 +41,9 @@ public final class SnapshotDownload {
       while (parts.hasNext()) {
         SnapshotResponse part = parts.next();
         version = version.isEmpty() ? part.getVersion() : version;
+        if (bytes == 0 && part.hasHeader()) {
+          revision.accept(part.getHeader().getRevision());
+        }
         saving.write(part.getBlob());
         bytes += part.getBlob().size();
         percent.accept((int) (100 * bytes / Math.max(1, bytes + part.getRemainingBytes())));

@@ -7,6 +7,7 @@ import io.kvorum.node.backup.bolt.BoltImage;
 import io.kvorum.node.backup.etcd.BackgroundHash;
 import io.kvorum.node.backup.etcd.EtcdBuckets;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.server.api.DowngradeJob;
 import io.kvorum.node.server.snapshot.StateHolder;
@@ -52,7 +53,7 @@ public final class Backups {
     BoltImage image = image(view, apiVersion);
     LOG.info("sending a backup of {} bytes at revision {}", image.sizeBytes(), view.revision());
     try (var hash = new BackgroundHash()) {
-      var stream = new Stream(call, hash, image.sizeBytes());
+      var stream = new Stream(call, hash, view.revision(), image.sizeBytes());
       image.writeTo(stream::accept);
       stream.end();
     }
@@ -72,10 +73,12 @@ public final class Backups {
   private final class Stream {
     private final BackupCall<SnapshotResponse> call;
     private final BackgroundHash hash;
+    private final ResponseHeader header;
     private long remaining;
     private ByteString waiting = ByteString.EMPTY;
 
-    Stream(BackupCall<SnapshotResponse> call, BackgroundHash hash, long sizeBytes) {
+    Stream(BackupCall<SnapshotResponse> call, BackgroundHash hash, long revision, long sizeBytes) {
+      header = ResponseHeader.newBuilder().setRevision(revision).build();
       this.hash = hash;
       this.call = call;
       remaining = sizeBytes;
@@ -108,6 +111,7 @@ public final class Backups {
     private void send(ByteString blob) {
       call.send(
           SnapshotResponse.newBuilder()
+              .setHeader(header)
               .setRemainingBytes(remaining)
               .setBlob(blob)
               .setVersion(apiVersion)
