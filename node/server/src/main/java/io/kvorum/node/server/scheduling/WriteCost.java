@@ -50,7 +50,8 @@ public record WriteCost(Kind kind, int entryBytes, long storedBytes, int copies,
     } else if (command instanceof Operation operation) {
       sums.add(operation);
     }
-    long stored = Quota.cost(command) + sums.copiedBytes;
+    // A write puts a key at most once. Nested branches could otherwise save up many quotas.
+    long stored = Quota.cost(command) + Math.min(sums.copiedBytes, view.liveBytes());
     Kind kind = view.accounts().wouldGrow(command) ? Kind.ACCOUNTS : Kind.storing(stored);
     return new WriteCost(kind, entryBytes, stored, sums.copies, sums.rows);
   }

@@ -3,6 +3,7 @@ package io.kvorum.node.server.stage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
@@ -19,6 +20,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.scheduling.Allowance;
+import io.kvorum.node.server.scheduling.WriteCost;
 import io.kvorum.node.server.status.MemberCounters;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -134,6 +136,25 @@ final class WriteAdmissionTest {
 
     assertThat(proposed).isEmpty();
     assertThat(errors).containsExactly(ApiError.DEADLINE_EXCEEDED);
+  }
+
+  @Test
+  void copiesInManyBranches_costNoMoreThanTheStoreHolds() {
+    var kv = KvStateMachine.open(store);
+    var put = Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v".repeat(1_000_000)));
+    var _ =
+        kv.apply(
+            List.of(
+                new Committed.CommandEntry(
+                    1, 1, CommandCodec.encode(new RequestIds(1).next(), put))));
+    var copy = new Command.Put(put.key(), Bytes.utf8(""), 0, false, true, false);
+    var txn = new Command.Txn(List.of(), List.of(copy), List.of());
+    for (int i = 0; i < 6; i++) {
+      txn = new Command.Txn(List.of(), List.of(txn), List.of(txn));
+    }
+    try (var view = kv.view()) {
+      assertThat(WriteCost.of(txn, 0, view, true).storedBytes()).isBetween(1_000_000L, 1_100_000L);
+    }
   }
 
   @Test
