@@ -221,6 +221,9 @@ public final class Main {
 
   private static KubernetesClient client() {
     Config config = new ConfigBuilder().withRequestRetryBackoffLimit(CLIENT_RETRIES).build();
+    // With HTTP/2, the JDK fails every request beyond the API server's 100 streams, also the
+    // renewal of the Lease.
+    config.setHttp2Disable(true);
     return KubernetesClients.of(config);
   }
 

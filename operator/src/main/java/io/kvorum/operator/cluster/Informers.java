@@ -189,6 +189,7 @@ public final class Informers implements ObjectCache, RecentWrites {
     return watchesNodes ? source(Node.class).list().toList() : List.of();
   }
 
+  /// It scans the cache, because an index of fabric8 7.5 lacks an object during its update.
   @Override
   public <T extends HasMetadata> List<T> list(Class<T> type, Naming cluster) {
     return source(type)

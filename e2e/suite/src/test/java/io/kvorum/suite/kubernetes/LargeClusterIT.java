@@ -38,6 +38,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,6 +82,9 @@ final class LargeClusterIT {
   private final LocalKubernetes kubernetes;
   private final ScheduledExecutorService compactor = Executors.newSingleThreadScheduledExecutor();
   private final Set<String> progress = new LinkedHashSet<>();
+
+  /// A failed write fails the test only at its end, so that a run of hours still shows all steps.
+  private final SoftAssertions service = new SoftAssertions();
 
   /// The number of acknowledged keys, by prefix.
   private final Map<String, Integer> written = new HashMap<>();
@@ -136,6 +140,7 @@ final class LargeClusterIT {
             .formatted(new BackupTrial(kubernetes).clusterId("large"));
     step("restore", Writes.MAY_BE_LOST, () -> operate("restore", restore, 3));
     assertKept(saved);
+    service.assertAll();
   }
 
   /// The cluster has one member until etcd's files are deleted.
@@ -237,7 +242,8 @@ final class LargeClusterIT {
             directory.toFile().getUsableSpace() / 1e9,
             String.join("; ", progress));
         written.put(name + "/", tally.acknowledged());
-        assertThat(promise != Writes.SUCCEED || tally.failed() == 0)
+        service
+            .assertThat(promise != Writes.SUCCEED || tally.failed() == 0)
             .as("%s: %s", name, tally)
             .isTrue();
         assertThat(promise == Writes.MAY_BE_LOST || tally.isSafe())
