@@ -5,7 +5,10 @@ import io.kvorum.node.runtime.limits.FairQueue;
 import io.kvorum.node.runtime.limits.Share;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /// Limits how long connections together keep an event loop from its timers and its other sockets.
 ///
@@ -25,6 +28,7 @@ public final class LoopRounds {
   private static final FastThreadLocal<LoopRounds> OF_RESPONSES = new FastThreadLocal<>();
 
   private final EventExecutor loop;
+  private final LongSupplier cpuNanos;
   private final FairQueue<Turn> queue = new FairQueue<>(_ -> 1);
   private long spentNanos;
   private boolean scheduled;
@@ -40,7 +44,18 @@ public final class LoopRounds {
     }
   }
 
+  /// Loaded by the first round, so that the start does not wait for it.
+  private static final class Threads {
+    static final ThreadMXBean BEAN = ManagementFactory.getThreadMXBean();
+  }
+
   LoopRounds(EventExecutor loop) {
+    this(loop, () -> Threads.BEAN.getCurrentThreadCpuTime());
+  }
+
+  /// @param cpuNanos the CPU time of the loop's thread
+  LoopRounds(EventExecutor loop, LongSupplier cpuNanos) {
+    this.cpuNanos = cpuNanos;
     this.loop = loop;
   }
 
@@ -112,12 +127,19 @@ public final class LoopRounds {
   private void runRound() {
     scheduled = false;
     spentNanos = 0;
+    long cpuAtStart = cpuNanos.getAsLong();
     try {
       for (int left = queue.size(); left > 0 && !isRoundOver(); left--) {
         Turn turn = queue.remove();
         long before = spentNanos;
         turn.work.run();
-        queue.spent(turn.owner, spentNanos - before);
+        long nanos = spentNanos - before;
+        if (nanos > ROUND_NANOS) {
+          // The process may have been paused or throttled. If the owner paid for that, it would
+          // get no turn until all others had worked for as long.
+          nanos = Math.clamp(cpuNanos.getAsLong() - cpuAtStart, ROUND_NANOS, nanos);
+        }
+        queue.spent(turn.owner, nanos);
       }
     } finally {
       scheduleRound();

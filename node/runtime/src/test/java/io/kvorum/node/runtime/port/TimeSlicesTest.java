@@ -21,7 +21,7 @@ final class TimeSlicesTest {
   private long read;
 
   private final EmbeddedChannel loop = new EmbeddedChannel();
-  private final LoopRounds rounds = new LoopRounds(loop.eventLoop());
+  private final LoopRounds rounds = new LoopRounds(loop.eventLoop(), clock::get);
 
   private EmbeddedChannel connection(long nanosPerByte) {
     return new EmbeddedChannel(
@@ -88,6 +88,38 @@ final class TimeSlicesTest {
     loop.runScheduledPendingTasks();
 
     assertThat(served.indexOf("cheap")).isEqualTo(25);
+  }
+
+  @Test
+  void longTurn_costsItsOwnerLaterOnes_unlessTheProcessWasPaused() {
+    long nanos = 200 * LoopRounds.ROUND_NANOS;
+    assertThat(turnsOfAnotherAfter("paused", nanos, 0)).isLessThan(5);
+    assertThat(turnsOfAnotherAfter("busy", nanos, nanos)).isEqualTo(100);
+  }
+
+  private int turnsOfAnotherAfter(String client, long nanos, long cpuNanos) {
+    var served = new ArrayList<String>();
+    Share own = Share.of(client);
+    Share another = Share.of("beside " + client);
+    rounds.enqueue(
+        own,
+        () -> {
+          rounds.charge(nanos);
+          clock.addAndGet(cpuNanos);
+        });
+    rounds.enqueue(own, () -> served.add(client));
+    for (int turn = 0; turn < 100; turn++) {
+      rounds.enqueue(
+          another,
+          () -> {
+            rounds.charge(LoopRounds.ROUND_NANOS);
+            served.add("another");
+          });
+    }
+    while (served.size() <= 100) {
+      loop.runScheduledPendingTasks();
+    }
+    return served.indexOf(client);
   }
 
   @Test
