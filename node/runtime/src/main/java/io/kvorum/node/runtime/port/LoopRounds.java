@@ -50,13 +50,18 @@ public final class LoopRounds {
   }
 
   LoopRounds(EventExecutor loop) {
-    this(loop, () -> Threads.BEAN.getCurrentThreadCpuTime());
+    this(loop, LoopRounds::threadCpuNanos);
   }
 
   /// @param cpuNanos the CPU time of the loop's thread
   LoopRounds(EventExecutor loop, LongSupplier cpuNanos) {
     this.cpuNanos = cpuNanos;
     this.loop = loop;
+  }
+
+  /// The CPU time of the calling thread.
+  public static long threadCpuNanos() {
+    return Threads.BEAN.getCurrentThreadCpuTime();
   }
 
   /// The rounds that all clients on the calling thread's loop share.

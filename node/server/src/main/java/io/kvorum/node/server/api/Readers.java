@@ -5,10 +5,12 @@ import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.FairQueue;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.server.stage.WaitingRequests;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /// Threads for reads that must not run on an event loop. A [FairQueue] shares out their time.
 ///
@@ -18,12 +20,24 @@ public final class Readers implements AutoCloseable {
   /// A connection with fewer waiting reads is not refused for their number.
   private static final int MODEST_READS = 100;
 
+  /// A read pays for waiting for the disk, but only up to this multiple of its CPU time. After a
+  /// pause of the process or the disk, its client would otherwise starve.
+  private static final int MAX_TIME_PER_CPU = 8;
+
+  private final LongSupplier nanos;
+  private final LongSupplier cpuNanos;
   private final Pool usual;
   private final Pool spare;
 
   private record Read(Reservation request, Runnable work) {}
 
   public Readers(String name, int count, ClientMemory memory) {
+    this(name, count, memory, System::nanoTime, LoopRounds::threadCpuNanos);
+  }
+
+  Readers(String name, int count, ClientMemory memory, LongSupplier nanos, LongSupplier cpuNanos) {
+    this.nanos = nanos;
+    this.cpuNanos = cpuNanos;
     usual = new Pool(name, count, memory.capacity());
     spare = new Pool(name + "spare-", 1, memory.capacity() / 8);
   }
@@ -45,7 +59,7 @@ public final class Readers implements AutoCloseable {
     spare.threads.shutdownNow();
   }
 
-  private static final class Pool {
+  private final class Pool {
     final ThreadPoolExecutor threads;
     private final long maxWaiting;
     private final WaitingRequests waiting;
@@ -93,13 +107,15 @@ public final class Readers implements AutoCloseable {
         read = queue.remove();
       }
       waiting.remove(read.request().needed());
-      long began = System.nanoTime();
+      long began = nanos.getAsLong();
+      long cpuAtStart = cpuNanos.getAsLong();
       try (var _ = read.request()) {
         read.work().run();
       } finally {
+        long limit = MAX_TIME_PER_CPU * (cpuNanos.getAsLong() - cpuAtStart);
         synchronized (this) {
           open.add(read.request().share().group(), -1);
-          queue.spent(read.request().share(), System.nanoTime() - began);
+          queue.spent(read.request().share(), Math.min(nanos.getAsLong() - began, limit));
         }
       }
     }

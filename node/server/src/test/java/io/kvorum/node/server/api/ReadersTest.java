@@ -8,6 +8,7 @@ import io.kvorum.node.runtime.limits.Share;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class ReadersTest {
@@ -25,6 +26,47 @@ final class ReadersTest {
     } finally {
       end.complete(true);
     }
+  }
+
+  @Test
+  void longRead_costsItsClientLaterTurns_butFewAfterAPause() {
+    assertThat(readsOfAnotherAfter(1000, 1)).isBetween(5L, 10L);
+    assertThat(readsOfAnotherAfter(1000, 1000)).isEqualTo(100);
+  }
+
+  private long readsOfAnotherAfter(long micros, long cpuMicros) {
+    var clock = new AtomicLong();
+    var cpu = new AtomicLong();
+    var others = new AtomicLong();
+    var queued = new CompletableFuture<Boolean>();
+    var served = new CompletableFuture<Long>();
+    try (var readers = new Readers("reader-", 1, memory, clock::get, cpu::get)) {
+      offer(
+          readers,
+          "own",
+          () -> {
+            queued.join();
+            clock.addAndGet(1000 * micros);
+            cpu.addAndGet(1000 * cpuMicros);
+          });
+      offer(readers, "own", () -> served.complete(others.get()));
+      for (int i = 0; i < 100; i++) {
+        offer(
+            readers,
+            "another",
+            () -> {
+              clock.addAndGet(1000);
+              cpu.addAndGet(1000);
+              others.incrementAndGet();
+            });
+      }
+      queued.complete(true);
+      return served.join();
+    }
+  }
+
+  private void offer(Readers readers, String client, Runnable read) {
+    assertThat(readers.offer(memory.current().reservation(Share.of(client)), 0, read)).isTrue();
   }
 
   private Reservation of(String user) {
