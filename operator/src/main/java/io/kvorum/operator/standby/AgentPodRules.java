@@ -85,7 +85,9 @@ final class AgentPodRules {
     if (!usable(s).contains(agent)) {
       return Optional.of("is outdated or surplus");
     }
-    Seen seen = s.standby().seen();
+    // The agents of a reimport may not know the old members, and only they have the changes since
+    // its snapshot.
+    Seen seen = reimport(s).isPresent() ? null : s.standby().seen();
     return Optional.of("is silent, or the source rejects it")
         .filter(_ ->
             seen != null

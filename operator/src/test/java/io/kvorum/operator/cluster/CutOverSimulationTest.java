@@ -301,6 +301,23 @@ final class CutOverSimulationTest {
     assertThat(sim.agents).isEqualTo(before);
   }
 
+  /// These agents know only the new members, so nobody writes the old record.
+  @Test
+  void secondReimport_keepsItsAgents_howeverLongItTakes() {
+    String first = sim.world.askForRestore(sim.world.clusterId());
+    sim.reimports.add(new Reimport("first", first, null));
+    assertThat(sim.awaitEnd(first)).startsWith("Succeeded");
+    sim.run(60);
+    sim.world.recoveries.jobsAreSlow = true;
+    sim.reimports.add(new Reimport("second", sim.world.askForRestore(sim.world.clusterId()), null));
+    sim.runUntil(() -> sim.steps.getLast() instanceof Step.CreateJob);
+    List<Agent> atSnapshot = List.copyOf(sim.agents);
+
+    sim.run(600);
+
+    assertThat(sim.agents).isEqualTo(atSnapshot);
+  }
+
   @Test
   void status_claimsOnlyWhatIsKnown() {
     assertThat(StandbyHealthRules.problem(sim.observe())).isEmpty();
