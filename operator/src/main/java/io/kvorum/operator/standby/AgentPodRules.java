@@ -110,10 +110,15 @@ final class AgentPodRules {
   /// The agents that run or will run, and can reach every member.
   static List<Agent> usable(Situation s) {
     return s.standby().agents().stream()
-        .filter(agent ->
-            !agent.outdated() && !hasFailed(s, agent) && agent.members().containsAll(members(s)))
+        .filter(agent -> !agent.outdated() && !hasFailed(s, agent) && knowsMembers(s, agent))
         .limit(AGENTS)
         .toList();
+  }
+
+  /// An agent must outlive the growth after a reimport, because it still has changes to copy then.
+  private static boolean knowsMembers(Situation s, Agent agent) {
+    int needed = reimport(s).isPresent() ? Math.max(1, s.desired().replicas()) : members(s).size();
+    return agent.members().containsAll(addresses(s).subList(0, needed));
   }
 
   private static boolean hasFailed(Situation s, Agent agent) {

@@ -318,6 +318,22 @@ final class CutOverSimulationTest {
     assertThat(sim.agents).isEqualTo(atSnapshot);
   }
 
+  /// The first agents know demo-6, but not the members that join it.
+  @Test
+  void reimport_keepsItsAgents_whileTheClusterGrows() {
+    for (int size : List.of(5, 3)) {
+      sim.world.scale(size);
+      sim.run(120);
+    }
+    sim.reimports.add(new Reimport("again", sim.world.askForRestore(sim.world.clusterId()), null));
+    sim.runUntil(() -> sim.steps.getLast() instanceof Step.CreateJob);
+    List<Agent> atSnapshot = List.copyOf(sim.agents);
+
+    sim.run(120);
+
+    assertThat(sim.agents).isEqualTo(atSnapshot);
+  }
+
   @Test
   void status_claimsOnlyWhatIsKnown() {
     assertThat(StandbyHealthRules.problem(sim.observe())).isEmpty();
