@@ -37,7 +37,7 @@
       <groupId>io.javaoperatorsdk</groupId>
       <artifactId>operator-framework</artifactId>
       <exclusions>
-        <!-- Use only the JDK's HTTP client. It starts faster and adds no second dependency on Netty. -->
+        <!-- Vert.x needs another Netty. The JDK's client can lose the first bytes of a WebSocket, and so a watch's events. -->
         <exclusion>
           <groupId>io.fabric8</groupId>
           <artifactId>kubernetes-httpclient-vertx</artifactId>
@@ -46,7 +46,7 @@
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>
-      <artifactId>kubernetes-httpclient-jdk</artifactId>
+      <artifactId>kubernetes-httpclient-okhttp</artifactId>
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>

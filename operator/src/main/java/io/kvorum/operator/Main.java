@@ -1,6 +1,5 @@
 package io.kvorum.operator;
 
-import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -220,11 +219,8 @@ public final class Main {
   }
 
   private static KubernetesClient client() {
-    Config config = new ConfigBuilder().withRequestRetryBackoffLimit(CLIENT_RETRIES).build();
-    // With HTTP/2, the JDK fails every request beyond the API server's 100 streams, also the
-    // renewal of the Lease.
-    config.setHttp2Disable(true);
-    return KubernetesClients.of(config);
+    return KubernetesClients.of(
+        new ConfigBuilder().withRequestRetryBackoffLimit(CLIENT_RETRIES).build());
   }
 
   private static void configure(

@@ -7,7 +7,7 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.http.BasicBuilder;
 import io.fabric8.kubernetes.client.http.HttpRequest;
 import io.fabric8.kubernetes.client.http.Interceptor;
-import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
+import io.fabric8.kubernetes.client.okhttp.OkHttpClientFactory;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.Defaults;
@@ -59,7 +59,7 @@ final class UserReconcilerTest {
     try (KubernetesClient own =
         new KubernetesClientBuilder()
             .withConfig(client.getConfiguration())
-            .withHttpClientFactory(new JdkHttpClientFactory())
+            .withHttpClientFactory(new OkHttpClientFactory())
             .withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor("test", calls))
             .build()) {
       Operator operator =
