@@ -344,16 +344,27 @@ public final class Agent {
     } else if (queue != null && queue.continues(revision)) {
       state.isWatching = true;
     } else if (KeyComparison.isCompacted(source(), revision)) {
-      copier().requireCommonOrigin(revision);
+      if (copier().findsCommonOrigin(revision)) {
+        lacksChanges(revision);
+      }
+    } else {
+      // Not from the next revision: older releases drop the deletions of their compact revision.
+      queue = new ChangeQueue(source(), revision, partBytes);
+      state.isWatching = true;
+    }
+  }
+
+  /// Another agent's watch may still have the changes, so this one first resigns once.
+  private void lacksChanges(long revision) {
+    if (state.resignedRevision != revision) {
+      state.resignedRevision = revision;
+      state.resignedAt = stores.now();
+    } else {
       state.verdict =
           new Finding(
               Problem.SOURCE_COMPACTED,
               "the source has compacted revision %d, so it must be imported again"
                   .formatted(revision));
-    } else {
-      // Not from the next revision: older releases drop the deletions of their compact revision.
-      queue = new ChangeQueue(source(), revision, partBytes);
-      state.isWatching = true;
     }
   }
 

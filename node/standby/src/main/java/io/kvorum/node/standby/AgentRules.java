@@ -77,7 +77,7 @@ final class AgentRules {
               && s.phase() != Phase.OPEN
               && ((s.copy == null || isOver(s))
                   ? since >= (hasLastRevision(s.record()) ? FAST : RETRY)
-                  : s.isCurrent && !s.isWatching);
+                  : s.isCurrent && !s.isWatching && !resigns(s, now));
       case CHECK_SOURCE -> s.source != null && s.phase() == Phase.DRAINING && since >= LEASES_EVERY;
       case RELEASE ->
           s.isCurrent && s.isFollower() && s.phase() == Phase.DRAINING && since >= HEARTBEAT;
@@ -112,7 +112,12 @@ final class AgentRules {
           isSettled
               && !copy.isStaging
               && (copy.hasAccounts ? isQuiet && since >= UPKEEP_EVERY : since >= FAST);
-      case COMPACT -> isSettled && isQuiet && since >= UPKEEP_EVERY;
+      // The first comparison of a large store outlasts many compactions, and the quota must not
+      // fill.
+      case COMPACT ->
+          (isSettled || (copy.mayAppend && s.record().getCompleteUnixMillis() == 0))
+              && isQuiet
+              && since >= UPKEEP_EVERY;
       case READ, CONNECT, POLL, LIFT, WRITE, RAISE, WATCH, CHECK_SOURCE, RELEASE -> false;
     };
   }
@@ -184,7 +189,7 @@ final class AgentRules {
         failure.isPresent()
             ? Phases.rollBack(s.record(), failure.get()).toBuilder()
             : advance(s, now);
-    if (s.isStopping || next.getPhase() == Phase.OPEN) {
+    if (s.isStopping || resigns(s, now) || next.getPhase() == Phase.OPEN) {
       return (s.isFollower() ? next.clearFollower() : next).build();
     }
     boolean follows = s.isFollower() || takesOver(s, now);
@@ -207,6 +212,11 @@ final class AgentRules {
           .setRevision(Math.max(next.getSource().getRevision(), s.source.getRevision()));
     }
     return next.build();
+  }
+
+  /// An agent that lacks changes gives the others time to take over.
+  private static boolean resigns(AgentState s, long now) {
+    return s.phase() == Phase.FOLLOWING && now - s.resignedAt < TAKEOVER;
   }
 
   /// Two agents that both fail must not take turns: neither would get far enough to succeed.

@@ -64,6 +64,11 @@ final class AgentState {
   long polledAt = NEVER;
   boolean isWatching;
 
+  /// When it last lacked the changes after the standby's revision, and that revision.
+  long resignedAt = NEVER;
+
+  long resignedRevision;
+
   /// A final problem that it has found.
   @Nullable Finding verdict;
 

@@ -126,10 +126,8 @@ final class Copier {
         throw e;
       }
       // The watch may still have what leads to a revision that can be compared.
-      if (!copy.mayAppend) {
-        requireCommonOrigin(revision);
-        copy.mayAppend = true;
-      }
+      copy.mayAppend = copy.mayAppend || findsCommonOrigin(revision);
+      return;
     }
     comparedMillis += Math.min(stores.now() - began, SHARE_MILLIS);
     copy.hasKeys = comparison.isDone();
@@ -141,12 +139,8 @@ final class Copier {
     copy.mayAppend |= copy.hasKeys || comparedMillis >= HOLD_MILLIS;
   }
 
-  void requireCommonOrigin(long revision) throws StoreFailure, Divergence {
-    if (!comparison.hasCommonOrigin(revision)) {
-      throw new Divergence(
-          "it has compacted the standby's revision %d, and its keys show no common past"
-              .formatted(revision));
-    }
+  boolean findsCommonOrigin(long revision) throws StoreFailure, Divergence {
+    return comparison.findsCommonOrigin(revision);
   }
 
   void append(ChangeQueue queue, long revision) throws StoreFailure, Divergence {

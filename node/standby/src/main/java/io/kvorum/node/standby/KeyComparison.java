@@ -27,6 +27,7 @@ final class KeyComparison {
   private final Stores.Keys source;
   private final Stores.Keys target;
   private ByteString from = ZERO;
+  private ByteString originFrom = ZERO;
   private int limit = 1;
   private boolean isDone;
   private long pageRevision;
@@ -64,7 +65,7 @@ final class KeyComparison {
     RangeRequest.Builder range = key(from, pageRevision).setRangeEnd(ZERO).setLimit(limit);
     try {
       RangeResponse page = target.range(range.build());
-      ByteString end = page.getMore() ? page.getKvsList().getLast().getKey().concat(ZERO) : ZERO;
+      ByteString end = end(page);
       // Two large keys do not fit in one request. The limit then ends the page.
       if (end.size() <= MAX_RANGE_END_BYTES) {
         range.setRangeEnd(end).setLimit(page.getKvsCount() + 1L);
@@ -110,26 +111,52 @@ final class KeyComparison {
     }
   }
 
-  /// Whether a source that has compacted the standby's revision shows the same origin: some of its
-  /// first keys are older than that, and the standby has them.
-  boolean hasCommonOrigin(long revision) throws StoreFailure, Divergence {
+  /// Searches one more page for a sign that a source which has compacted the standby's revision has
+  /// the same origin: a key that has not changed since, and that the standby has too.
+  ///
+  /// @throws Divergence if a key differs, or the last page shows no such sign
+  boolean findsCommonOrigin(long revision) throws StoreFailure, Divergence {
+    RangeRequest.Builder sample =
+        key(originFrom, revision).setRangeEnd(ZERO).setLimit(SAMPLE_KEYS).setKeysOnly(true);
+    ByteString end = end(target.range(sample.build()));
+    if (end.size() <= MAX_RANGE_END_BYTES) {
+      sample.setRangeEnd(end);
+    }
+    RangeResponse page = source.range(sample.setRevision(0).build());
     boolean found = false;
-    RangeRequest sample =
-        key(ZERO, 0).setRangeEnd(ZERO).setLimit(SAMPLE_KEYS).setKeysOnly(true).build();
-    for (KeyValue theirs : source.range(sample).getKvsList()) {
-      if (theirs.getCreateRevision() <= revision) {
-        List<KeyValue> ours = target.range(key(theirs.getKey(), revision).build()).getKvsList();
-        List<KeyValue> now = source.range(key(theirs.getKey(), 0).build()).getKvsList();
-        boolean isUnchanged = !now.isEmpty() && now.getFirst().getModRevision() <= revision;
-        if (ours.isEmpty()
-            || ours.getFirst().getCreateRevision() != theirs.getCreateRevision()
-            || (isUnchanged && !ours.equals(now))) {
-          throw difference(revision);
-        }
-        found |= isUnchanged;
+    for (KeyValue theirs : page.getKvsList()) {
+      found |= theirs.getCreateRevision() <= revision && isUnchanged(theirs, revision);
+    }
+    if (!found) {
+      originFrom = page.getMore() ? end(page) : end;
+      if (originFrom.equals(ZERO)) {
+        throw new Divergence(
+            "it has compacted the standby's revision %d, and its keys show no common past"
+                .formatted(revision));
       }
     }
     return found;
+  }
+
+  /// The standby must have this key, which is older than its revision.
+  private boolean isUnchanged(KeyValue theirs, long revision) throws StoreFailure, Divergence {
+    List<KeyValue> ours = target.range(key(theirs.getKey(), revision).build()).getKvsList();
+    List<KeyValue> now =
+        theirs.getModRevision() > revision
+            ? List.of()
+            : source.range(key(theirs.getKey(), 0).build()).getKvsList();
+    boolean isUnchanged = !now.isEmpty() && now.getFirst().getModRevision() <= revision;
+    if (ours.isEmpty()
+        || ours.getFirst().getCreateRevision() != theirs.getCreateRevision()
+        || (isUnchanged && !ours.equals(now))) {
+      throw difference(revision);
+    }
+    return isUnchanged;
+  }
+
+  /// The end of the range that a page covers.
+  private static ByteString end(RangeResponse page) {
+    return page.getMore() ? page.getKvsList().getLast().getKey().concat(ZERO) : ZERO;
   }
 
   /// The first revision from `low` on that is not compacted, or else `high`. No call of etcd tells

@@ -115,7 +115,13 @@ final class MigrationWorld {
     /// The source is restored after the opening, and forgets a lease that it has just renewed.
     RESTORED_AFTER_OPENING,
     /// The source's snapshot never arrives.
-    STALLED_DOWNLOAD
+    STALLED_DOWNLOAD,
+    /// An import outlasts a compaction, and all of the first keys change meanwhile.
+    LONG_IMPORT_OF_HOT_KEYS,
+    /// An import outlasts a compaction, and the first follower has restarted meanwhile.
+    LONG_IMPORT_WITH_RESTART,
+    /// The source compacts while the first comparison does not end.
+    LONG_FIRST_COMPARISON
   }
 
   /// Each undoes one mechanism.
@@ -141,6 +147,7 @@ final class MigrationWorld {
   SimulatedStore target;
   boolean isSourceStopped;
   boolean failsDownloads;
+  boolean stallsComparisons;
   boolean rejectsChanges;
   boolean stallsDownloads;
   boolean tellsEndlessTtls;
@@ -183,7 +190,10 @@ final class MigrationWorld {
         random.nextInt(3) == 0
             || scenario == Scenario.HOSTILE_TENANT
             || scenario == Scenario.RESTORED_HOSTILE_TENANT;
-    compacts = random.nextInt(3) == 0 && scenario != Scenario.SLOW_SOURCE;
+    compacts =
+        random.nextInt(3) == 0
+            && scenario != Scenario.SLOW_SOURCE
+            && scenario.compareTo(Scenario.LONG_IMPORT_OF_HOT_KEYS) < 0;
     clients = new SourceClients(random, compacts);
     source = new SimulatedStore(new MemoryStore(), () -> now, 1 << 20);
     target = source.copy(NEW, 1);
@@ -244,6 +254,7 @@ final class MigrationWorld {
       case UNSEEN_BUMP -> unseenBump();
       case STANDBY_SOURCE -> standbySource();
       case LATE_USER -> lateUser();
+      case LONG_IMPORT_OF_HOT_KEYS, LONG_IMPORT_WITH_RESTART, LONG_FIRST_COMPARISON -> longImport();
       case STALLED_DOWNLOAD -> stalledDownload();
       case STOPPED_SOURCE -> {
         cutOver(false);
@@ -684,6 +695,36 @@ final class MigrationWorld {
     }
     require(request == null, "a cut-over does not wait for ever");
     stallsDownloads = false;
+  }
+
+  private void longImport() {
+    downUntil.put(Side.TARGET, now + 60_000);
+    agents.forEach(agent -> agent.isDead = true);
+    runFor(20_000);
+    var _ = source.apply(Command.Put.of(Bytes.utf8("b"), Bytes.EMPTY));
+    changeFirstKeys();
+    target = source.copy(NEW, 1 << 20);
+    record = state(false).getRecord();
+    checkedRevision = target.view.revision();
+    runFor(10_000);
+    changeFirstKeys();
+    long compacted = source.view.revision();
+    var _ = source.apply(new Command.Compact(compacted));
+    if (scenario == Scenario.LONG_IMPORT_WITH_RESTART) {
+      agents.getFirst().isDead = true;
+      agents.getLast().blockedUntil = now + 35_000;
+    }
+    stallsComparisons = scenario == Scenario.LONG_FIRST_COMPARISON;
+    runFor(120_000);
+    require(!Phases.isFinal(record.getProblem()), "a long import goes on");
+    require(target.view.compactRevision() == compacted, "a long import copies compactions");
+    stallsComparisons = false;
+  }
+
+  private void changeFirstKeys() {
+    for (int i = scenario == Scenario.LONG_IMPORT_OF_HOT_KEYS ? 100 : 1; i > 0; i--) {
+      var _ = source.apply(Command.Put.of(Bytes.utf8("a" + i), Bytes.EMPTY));
+    }
   }
 
   private void fullStandby() {

@@ -178,6 +178,9 @@ final class SimulatedAgent implements Stores, Stores.Target {
 
     @Override
     public RangeResponse range(RangeRequest request) throws StoreFailure {
+      if (world.stallsComparisons && request.getRevision() > 0 && request.getLimit() > 0) {
+        throw new StoreFailure(Side.SOURCE, Kind.COMPACTED, "compacted");
+      }
       return ask(() ->
           (world.bug == MigrationWorld.Bug.NO_COMPARISON && !request.getCountOnly()
                   ? world.target
