@@ -72,7 +72,10 @@ import org.jspecify.annotations.Nullable;
 /// One member of the source. gRPC reconnects by itself, but the watch ends with its connection. So
 /// an answer counts only if the watch still runs afterwards.
 final class SourceConnection implements Stores.Source {
+  /// A snapshot may take this long, and the time to send the database at this rate.
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
+
+  private static final long MIN_SNAPSHOT_BYTES_PER_SECOND = 1_000_000;
 
   private final EndpointClient client;
   private final Supplier<Duration> timeout;
@@ -363,7 +366,9 @@ final class SourceConnection implements Stores.Source {
           try (FileChannel file = unnamedFile()) {
             var parts =
                 MaintenanceGrpc.newBlockingStub(client.stream())
-                    .withDeadlineAfter(SNAPSHOT_TIMEOUT)
+                    .withDeadlineAfter(
+                        SNAPSHOT_TIMEOUT.plusSeconds(
+                            status.getDbSize() / MIN_SNAPSHOT_BYTES_PER_SECOND))
                     .snapshot(SnapshotRequest.getDefaultInstance());
             while (parts.hasNext()) {
               parts.next().getBlob().writeTo(Channels.newOutputStream(file));

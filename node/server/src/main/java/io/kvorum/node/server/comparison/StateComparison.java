@@ -14,6 +14,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,11 @@ public final class StateComparison {
   private static final Logger LOG = LoggerFactory.getLogger(StateComparison.class);
 
   private static final long LOOK_MILLIS = 1_000;
+
+  /// Another member gets this long for its hash, and the time to read the state at this rate.
+  private static final Duration HASH_TIMEOUT = Duration.ofMinutes(30);
+
+  private static final long MIN_HASHED_BYTES_PER_SECOND = 5_000_000;
 
   private final Backend backend;
   private final MemberId self;
@@ -187,6 +193,7 @@ public final class StateComparison {
   /// The others are asked at once, so that their own comparisons can join this one's revision.
   private CompletableFuture<HashVerdict> find() {
     Cluster cluster = backend.cluster();
+    Duration timeout = HASH_TIMEOUT.plusSeconds(backend.bytesInUse() / MIN_HASHED_BYTES_PER_SECOND);
     return hashes
         .begin(0, self)
         .thenCompose(own -> {
@@ -196,7 +203,7 @@ public final class StateComparison {
               others.put(
                   member,
                   peers
-                      .of(member, own.revision)
+                      .of(member, own.revision, timeout)
                       .handle((hashed, _) -> Optional.ofNullable(hashed)));
             }
           }

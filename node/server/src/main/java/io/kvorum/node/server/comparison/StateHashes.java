@@ -78,22 +78,24 @@ public final class StateHashes implements AutoCloseable {
       }
       var hash = new SharedHash(revision > 0 ? revision : view.revision(), compacted, asker);
       latest = hash;
-      offer(hash);
+      offer(hash, backend.retainView());
       return hash;
     }
   }
 
-  private void offer(SharedHash hash) {
+  /// The view is taken now, because a compaction may come while an earlier hash runs.
+  private void offer(SharedHash hash, ReadView view) {
     try {
-      reader.execute(() -> compute(hash));
+      reader.execute(() -> compute(hash, view));
     } catch (RejectedExecutionException _) {
+      view.close();
       hash.result.completeExceptionally(new CallFailedException(ApiError.TOO_MANY_REQUESTS));
     }
   }
 
-  private void compute(SharedHash hash) {
+  private void compute(SharedHash hash, ReadView view) {
     long began = System.nanoTime();
-    try (ReadView view = backend.retainView()) {
+    try (view) {
       if (view.bytesInUse() >= LARGE_STATE_BYTES) {
         ThreadPriority.lowerCurrent();
       }
@@ -113,6 +115,7 @@ public final class StateHashes implements AutoCloseable {
 
   @Override
   public void close() {
-    reader.shutdownNow();
+    // The queued hashes end at their first row, and close their views.
+    reader.shutdown();
   }
 }

@@ -30,6 +30,7 @@ import io.kvorum.node.server.comparison.PeerHashes;
 import io.kvorum.node.server.lease.LeaderCalls;
 import io.kvorum.node.server.stage.RaftStage;
 import java.net.URI;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -43,8 +44,6 @@ import org.jspecify.annotations.Nullable;
 /// Makes unary calls to other members, mostly to the leader on behalf of clients. They do not share
 /// connections with Raft messages.
 public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHashes, PeerClocks {
-  /// Enough for a very large state on a slow disk.
-  private static final long HASH_MINUTES = 30;
 
   /// Short, so that no connection is deep in TCP's backoff when a partition ends.
   private static final long CONFIRM_SECONDS = 2;
@@ -145,11 +144,11 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   }
 
   @Override
-  public CompletableFuture<Outcome.Hashed> of(MemberId member, long revision) {
+  public CompletableFuture<Outcome.Hashed> of(MemberId member, long revision, Duration timeout) {
     var request = HashStateRequest.newBuilder().setRevision(revision).build();
     return call(
         member.value(),
-        stub -> stub.withDeadlineAfter(HASH_MINUTES, TimeUnit.MINUTES).hashState(request),
+        stub -> stub.withDeadlineAfter(timeout).hashState(request),
         reply ->
             new Outcome.Hashed(
                 reply.getRevision(),
