@@ -445,6 +445,15 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
+  /// A command prefix that sizes a member for this much memory, without a limit. etcd ignores it.
+  public static List<String> sizedFor(long bytes) {
+    String options = System.getenv().getOrDefault("KVORUM_JAVA_OPTS", "");
+    return List.of(
+        "env",
+        "ETCD_MEMORY_REQUEST_BYTES=" + bytes,
+        "KVORUM_JAVA_OPTS=-XX:MaxRAM=%d %s".formatted(bytes, options));
+  }
+
   /// The seconds since a value of `System.nanoTime`.
   public static double secondsSince(long nanos) {
     return (System.nanoTime() - nanos) / 1e9;

@@ -69,7 +69,7 @@ final class LargeCases {
   /// The life of a large store. The member is sized for 2Gi, but nothing enforces that: etcd keeps
   /// thousands of such transactions in memory.
   static void life(ComparisonTurn turn) {
-    List<String> prefix = sizedFor(LARGE_MEMORY_BYTES);
+    List<String> prefix = BenchCluster.sizedFor(LARGE_MEMORY_BYTES);
     try (var cluster = new BenchCluster(turn.system(), 1, turn.folder(), _ -> prefix)) {
       try (var connections = cluster.connectToLeader(1)) {
         var store = new LargeCases(turn, cluster, connections, turn.options().largeObjects);
@@ -93,7 +93,7 @@ final class LargeCases {
     try (var disk = new CloudDisk(turn.folder());
         var group = new MemoryGroup(memory)) {
       var prefix = new ArrayList<>(group.commandPrefix());
-      prefix.addAll(sizedFor(memory));
+      prefix.addAll(BenchCluster.sizedFor(memory));
       // Without it, etcd's garbage exceeds the limit.
       prefix.add("GOMEMLIMIT=" + memory / 4 * 3);
       try (var cluster = new BenchCluster(turn.system(), 1, disk.mountPoint(), _ -> prefix);
@@ -109,15 +109,6 @@ final class LargeCases {
         turn.measure("cloud disk: updates", cluster, () -> store.update(duration.multipliedBy(15)));
       }
     }
-  }
-
-  /// etcd ignores these variables.
-  private static List<String> sizedFor(long bytes) {
-    String options = System.getenv().getOrDefault("KVORUM_JAVA_OPTS", "");
-    return List.of(
-        "env",
-        "ETCD_MEMORY_REQUEST_BYTES=" + bytes,
-        "KVORUM_JAVA_OPTS=-XX:MaxRAM=%d %s".formatted(bytes, options));
   }
 
   private void measure(String name, Runnable step) {

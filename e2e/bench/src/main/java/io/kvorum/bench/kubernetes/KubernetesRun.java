@@ -32,6 +32,9 @@ public record KubernetesRun(
     }
   }
 
+  /// What the manual advises for a large kube-apiserver.
+  private static final long MEMORY_BYTES = 4L << 30;
+
   /// Runs on a new cluster of each system in turn, with TLS.
   public KubernetesTable onSystems(List<SystemUnderTest> systems, int members, Path folder) {
     List<String> versions = systems.stream().map(SystemUnderTest::version).toList();
@@ -41,7 +44,8 @@ public record KubernetesRun(
       String description =
           "%s, %d member%s with TLS".formatted(versions.get(i), members, members == 1 ? "" : "s");
       ProgressLine.say(system.name() + ": " + description);
-      try (var cluster = new BenchCluster(system, members, folder)) {
+      try (var cluster =
+          new BenchCluster(system, members, folder, _ -> BenchCluster.sizedFor(MEMORY_BYTES))) {
         all.add(
             new TrialSeries(this, cluster.endpoints(), cluster.security(), Optional.of(cluster))
                 .run(system.name(), description));
