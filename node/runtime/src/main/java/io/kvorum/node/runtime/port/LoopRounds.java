@@ -24,12 +24,17 @@ public final class LoopRounds {
   /// A request waits for a round at each of its steps. A round ends with the turn that exceeds it.
   public static final long ROUND_NANOS = 2_000_000;
 
+  /// One write causes several events. With equal rounds, a busy loop would accept writes faster
+  /// than it delivers them to watches.
+  public static final long RESPONSE_ROUND_NANOS = 2 * ROUND_NANOS;
+
   private static final FastThreadLocal<LoopRounds> OF_CLIENTS = new FastThreadLocal<>();
   private static final FastThreadLocal<LoopRounds> OF_RESPONSES = new FastThreadLocal<>();
 
   private final EventExecutor loop;
   private final LongSupplier cpuNanos;
   private final FairQueue<Turn> queue = new FairQueue<>(_ -> 1);
+  private long roundNanos = ROUND_NANOS;
   private long spentNanos;
   private boolean scheduled;
 
@@ -66,18 +71,20 @@ public final class LoopRounds {
 
   /// The rounds that all clients on the calling thread's loop share.
   public static LoopRounds ofClients(EventExecutor loop) {
-    return of(OF_CLIENTS, loop);
+    return of(OF_CLIENTS, loop, ROUND_NANOS);
   }
 
   /// The rounds in which the calling thread's loop writes answers and events. They are apart from
   /// those of requests, so that a response does not queue behind a flood of them.
   public static LoopRounds ofResponses(EventExecutor loop) {
-    return of(OF_RESPONSES, loop);
+    return of(OF_RESPONSES, loop, RESPONSE_ROUND_NANOS);
   }
 
-  private static LoopRounds of(FastThreadLocal<LoopRounds> rounds, EventExecutor loop) {
+  private static LoopRounds of(
+      FastThreadLocal<LoopRounds> rounds, EventExecutor loop, long roundNanos) {
     if (!rounds.isSet() || !rounds.get().loop.equals(loop)) {
       rounds.set(new LoopRounds(loop));
+      rounds.get().roundNanos = roundNanos;
     }
     return rounds.get();
   }
@@ -107,7 +114,7 @@ public final class LoopRounds {
 
   /// Whether a connection must queue for its turn.
   boolean isRoundOver() {
-    return spentNanos >= ROUND_NANOS;
+    return spentNanos >= roundNanos;
   }
 
   /// Counts the length of a turn.

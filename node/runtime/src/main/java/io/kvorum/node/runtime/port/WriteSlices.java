@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// and can still put a small response between the frames of a large one.
 final class WriteSlices extends ChannelOutboundHandlerAdapter {
 
-  /// Encrypting and sending this much takes well under a millisecond.
-  static final int TURN_BYTES = 128 * 1024;
+  /// Encrypting and sending this much takes about a millisecond.
+  static final int TURN_BYTES = 256 * 1024;
 
   /// Not null while the next turn is scheduled.
   private @Nullable PendingWriteQueue waiting;

@@ -90,7 +90,7 @@ final class WriteSlicesTest {
   void turn_waitsForTheNextRound_whenOthersHaveUsedThisOne() {
     var wire = new Wire();
     LoopRounds rounds = LoopRounds.ofResponses(wire.connection.eventLoop());
-    rounds.enqueue(Share.of("other"), () -> rounds.charge(LoopRounds.ROUND_NANOS));
+    rounds.enqueue(Share.of("other"), () -> rounds.charge(LoopRounds.RESPONSE_ROUND_NANOS));
     var _ = wire.send(new byte[2 * TURN_BYTES]);
 
     for (int round = 1; round <= 2; round++) {

@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 /// events, so these do not wait until other streams have got their history.
 final class Delivery {
 
-  private static final long TURN_BYTES = 128 << 10;
+  /// All streams of the group share it, so it is more than one connection sends in its turn.
+  private static final long TURN_BYTES = 512 << 10;
 
   private final EventExecutor home;
 

@@ -61,7 +61,7 @@ final class ResponseBatchTest {
       if (unanswered.getCount() == CALLS) {
         var _ = loop.schedule(ResponseBatchTest.this::tick, 0, TimeUnit.NANOSECONDS);
         long began = System.nanoTime();
-        while (System.nanoTime() - began < LoopRounds.ROUND_NANOS) {
+        while (System.nanoTime() - began < LoopRounds.RESPONSE_ROUND_NANOS) {
           Thread.onSpinWait();
         }
       }
