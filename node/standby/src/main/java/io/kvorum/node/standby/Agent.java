@@ -344,7 +344,8 @@ public final class Agent {
     } else if (queue != null && queue.continues(revision)) {
       state.isWatching = true;
     } else if (KeyComparison.isCompacted(source(), revision)) {
-      if (copier().findsCommonOrigin(revision)) {
+      // A new import replaces the standby, so all keys are checked before that verdict.
+      if (copier().findsCommonOrigin(revision, state.resignedRevision == revision)) {
         lacksChanges(revision);
       }
     } else {

@@ -216,7 +216,8 @@ final class AgentRules {
 
   /// An agent that lacks changes gives the others time to take over.
   private static boolean resigns(AgentState s, long now) {
-    return s.phase() == Phase.FOLLOWING && now - s.resignedAt < TAKEOVER;
+    return (s.phase() == Phase.FOLLOWING || s.phase() == Phase.PREPARING)
+        && now - s.resignedAt < TAKEOVER;
   }
 
   /// Two agents that both fail must not take turns: neither would get far enough to succeed.

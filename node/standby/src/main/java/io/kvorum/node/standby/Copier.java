@@ -126,7 +126,7 @@ final class Copier {
         throw e;
       }
       // The watch may still have what leads to a revision that can be compared.
-      copy.mayAppend = copy.mayAppend || findsCommonOrigin(revision);
+      copy.mayAppend = copy.mayAppend || findsCommonOrigin(revision, false);
       return;
     }
     comparedMillis += Math.min(stores.now() - began, SHARE_MILLIS);
@@ -139,8 +139,8 @@ final class Copier {
     copy.mayAppend |= copy.hasKeys || comparedMillis >= HOLD_MILLIS;
   }
 
-  boolean findsCommonOrigin(long revision) throws StoreFailure, Divergence {
-    return comparison.findsCommonOrigin(revision);
+  boolean findsCommonOrigin(long revision, boolean checksAll) throws StoreFailure, Divergence {
+    return comparison.findsCommonOrigin(revision, checksAll);
   }
 
   void append(ChangeQueue queue, long revision) throws StoreFailure, Divergence {

@@ -28,6 +28,7 @@ final class KeyComparison {
   private final Stores.Keys target;
   private ByteString from = ZERO;
   private ByteString originFrom = ZERO;
+  private boolean hasOrigin;
   private int limit = 1;
   private boolean isDone;
   private long pageRevision;
@@ -114,28 +115,34 @@ final class KeyComparison {
   /// Searches one more page for a sign that a source which has compacted the standby's revision has
   /// the same origin: a key that has not changed since, and that the standby has too.
   ///
+  /// @param checksAll whether to go on to the last key. A restored source has the same origin too.
   /// @throws Divergence if a key differs, or the last page shows no such sign
-  boolean findsCommonOrigin(long revision) throws StoreFailure, Divergence {
+  boolean findsCommonOrigin(long revision, boolean checksAll) throws StoreFailure, Divergence {
     RangeRequest.Builder sample =
         key(originFrom, revision).setRangeEnd(ZERO).setLimit(SAMPLE_KEYS).setKeysOnly(true);
-    ByteString end = end(target.range(sample.build()));
+    RangeResponse ours = target.range(sample.build());
+    ByteString end = end(ours);
     if (end.size() <= MAX_RANGE_END_BYTES) {
       sample.setRangeEnd(end);
     }
     RangeResponse page = source.range(sample.setRevision(0).build());
     boolean found = false;
     for (KeyValue theirs : page.getKvsList()) {
-      found |= theirs.getCreateRevision() <= revision && isUnchanged(theirs, revision);
-    }
-    if (!found) {
-      originFrom = page.getMore() ? end(page) : end;
-      if (originFrom.equals(ZERO)) {
-        throw new Divergence(
-            "it has compacted the standby's revision %d, and its keys show no common past"
-                .formatted(revision));
+      // After the first sign, equal revisions are enough.
+      if (theirs.getCreateRevision() <= revision
+          && !(hasOrigin && ours.getKvsList().contains(theirs))) {
+        found |= isUnchanged(theirs, revision);
       }
     }
-    return found;
+    hasOrigin |= found;
+    originFrom = page.getMore() ? end(page) : end;
+    boolean isLast = originFrom.equals(ZERO);
+    if (isLast && !hasOrigin) {
+      throw new Divergence(
+          "it has compacted the standby's revision %d, and its keys show no common past"
+              .formatted(revision));
+    }
+    return checksAll ? isLast : hasOrigin;
   }
 
   /// The standby must have this key, which is older than its revision.

@@ -121,7 +121,11 @@ final class MigrationWorld {
     /// An import outlasts a compaction, and the first follower has restarted meanwhile.
     LONG_IMPORT_WITH_RESTART,
     /// The source compacts while the first comparison does not end.
-    LONG_FIRST_COMPARISON
+    LONG_FIRST_COMPARISON,
+    /// As LONG_IMPORT_WITH_RESTART, and a cut-over is asked for at once.
+    LONG_IMPORT_WITH_CUT_OVER,
+    /// The source is restored, and compacts the standby's revision. Only a late key shows the loss.
+    RESTORED_AND_COMPACTED
   }
 
   /// Each undoes one mechanism.
@@ -254,7 +258,12 @@ final class MigrationWorld {
       case UNSEEN_BUMP -> unseenBump();
       case STANDBY_SOURCE -> standbySource();
       case LATE_USER -> lateUser();
-      case LONG_IMPORT_OF_HOT_KEYS, LONG_IMPORT_WITH_RESTART, LONG_FIRST_COMPARISON -> longImport();
+      case LONG_IMPORT_OF_HOT_KEYS,
+          LONG_IMPORT_WITH_RESTART,
+          LONG_FIRST_COMPARISON,
+          LONG_IMPORT_WITH_CUT_OVER ->
+          longImport();
+      case RESTORED_AND_COMPACTED -> restoredAndCompacted();
       case STALLED_DOWNLOAD -> stalledDownload();
       case STOPPED_SOURCE -> {
         cutOver(false);
@@ -710,20 +719,54 @@ final class MigrationWorld {
     changeFirstKeys();
     long compacted = source.view.revision();
     var _ = source.apply(new Command.Compact(compacted));
-    if (scenario == Scenario.LONG_IMPORT_WITH_RESTART) {
+    if (scenario == Scenario.LONG_IMPORT_WITH_CUT_OVER) {
+      ask(false, MAX_PAUSE);
+    }
+    if (scenario == Scenario.LONG_IMPORT_WITH_RESTART || request != null) {
       agents.getFirst().isDead = true;
-      agents.getLast().blockedUntil = now + 35_000;
+      SimulatedAgent older = agents.getLast();
+      runUntil(
+          "the new agent follows first",
+          () -> {
+            older.blockedUntil = Math.max(older.blockedUntil, now + 2_000);
+            return !record.getFollowerNode().isEmpty();
+          });
     }
     stallsComparisons = scenario == Scenario.LONG_FIRST_COMPARISON;
     runFor(120_000);
     require(!Phases.isFinal(record.getProblem()), "a long import goes on");
-    require(target.view.compactRevision() == compacted, "a long import copies compactions");
+    require(
+        scenario == Scenario.LONG_IMPORT_WITH_CUT_OVER
+            || target.view.compactRevision() == compacted,
+        "a long import copies compactions");
     stallsComparisons = false;
   }
 
+  private void restoredAndCompacted() {
+    isIdle = true;
+    holderAt = null;
+    putKeys(source, "a", 100);
+    putKeys(source, "b", 100);
+    putKeys(source, "z", 1);
+    runFor(20_000);
+    SimulatedStore backup = source.copy(Standby.NONE, 1 << 20);
+    putKeys(source, "z", 1);
+    runUntil("the write is copied", () -> target.view.revision() == source.view.revision());
+    putKeys(backup, "new", 20);
+    putKeys(backup, "a", random.nextBoolean() ? 100 : 0);
+    var _ = backup.apply(new Command.Compact(backup.view.revision()));
+    replaceSource(backup);
+    runUntil("the standby gives up", () -> Phases.isFinal(record.getProblem()));
+    require(record.getProblem() == Problem.DIVERGED, "no import replaces a write's only copy");
+  }
+
   private void changeFirstKeys() {
-    for (int i = scenario == Scenario.LONG_IMPORT_OF_HOT_KEYS ? 100 : 1; i > 0; i--) {
-      var _ = source.apply(Command.Put.of(Bytes.utf8("a" + i), Bytes.EMPTY));
+    putKeys(source, "a", scenario == Scenario.LONG_IMPORT_OF_HOT_KEYS ? 100 : 1);
+  }
+
+  private static void putKeys(SimulatedStore store, String prefix, int count) {
+    for (int i = count; i > 0; i--) {
+      var _ = store.apply(Command.Put.of(Bytes.utf8(prefix + i), Bytes.EMPTY));
     }
   }
 
