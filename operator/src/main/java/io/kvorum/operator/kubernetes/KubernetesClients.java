@@ -12,7 +12,6 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.internal.SSLUtils;
-import io.fabric8.kubernetes.client.okhttp.OkHttpClientFactory;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kvorum.node.net.tls.Pem;
 import java.io.IOException;
@@ -47,7 +46,7 @@ public final class KubernetesClients {
         new KubernetesClientBuilder()
             .withConfig(config)
             .withKubernetesSerialization(serialization())
-            .withHttpClientFactory(new OkHttpClientFactory());
+            .withHttpClientFactory(new HttpClientFactory());
     try {
       String chain = pem(config.getClientCertData(), config.getClientCertFile());
       String key = pem(config.getClientKeyData(), config.getClientKeyFile());
