@@ -1,5 +1,6 @@
 package io.kvorum.operator;
 
+import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -219,8 +220,11 @@ public final class Main {
   }
 
   private static KubernetesClient client() {
-    return KubernetesClients.of(
-        new ConfigBuilder().withRequestRetryBackoffLimit(CLIENT_RETRIES).build());
+    Config config = new ConfigBuilder().withRequestRetryBackoffLimit(CLIENT_RETRIES).build();
+    // With HTTP/2, retries stay on the connection to a lost API server until a ping fails. By then
+    // the Lease has expired.
+    config.setHttp2Disable(true);
+    return KubernetesClients.of(config);
   }
 
   private static void configure(
