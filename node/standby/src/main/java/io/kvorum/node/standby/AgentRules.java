@@ -98,7 +98,7 @@ final class AgentRules {
   }
 
   private static boolean isCopyDue(Action action, AgentState s, Copy copy, long since) {
-    boolean isQuiet = s.phase() == Phase.FOLLOWING || s.phase() == Phase.PREPARING;
+    boolean isQuiet = isQuiet(s);
     boolean isSettled =
         copy.isVerified
             && (s.phase() != Phase.FENCED || copy.lastRevision == s.standby.getRevision());
@@ -206,7 +206,7 @@ final class AgentRules {
       if (s.copy.completeUnixMillis != 0) {
         next.setCompleteUnixMillis(s.copy.completeUnixMillis);
       }
-    } else if (s.source != null && Phases.isFinal(next.getProblem())) {
+    } else if (s.source != null && (isQuiet(s) || Phases.isFinal(next.getProblem()))) {
       // A promotion counts from here. The source may have bumped its own revision.
       next.getSourceBuilder()
           .setRevision(Math.max(next.getSource().getRevision(), s.source.getRevision()));
@@ -216,8 +216,11 @@ final class AgentRules {
 
   /// An agent that lacks changes gives the others time to take over.
   private static boolean resigns(AgentState s, long now) {
-    return (s.phase() == Phase.FOLLOWING || s.phase() == Phase.PREPARING)
-        && now - s.resignedAt < TAKEOVER;
+    return isQuiet(s) && now - s.resignedAt < TAKEOVER;
+  }
+
+  private static boolean isQuiet(AgentState s) {
+    return s.phase() == Phase.FOLLOWING || s.phase() == Phase.PREPARING;
   }
 
   /// Two agents that both fail must not take turns: neither would get far enough to succeed.

@@ -125,7 +125,9 @@ final class MigrationWorld {
     /// As LONG_IMPORT_WITH_RESTART, and a cut-over is asked for at once.
     LONG_IMPORT_WITH_CUT_OVER,
     /// The source is restored, and compacts the standby's revision. Only a late key shows the loss.
-    RESTORED_AND_COMPACTED
+    RESTORED_AND_COMPACTED,
+    /// The source bumps by more than a promotion does, and is lost before the standby gives up.
+    LOST_AFTER_BUMP
   }
 
   /// Each undoes one mechanism.
@@ -254,7 +256,7 @@ final class MigrationWorld {
       case OVERWRITTEN_DIFFERENCE -> overwrittenDifference();
       case SLOW_SOURCE -> slowSource();
       case REUSED_LEASE -> reusedLease();
-      case BUMPED_SOURCE -> bumpedSource();
+      case BUMPED_SOURCE, LOST_AFTER_BUMP -> bumpedSource();
       case UNSEEN_BUMP -> unseenBump();
       case STANDBY_SOURCE -> standbySource();
       case LATE_USER -> lateUser();
@@ -549,9 +551,15 @@ final class MigrationWorld {
     var _ =
         source.apply(
             new StandbyCommand(
-                0, new StandbyCommand.Replace(Standby.Mode.OPEN, Bytes.EMPTY, 5_000_000_000L)));
-    runUntil("the standby gives up", () -> Phases.isFinal(record.getProblem()));
-    disaster();
+                0, new StandbyCommand.Replace(Standby.Mode.OPEN, Bytes.EMPTY, 1L << 50)));
+    if (scenario == Scenario.LOST_AFTER_BUMP) {
+      runFor(10_000);
+      downUntil.put(Side.SOURCE, Long.MAX_VALUE);
+      cutOver(true);
+    } else {
+      runUntil("the standby gives up", () -> Phases.isFinal(record.getProblem()));
+      disaster();
+    }
   }
 
   private void unseenBump() {
