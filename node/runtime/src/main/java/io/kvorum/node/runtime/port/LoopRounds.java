@@ -32,9 +32,9 @@ public final class LoopRounds {
   private static final FastThreadLocal<LoopRounds> OF_RESPONSES = new FastThreadLocal<>();
 
   private final EventExecutor loop;
+  private final long roundNanos;
   private final LongSupplier cpuNanos;
   private final FairQueue<Turn> queue = new FairQueue<>(_ -> 1);
-  private long roundNanos = ROUND_NANOS;
   private long spentNanos;
   private boolean scheduled;
 
@@ -55,13 +55,14 @@ public final class LoopRounds {
   }
 
   LoopRounds(EventExecutor loop) {
-    this(loop, LoopRounds::threadCpuNanos);
+    this(loop, ROUND_NANOS, LoopRounds::threadCpuNanos);
   }
 
   /// @param cpuNanos the CPU time of the loop's thread
-  LoopRounds(EventExecutor loop, LongSupplier cpuNanos) {
-    this.cpuNanos = cpuNanos;
+  LoopRounds(EventExecutor loop, long roundNanos, LongSupplier cpuNanos) {
     this.loop = loop;
+    this.roundNanos = roundNanos;
+    this.cpuNanos = cpuNanos;
   }
 
   /// The CPU time of the calling thread.
@@ -83,8 +84,7 @@ public final class LoopRounds {
   private static LoopRounds of(
       FastThreadLocal<LoopRounds> rounds, EventExecutor loop, long roundNanos) {
     if (!rounds.isSet() || !rounds.get().loop.equals(loop)) {
-      rounds.set(new LoopRounds(loop));
-      rounds.get().roundNanos = roundNanos;
+      rounds.set(new LoopRounds(loop, roundNanos, LoopRounds::threadCpuNanos));
     }
     return rounds.get();
   }

@@ -21,7 +21,8 @@ final class TimeSlicesTest {
   private long read;
 
   private final EmbeddedChannel loop = new EmbeddedChannel();
-  private final LoopRounds rounds = new LoopRounds(loop.eventLoop(), clock::get);
+  private final LoopRounds rounds =
+      new LoopRounds(loop.eventLoop(), LoopRounds.ROUND_NANOS, clock::get);
 
   private EmbeddedChannel connection(long nanosPerByte) {
     return new EmbeddedChannel(
