@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
+import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.server.stage.MemberEvents;
@@ -81,6 +82,31 @@ final class ComparisonTest {
     }
   }
 
+  /// Only one member compares by itself, and its next full comparison is due after the test's end.
+  @Test
+  void alteredOldRow_isFoundAfterACompaction_byAPartialComparison() throws Exception {
+    var never = new NodeConfig.Comparisons(false, false, Duration.ZERO);
+    try (var cluster = LocalCluster.of(folder, 3).withComparisons(never)) {
+      cluster.nodes().forEach(LocalCluster.Node::found);
+      cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
+      LocalCluster.Node comparing = cluster.nodes().getFirst();
+      putUntilDone(comparing, "k", "value");
+      for (int i = 0; i < KEYS; i++) {
+        putUntilDone(comparing, "large" + i, "v".repeat(1_000_000));
+      }
+      comparing.stop();
+      cluster.withComparisons(new NodeConfig.Comparisons(true, true, Duration.ZERO));
+      comparing.resume();
+      comparing.awaitOpen();
+
+      LocalCluster.Node wrong = cluster.withComparisons(never).nodes().getLast();
+      resumeAltered(wrong);
+      wrong.awaitOpen();
+      var _ = comparing.kv().compact(CompactionRequest.newBuilder().setRevision(KEYS).build());
+      assertEnds(wrong);
+    }
+  }
+
   /// Fills the cluster, and alters a row of a follower while that does not run.
   private LocalCluster.Node resumeAltered(LocalCluster cluster) throws IOException {
     cluster.leader().awaitOpen();
@@ -88,10 +114,14 @@ final class ComparisonTest {
       putUntilDone(cluster.leader(), "k" + i, "value");
     }
     LocalCluster.Node wrong = cluster.follower();
+    resumeAltered(wrong);
+    return wrong;
+  }
+
+  private void resumeAltered(LocalCluster.Node wrong) throws IOException {
     wrong.stop();
     alterRow(folder.resolve("m" + wrong.id));
     wrong.resume();
-    return wrong;
   }
 
   private static void assertEnds(LocalCluster.Node wrong) throws Exception {

@@ -20,6 +20,7 @@ import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.core.kv.read.HistoryWalkTest;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.PastWrite;
@@ -32,6 +33,7 @@ import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -355,6 +357,90 @@ final class KvRandomTest {
             }
           }
         });
+  }
+
+  /// One member has removed nothing, and has applied more than the hashed revision.
+  @Test
+  void partialHash_isEqualOnEqualStores() {
+    Seeds.forEach(
+        8,
+        random -> {
+          var store = new MemoryStore();
+          KvStateMachine kv = KvStateMachine.open(store, bounds(random));
+          KvStateMachine ahead = KvStateMachine.open(new MemoryStore());
+          List<Committed> log = log(random);
+          for (Committed entry : log) {
+            int from = (int) ahead.appliedIndex();
+            long to = Math.clamp(kv.appliedIndex() + 1 + random.nextInt(5), from, COMMANDS);
+            try (ReadView one = kv.apply(List.of(entry)).view();
+                ReadView other = ahead.apply(log.subList(from, (int) to)).view()) {
+              long revision = one.revision();
+              var scope =
+                  new HashScope(
+                      random.nextLong(revision + 2),
+                      random.nextLong(revision + 1),
+                      random.nextInt(1_000));
+              if (one.compactRevision() == other.compactRevision()) {
+                assertThat(hash(other, revision, scope))
+                    .usingRecursiveComparison()
+                    .ignoringFields("revision")
+                    .isEqualTo(hash(one, revision, scope));
+              }
+            }
+            new Compaction(store).step(1 + random.nextInt(10));
+          }
+        });
+  }
+
+  @Test
+  void oneRotationOfPartialHashes_findsEveryAlteredVersion() {
+    Seeds.forEach(
+        8,
+        random -> {
+          var store = new MemoryStore();
+          KvStateMachine kv = KvStateMachine.open(store);
+          try (ReadView sound = kv.apply(log(random)).view();
+              KvStore.Cursor rows = store.latest().passing(KvStore.Space.HISTORY)) {
+            int found = 0;
+            while (rows.next()) {
+              byte[] row = rows.value();
+              byte[] wrong = row.clone();
+              wrong[row.length - 1] ^= 1;
+              set(store, KvStore.Space.HISTORY, rows.key(), wrong);
+              try (ReadView altered = KvStateMachine.open(store).view()) {
+                boolean differ = differInOneRotation(sound, altered, random);
+                assertThat(differ).isEqualTo(hash(sound, 0) != hash(altered, 0));
+                found += differ ? 1 : 0;
+              }
+              set(store, KvStore.Space.HISTORY, rows.key(), row);
+            }
+            assertThat(found).isGreaterThanOrEqualTo((int) sound.keys());
+          }
+        });
+  }
+
+  private static void set(KvStore store, KvStore.Space space, byte[] key, byte[] row) {
+    KvStore.Batch batch = store.newBatch();
+    batch.put(space, key, row);
+    store.write(batch);
+  }
+
+  private static boolean differInOneRotation(ReadView one, ReadView other, RandomGenerator random) {
+    long recentFrom = random.nextLong(one.revision() + 2);
+    long slice = 0;
+    do {
+      var scope = new HashScope(recentFrom, slice, random.nextInt(2_000));
+      Outcome.Hashed own = hash(one, 0, scope);
+      if (own.hash() != hash(other, 0, scope).hash()) {
+        return true;
+      }
+      slice = own.nextSlice();
+    } while (slice > 0);
+    return false;
+  }
+
+  private static Outcome.Hashed hash(ReadView view, long revision, HashScope scope) {
+    return (Outcome.Hashed) view.hash(revision, scope, () -> true).orElseThrow();
   }
 
   private static int hash(ReadView view, long revision) {

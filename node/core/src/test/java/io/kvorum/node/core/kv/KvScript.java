@@ -530,7 +530,7 @@ public final class KvScript implements Golden.Interpreter {
         }
         yield text.toString();
       }
-      case Outcome.Hashed(long revision, long upTo, long compacted, int hash) ->
+      case Outcome.Hashed(long revision, long upTo, long compacted, int hash, long _) ->
           "revision %d: %08x up to %d from %d".formatted(revision, hash, upTo, compacted);
       case Outcome.Success success -> success.toString();
     };

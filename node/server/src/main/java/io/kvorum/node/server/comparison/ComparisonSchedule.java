@@ -1,12 +1,21 @@
 package io.kvorum.node.server.comparison;
 
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.runtime.config.NodeConfig;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/// Decides when a member compares its state with the other members'. Confined to the Raft loop.
+/// Decides when a member compares its state with the other members', and how much of it. Confined
+/// to the Raft loop.
+///
+/// A full comparison reads the whole state. A partial one reads what was written since the members
+/// last agreed, and a slice of the older versions. The slices rotate, and grow with the pause. So
+/// they cover the state in the time that a full comparison would have to wait.
 final class ComparisonSchedule {
 
-  /// An upper bound for the cost of hashing, which reads the whole state on every member. With 1 kB
-  /// values it costs a fifth of this.
+  /// An upper bound for the cost of hashing, on every member. With 1 kB values it costs a fifth of
+  /// this.
   private static final long NANOS_PER_BYTE = 100;
 
   /// The pause between automatic comparisons, as a multiple of their cost. With three members, each
@@ -16,37 +25,88 @@ final class ComparisonSchedule {
   /// The longest wait for the first comparison. By then a restarted member's clients are back.
   private static final long MAX_FIRST_DELAY_NANOS = 10_000_000_000L;
 
+  private static final long NEVER_COMPARED = Long.MIN_VALUE;
+
   private final NodeConfig.Comparisons when;
 
   /// When the last comparison ended, or when this member started.
   private long endedNanos;
 
+  /// The same for full comparisons alone. Partial ones must not put off one that is asked for.
+  private long fullEndedNanos;
+
   private long maxDelayNanos = MAX_FIRST_DELAY_NANOS;
 
-  /// The compact revision at the last conclusive comparison; an impossible value before the first.
-  private long comparedAt = Long.MIN_VALUE;
+  /// The compact revision at the last conclusive comparison.
+  private long comparedAt = NEVER_COMPARED;
+
+  /// Null before the members have agreed, and since they differ.
+  private @Nullable Agreement agreement;
+
+  private record Agreement(Outcome.Hashed hash, long writtenBytes) {}
 
   ComparisonSchedule(NodeConfig.Comparisons when, long nowNanos) {
     this.when = when;
     this.endedNanos = nowNanos;
+    this.fullEndedNanos = nowNanos;
   }
 
+  /// Whether a full comparison is due.
+  ///
   /// @param accused whether another member has reported this one as corrupt
   /// @param compactRevision the current compact revision
   /// @param bytes the size of the state
   boolean isDue(long nowNanos, boolean accused, long compactRevision, long bytes) {
-    long rested = nowNanos - endedNanos;
+    long rested = nowNanos - fullEndedNanos;
     long cost = bytes * NANOS_PER_BYTE;
     long interval = when.interval().toNanos();
     return (accused && rested >= cost)
         || (interval > 0 && rested >= interval)
-        || (when.byItself()
-            && compactRevision != comparedAt
-            && rested >= Math.min(PAUSE_FACTOR * cost, maxDelayNanos));
+        || (isWanted(compactRevision)
+            && nowNanos - endedNanos >= Math.min(PAUSE_FACTOR * cost, maxDelayNanos));
+  }
+
+  /// The scope of a partial comparison, if one is due.
+  ///
+  /// @param writtenBytes the size of all versions ever written
+  Optional<HashScope> duePart(long nowNanos, long compactRevision, long writtenBytes) {
+    long affordableBytes = (nowNanos - endedNanos) / (PAUSE_FACTOR * NANOS_PER_BYTE);
+    return Optional.ofNullable(agreement)
+        .filter(last ->
+            isWanted(compactRevision) && writtenBytes - last.writtenBytes() <= affordableBytes)
+        .map(Agreement::hash)
+        .map(last -> new HashScope(last.hashedRevision() + 1, last.nextSlice(), affordableBytes));
+  }
+
+  private boolean isWanted(long compactRevision) {
+    return when.byItself() && compactRevision != comparedAt;
+  }
+
+  /// Notes the hashes of a full or partial comparison.
+  void found(HashVerdict verdict, Outcome.Hashed own, long writtenBytes) {
+    if (verdict.isMismatch()) {
+      agreement = null;
+    } else if (verdict instanceof HashVerdict.Agreed) {
+      agreement = new Agreement(own, writtenBytes);
+    }
   }
 
   /// @param compactRevision the compact revision before the comparison
   void ended(long nowNanos, HashVerdict verdict, long compactRevision) {
+    fullEndedNanos = nowNanos;
+    rest(nowNanos, verdict, compactRevision);
+  }
+
+  /// After a mismatch, a full comparison is due at once.
+  void partEnded(long nowNanos, HashVerdict verdict, long compactRevision) {
+    rest(nowNanos, verdict, compactRevision);
+    if (verdict.isMismatch()) {
+      comparedAt = NEVER_COMPARED;
+      maxDelayNanos = 0;
+    }
+  }
+
+  private void rest(long nowNanos, HashVerdict verdict, long compactRevision) {
     endedNanos = nowNanos;
     maxDelayNanos = Long.MAX_VALUE;
     if (!(verdict instanceof HashVerdict.Unknown)) {

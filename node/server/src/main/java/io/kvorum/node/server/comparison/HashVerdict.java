@@ -26,6 +26,15 @@ sealed interface HashVerdict {
   /// Too few members answered, and their states agree.
   record Unknown() implements HashVerdict {}
 
+  /// Whether any two members differ.
+  default boolean isMismatch() {
+    return switch (this) {
+      case Agreed(SortedSet<MemberId> wrong) -> !wrong.isEmpty();
+      case Torn _ -> true;
+      case Unknown _ -> false;
+    };
+  }
+
   /// Compares the members' hashes of one revision.
   static HashVerdict of(Map<MemberId, Integer> hashes, Collection<MemberId> voters) {
     var votes = new TreeMap<Integer, Integer>();

@@ -3,6 +3,7 @@ package io.kvorum.node.server.comparison;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
@@ -33,6 +34,8 @@ import org.slf4j.LoggerFactory;
 /// and stops, because it would serve wrong data. If another member differs, this one raises the
 /// alarm for it, and that member then runs its own comparison. A mismatch counts only if it is
 /// found twice. Without a majority, no member is blamed.
+///
+/// Only full comparisons lead to any of that. A partial one can only make a full one due.
 public final class StateComparison {
 
   private static final Logger LOG = LoggerFactory.getLogger(StateComparison.class);
@@ -127,11 +130,36 @@ public final class StateComparison {
     cleared &= hasCorruptAlarm(alarms);
     boolean alone = backend.cluster().members().size() < 2;
     boolean accused = hasCorruptAlarm(alarms) && !cleared;
-    if (!alone
-        && hasState()
-        && latest.isDone()
-        && schedule.isDue(System.nanoTime(), accused, compactRevision(), backend.bytesInUse())) {
+    if (alone || !hasState() || !latest.isDone()) {
+      return;
+    }
+    long now = System.nanoTime();
+    long compacted = compactRevision();
+    if (schedule.isDue(now, accused, compacted, backend.bytesInUse())) {
       BackgroundFailures.watch(compare());
+    } else {
+      schedule
+          .duePart(now, compacted, writtenBytes())
+          .ifPresent(scope -> comparePart(scope, compacted));
+    }
+  }
+
+  private void comparePart(HashScope scope, long compacted) {
+    latest =
+        find(scope)
+            .exceptionally(_ -> new HashVerdict.Unknown())
+            .thenApplyAsync(
+                verdict -> {
+                  schedule.partEnded(System.nanoTime(), verdict, compacted);
+                  return new HashVerdict.Unknown();
+                },
+                loop);
+    BackgroundFailures.watch(latest);
+  }
+
+  private long writtenBytes() {
+    try (ReadView view = backend.retainView()) {
+      return view.liveBytes() + view.obsoleteBytes();
     }
   }
 
@@ -157,7 +185,7 @@ public final class StateComparison {
     }
   }
 
-  /// Starts a comparison, or joins the running one. A mismatch counts only if it is found twice.
+  /// Starts a full comparison, or joins the running one. A mismatch counts only if it is found twice.
   private CompletableFuture<HashVerdict> compare() {
     if (latest.isDone()) {
       long compacted = compactRevision();
@@ -173,29 +201,22 @@ public final class StateComparison {
   }
 
   private CompletableFuture<HashVerdict> findConfirmed() {
-    return find()
+    return find(HashScope.ALL)
         .thenCompose(first ->
-            isQuiet(first)
-                ? CompletableFuture.completedFuture(first)
-                : find()
-                    .thenApply(second -> second.equals(first) ? first : new HashVerdict.Unknown()))
+            first.isMismatch()
+                ? find(HashScope.ALL)
+                    .thenApply(second -> second.equals(first) ? first : new HashVerdict.Unknown())
+                : CompletableFuture.completedFuture(first))
         .exceptionally(_ -> new HashVerdict.Unknown());
   }
 
-  private static boolean isQuiet(HashVerdict verdict) {
-    return switch (verdict) {
-      case HashVerdict.Agreed(SortedSet<MemberId> wrong) -> wrong.isEmpty();
-      case HashVerdict.Torn _ -> false;
-      case HashVerdict.Unknown _ -> true;
-    };
-  }
-
   /// The others are asked at once, so that their own comparisons can join this one's revision.
-  private CompletableFuture<HashVerdict> find() {
+  private CompletableFuture<HashVerdict> find(HashScope scope) {
     Cluster cluster = backend.cluster();
+    long written = writtenBytes();
     Duration timeout = HASH_TIMEOUT.plusSeconds(backend.bytesInUse() / MIN_HASHED_BYTES_PER_SECOND);
     return hashes
-        .begin(0, self)
+        .begin(0, scope, self)
         .thenCompose(own -> {
           var others = new TreeMap<MemberId, CompletableFuture<Optional<Outcome.Hashed>>>();
           for (MemberId member : cluster.members().keySet()) {
@@ -203,12 +224,19 @@ public final class StateComparison {
               others.put(
                   member,
                   peers
-                      .of(member, own.revision, timeout)
+                      .of(member, own.revision, scope, timeout)
                       .handle((hashed, _) -> Optional.ofNullable(hashed)));
             }
           }
           return CompletableFuture.allOf(others.values().toArray(CompletableFuture[]::new))
-              .thenCombine(own.result, (_, hashed) -> verdict(hashed, others, cluster));
+              .thenCombineAsync(
+                  own.result,
+                  (_, hashed) -> {
+                    HashVerdict verdict = verdict(hashed, others, cluster);
+                    schedule.found(verdict, hashed, written);
+                    return verdict;
+                  },
+                  loop);
         });
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.comparison;
 
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
@@ -18,8 +19,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Hashes this member's state, for itself and for peers. Hashes run one at a time, because each
-/// reads the whole state.
+/// Hashes this member's state, for itself and for peers. Hashes run one at a time, because each may
+/// read the whole state.
 public final class StateHashes implements AutoCloseable {
 
   /// More than a cluster's members request at once.
@@ -46,14 +47,14 @@ public final class StateHashes implements AutoCloseable {
   }
 
   /// Returns the hash at a revision for a member's comparison, after a read barrier.
-  public CompletableFuture<Outcome.Hashed> at(long revision, MemberId asker) {
-    return begin(revision, asker).thenCompose(hash -> hash.result);
+  public CompletableFuture<Outcome.Hashed> at(long revision, HashScope scope, MemberId asker) {
+    return begin(revision, scope, asker).thenCompose(hash -> hash.result);
   }
 
-  /// Starts a hash after a read barrier, or joins a recent one.
+  /// Starts a hash after a read barrier, or joins a recent one. Only full hashes are shared.
   ///
   /// @param revision 0 for the current one, or that of the recent hash
-  CompletableFuture<SharedHash> begin(long revision, MemberId asker) {
+  CompletableFuture<SharedHash> begin(long revision, HashScope scope, MemberId asker) {
     var begun = new CompletableFuture<SharedHash>();
     backend.submit(
         new Request.Read(
@@ -63,44 +64,47 @@ public final class StateHashes implements AutoCloseable {
                 if (answer instanceof Answer.Refused refused) {
                   begun.completeExceptionally(new CallFailedException(ApiErrors.of(refused)));
                 } else {
-                  begun.complete(joinOrStart(revision, asker));
+                  begun.complete(joinOrStart(revision, scope, asker));
                 }
               }
             }));
     return begun;
   }
 
-  private synchronized SharedHash joinOrStart(long revision, MemberId asker) {
+  private synchronized SharedHash joinOrStart(long revision, HashScope scope, MemberId asker) {
     try (ReadView view = backend.retainView()) {
       long compacted = view.compactRevision();
-      if (latest != null && latest.maybeTake(asker, revision, compacted, System.nanoTime())) {
+      boolean isFull = scope.equals(HashScope.ALL);
+      if (isFull
+          && latest != null
+          && latest.maybeTake(asker, revision, compacted, System.nanoTime())) {
         return latest;
       }
       var hash = new SharedHash(revision > 0 ? revision : view.revision(), compacted, asker);
-      latest = hash;
-      offer(hash, backend.retainView());
+      latest = isFull ? hash : latest;
+      offer(hash, scope, backend.retainView());
       return hash;
     }
   }
 
   /// The view is taken now, because a compaction may come while an earlier hash runs.
-  private void offer(SharedHash hash, ReadView view) {
+  private void offer(SharedHash hash, HashScope scope, ReadView view) {
     try {
-      reader.execute(() -> compute(hash, view));
+      reader.execute(() -> compute(hash, scope, view));
     } catch (RejectedExecutionException _) {
       view.close();
       hash.result.completeExceptionally(new CallFailedException(ApiError.TOO_MANY_REQUESTS));
     }
   }
 
-  private void compute(SharedHash hash, ReadView view) {
+  private void compute(SharedHash hash, HashScope scope, ReadView view) {
     long began = System.nanoTime();
     try (view) {
       if (view.bytesInUse() >= LARGE_STATE_BYTES) {
         ThreadPriority.lowerCurrent();
       }
       // The store cannot close while the view is open.
-      if (view.hash(hash.revision, () -> !reader.isShutdown()).orElse(null)
+      if (view.hash(hash.revision, scope, () -> !reader.isShutdown()).orElse(null)
           instanceof Outcome.Hashed found) {
         hash.computed(began, System.nanoTime());
         hash.result.complete(found);

@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
@@ -302,7 +303,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                     () -> {
                       try (view) {
                         long began = System.nanoTime();
-                        view.hash(revision, this::isOpen)
+                        view.hash(revision, HashScope.ALL, this::isOpen)
                             .ifPresent(outcome -> finish(outcome, System.nanoTime() - began));
                       }
                     });

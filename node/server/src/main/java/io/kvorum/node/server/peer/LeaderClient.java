@@ -10,6 +10,7 @@ import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.proto.peer.ClockReading;
@@ -144,8 +145,15 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   }
 
   @Override
-  public CompletableFuture<Outcome.Hashed> of(MemberId member, long revision, Duration timeout) {
-    var request = HashStateRequest.newBuilder().setRevision(revision).build();
+  public CompletableFuture<Outcome.Hashed> of(
+      MemberId member, long revision, HashScope scope, Duration timeout) {
+    var request =
+        HashStateRequest.newBuilder()
+            .setRevision(revision)
+            .setRecentFrom(scope.recentFrom())
+            .setSliceFrom(scope.sliceFrom())
+            .setSliceBytes(scope.sliceBytes())
+            .build();
     return call(
         member.value(),
         stub -> stub.withDeadlineAfter(timeout).hashState(request),
@@ -154,7 +162,8 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
                 reply.getRevision(),
                 reply.getHashedRevision(),
                 reply.getCompactRevision(),
-                reply.getHash()));
+                reply.getHash(),
+                0));
   }
 
   @Override

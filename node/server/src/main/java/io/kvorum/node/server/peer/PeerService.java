@@ -9,6 +9,7 @@ import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
@@ -305,8 +306,10 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void hashState(HashStateRequest request, StreamObserver<StateHash> client) {
+    var scope =
+        new HashScope(request.getRecentFrom(), request.getSliceFrom(), request.getSliceBytes());
     finish(
-        hashes.at(request.getRevision(), PeerInterceptor.SENDER.get().from()),
+        hashes.at(request.getRevision(), scope, PeerInterceptor.SENDER.get().from()),
         client,
         hashed ->
             StateHash.newBuilder()

@@ -2,6 +2,8 @@ package io.kvorum.node.server.comparison;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.runtime.config.NodeConfig.Comparisons;
 import java.time.Duration;
 import java.util.TreeSet;
@@ -56,6 +58,66 @@ final class ComparisonScheduleTest {
     var schedule = new ComparisonSchedule(NEVER, at(0));
     assertThat(schedule.isDue(at(1_000_000), false, 7, BYTES)).isFalse();
     assertThat(schedule.isDue(at(1), true, 0, BYTES)).isTrue();
+  }
+
+  @Test
+  void afterAnAgreement_theChangesAndASlice_whateverTheSizeOfTheState() {
+    var schedule = new ComparisonSchedule(BY_ITSELF, at(0));
+    assertThat(schedule.duePart(at(300), 7, 0)).as("before any agreement").isEmpty();
+    agree(schedule);
+    assertThat(schedule.duePart(at(300), 0, 0)).as("without a compaction").isEmpty();
+    assertThat(schedule.isDue(at(300), false, 7, 100 * BYTES)).isFalse();
+    assertThat(schedule.duePart(at(99), 7, BYTES)).isEmpty();
+    assertThat(schedule.duePart(at(100), 7, BYTES)).hasValue(new HashScope(51, 0, BYTES));
+
+    schedule.found(AGREED, hashed(60, 20), BYTES);
+    schedule.partEnded(at(100), AGREED, 7);
+    assertThat(schedule.duePart(at(400), 7, BYTES)).isEmpty();
+    assertThat(schedule.duePart(at(400), 8, 4 * BYTES)).hasValue(new HashScope(61, 20, 3 * BYTES));
+  }
+
+  @Test
+  void partThatTooFewAnswered_isRepeated() {
+    var schedule = agree(new ComparisonSchedule(BY_ITSELF, at(0)));
+    schedule.found(new HashVerdict.Unknown(), hashed(60, 20), 0);
+    schedule.partEnded(at(100), new HashVerdict.Unknown(), 7);
+    assertThat(schedule.duePart(at(200), 7, 0)).hasValue(new HashScope(51, 0, BYTES));
+  }
+
+  @Test
+  void partThatDiffers_makesOneFullComparisonDue_andEndsTheParts() {
+    var schedule = agree(new ComparisonSchedule(BY_ITSELF, at(0)));
+    schedule.found(new HashVerdict.Torn(), hashed(60, 20), 0);
+    schedule.partEnded(at(100), new HashVerdict.Torn(), 7);
+    assertThat(schedule.isDue(at(100), false, 7, 1_000 * BYTES)).isTrue();
+
+    schedule.ended(at(200), new HashVerdict.Torn(), 7);
+    assertThat(schedule.isDue(at(500), false, 8, 1_000 * BYTES)).isFalse();
+    assertThat(schedule.duePart(at(500), 8, 0)).isEmpty();
+  }
+
+  @Test
+  void parts_putOffNoFullComparisonThatIsAskedFor() {
+    var both = new Comparisons(false, true, Duration.ofHours(1));
+    var schedule = agree(new ComparisonSchedule(both, at(0)));
+    schedule.partEnded(at(999), AGREED, 7);
+    assertThat(schedule.isDue(at(1_000), true, 7, 1_000 * BYTES)).isTrue();
+    assertThat(schedule.isDue(at(3_600), false, 7, 1_000 * BYTES)).isTrue();
+  }
+
+  @Test
+  void noParts_withoutTheGate() {
+    assertThat(agree(new ComparisonSchedule(HOURLY, at(0))).duePart(at(300), 7, 0)).isEmpty();
+  }
+
+  private static ComparisonSchedule agree(ComparisonSchedule schedule) {
+    schedule.found(AGREED, hashed(50, 0), 0);
+    schedule.ended(at(0), AGREED, 0);
+    return schedule;
+  }
+
+  private static Outcome.Hashed hashed(long revision, long nextSlice) {
+    return new Outcome.Hashed(revision, revision, 0, 1, nextSlice);
   }
 
   private static long at(long seconds) {

@@ -13,10 +13,12 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeQuery.SortOrder;
 import io.kvorum.node.core.kv.model.RangeQuery.SortTarget;
 import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.read.HashScope;
 import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.RangeScan;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.Rows;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -195,9 +197,21 @@ final class ReadWorkTest {
     putAll(100, 10);
     var asked = new AtomicInteger();
     try (ReadView view = kv.view()) {
-      assertThat(view.hash(0, () -> asked.incrementAndGet() < 10)).isEmpty();
+      assertThat(view.hash(0, HashScope.ALL, () -> asked.incrementAndGet() < 10)).isEmpty();
     }
     assertThat(asked).hasValue(10);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000", "10000"})
+  void partialHash_readsTheChangesAndItsSlice(int keys) {
+    putAll(keys, 10);
+    putAll(20, 10);
+    var scope = new HashScope(keys + 2, 500, 100 * Rows.cost(key(0), 10));
+    try (ReadView view = kv.view()) {
+      Work work = work(() -> assertThat(view.hash(0, scope, () -> true)).isPresent());
+      assertThat(work).isEqualTo(new Work(0, 120, 120));
+    }
   }
 
   @Test

@@ -80,7 +80,9 @@ public sealed interface Outcome {
   }
 
   /// A checksum over every version of every key that is retained up to `hashedRevision`.
-  record Hashed(long revision, long hashedRevision, long compactRevision, int hash)
+  ///
+  /// @param nextSlice if it covers only a slice of the older versions, where the next one begins
+  record Hashed(long revision, long hashedRevision, long compactRevision, int hash, long nextSlice)
       implements Success {}
 
   /// Named records were changed, or the entry held no command at all.

@@ -2,60 +2,97 @@ package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
-/// The checksum of all retained versions in revision order. It covers the same bytes as etcd's
-/// HashKV: revision keys and serialized `mvccpb.KeyValue`s.
+/// The checksum of retained versions in revision order. For [HashScope#ALL] it covers the same
+/// bytes as etcd's HashKV: revision keys and serialized `mvccpb.KeyValue`s.
 ///
 /// At or below the compact revision it includes only versions that are still visible at the hashed
 /// revision, and no tombstones. Members therefore agree however far their compaction has come. If
 /// none is visible, it includes those that compaction keeps, as etcd does.
-///
-/// @param visibleAt the revision at which an old version must be visible
-record HistoryHash(ReadView view, long upTo, long visibleAt) {
+final class HistoryHash {
 
   private static final byte[] BUCKET = "key".getBytes(StandardCharsets.US_ASCII);
 
-  static Optional<Integer> of(ReadView view, long upTo, BooleanSupplier isWanted) {
-    boolean isPast = upTo < view.revision();
-    boolean empty = isPast ? !view.hasKeys(KeyRange.ALL, upTo) : view.keys() == 0;
-    return new HistoryHash(view, upTo, empty ? view.compactRevision() : upTo).compute(isWanted);
+  private final ReadView view;
+  private final long upTo;
+  private final BooleanSupplier isWanted;
+
+  /// The revision at which an old version must be visible.
+  private final long visibleAt;
+
+  private final CRC32C hash = new CRC32C();
+  private byte[] row = new byte[0];
+  private boolean isAbandoned;
+
+  HistoryHash(ReadView view, long upTo, BooleanSupplier isWanted) {
+    this.view = view;
+    this.upTo = upTo;
+    this.isWanted = isWanted;
+    boolean empty = upTo < view.revision() ? !view.hasKeys(KeyRange.ALL, upTo) : view.keys() == 0;
+    visibleAt = empty ? view.compactRevision() : upTo;
   }
 
-  private Optional<Integer> compute(BooleanSupplier isWanted) {
-    var hash = new CRC32C();
+  /// Returns nothing if the hash is not wanted any more. Call it once.
+  Optional<Outcome> of(HashScope scope) {
     hash.update(BUCKET);
-    var row = new byte[0];
-    try (HistoryWalk walk = HistoryWalk.from(view.reader(), 0, 0)) {
-      while (walk.next() && walk.main() <= upTo) {
-        if (!isWanted.getAsBoolean()) {
-          return Optional.empty();
-        }
-        StoredVersion live = walk.isDeletion() ? null : view.present().head(walk.key());
-        // Reads get a small value from LIVE, so damage there must change the hash too.
-        if (live != null
-            && live.isAt(walk.main(), walk.sub())
-            && !live.lacksValue()
-            && !live.withTrail(Bytes.EMPTY).equals(walk.stored())) {
-          hash.update(1);
-        }
-        if (walk.main() > view.compactRevision()
-            || (!walk.isDeletion() && view.past(visibleAt).shows(walk, live))) {
-          int keySize = KeyValueFormat.revisionKeySize(walk);
-          int size = keySize + KeyValueFormat.size(walk) - walk.valueLength();
-          row = row.length < size ? new byte[size] : row;
-          KeyValueFormat.writeRevisionKey(walk, row, 0);
-          hash.update(row, 0, KeyValueFormat.writeBeforeValue(walk, row, keySize));
-          hash.update(walk.upTo(walk.length), walk.length - walk.valueLength(), walk.valueLength());
-          hash.update(
-              row, 0, KeyValueFormat.writeField(KeyValueFormat.LEASE_TAG, walk.lease(), row, 0));
+    long older = Math.min(upTo, scope.recentFrom() - 1);
+    long sliceEnd = add(scope.sliceFrom(), older, scope.sliceBytes());
+    var _ = add(scope.recentFrom(), upTo, Long.MAX_VALUE);
+    long nextSlice = sliceEnd < older ? sliceEnd + 1 : 0;
+    return isAbandoned
+        ? Optional.empty()
+        : Optional.of(
+            new Outcome.Hashed(
+                view.revision(), upTo, view.compactRevision(), (int) hash.getValue(), nextSlice));
+  }
+
+  /// Adds whole revisions until they reach a size, and returns the last. Only included versions
+  /// count, or a member that has removed less would end earlier.
+  private long add(long first, long last, long maxBytes) {
+    if (first > last || isAbandoned) {
+      return last;
+    }
+    long end = last;
+    long bytes = 0;
+    try (HistoryWalk walk = HistoryWalk.from(view.reader(), first, 0)) {
+      while (!isAbandoned && walk.next() && walk.main() <= end) {
+        isAbandoned = !isWanted.getAsBoolean();
+        if (maybeAdd(walk)) {
+          bytes += Rows.cost(walk.keyLength(), walk.valueLength());
+          end = bytes >= maxBytes ? walk.main() : end;
         }
       }
     }
-    return Optional.of((int) hash.getValue());
+    return end;
+  }
+
+  private boolean maybeAdd(HistoryWalk walk) {
+    StoredVersion live = walk.isDeletion() ? null : view.present().head(walk.key());
+    // Reads get a small value from LIVE, so damage there must change the hash too.
+    if (live != null
+        && live.isAt(walk.main(), walk.sub())
+        && !live.lacksValue()
+        && !live.withTrail(Bytes.EMPTY).equals(walk.stored())) {
+      hash.update(1);
+    }
+    if (walk.main() <= view.compactRevision()
+        && (walk.isDeletion() || !view.past(visibleAt).shows(walk, live))) {
+      return false;
+    }
+    int keySize = KeyValueFormat.revisionKeySize(walk);
+    int size = keySize + KeyValueFormat.size(walk) - walk.valueLength();
+    row = row.length < size ? new byte[size] : row;
+    KeyValueFormat.writeRevisionKey(walk, row, 0);
+    hash.update(row, 0, KeyValueFormat.writeBeforeValue(walk, row, keySize));
+    hash.update(walk.upTo(walk.length), walk.length - walk.valueLength(), walk.valueLength());
+    hash.update(row, 0, KeyValueFormat.writeField(KeyValueFormat.LEASE_TAG, walk.lease(), row, 0));
+    return true;
   }
 }

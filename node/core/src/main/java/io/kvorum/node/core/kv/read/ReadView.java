@@ -332,18 +332,16 @@ public final class ReadView implements AutoCloseable, Access.Leases {
   /// A checksum over the history up to a revision (0: the current one), equal on all members that
   /// have it: `Hashed`, `RevisionCompacted` or `FutureRevision`. Reads everything: slow.
   public Outcome hash(long revision) {
-    return hash(revision, () -> true).orElseThrow();
+    return hash(revision, HashScope.ALL, () -> true).orElseThrow();
   }
 
-  /// As above, but gives up as soon as the hash is not wanted any more.
-  public Optional<Outcome> hash(long revision, BooleanSupplier isWanted) {
+  /// As above, but for a scope. It gives up as soon as the hash is not wanted any more.
+  public Optional<Outcome> hash(long revision, HashScope scope, BooleanSupplier isWanted) {
     Outcome.Failure refusal = readable().refusal(revision);
     if (refusal != null) {
       return Optional.of(refusal);
     }
-    long upTo = revision <= 0 ? revision() : revision;
-    return HistoryHash.of(this, upTo, isWanted)
-        .map(hash -> new Outcome.Hashed(revision(), upTo, compactRevision(), hash));
+    return new HistoryHash(this, revision <= 0 ? revision() : revision, isWanted).of(scope);
   }
 
   @Override
