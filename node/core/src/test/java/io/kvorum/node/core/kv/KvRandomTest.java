@@ -359,6 +359,51 @@ final class KvRandomTest {
         });
   }
 
+  /// A scope from revision 1 covers all versions too, but looks up each of them in LIVE.
+  @Test
+  void fullHash_equalsThatWithLookups_alsoIfLiveIsDamaged() {
+    Seeds.forEach(
+        8,
+        random -> {
+          var store = new MemoryStore();
+          KvStateMachine kv = KvStateMachine.open(store);
+          var commands = new RandomCommands(random);
+          long revision = 1;
+          for (int i = 1; i <= COMMANDS; i++) {
+            Bytes key = Bytes.utf8("~" + i);
+            Command command =
+                i % 3 == 0
+                    ? commands.next(revision)
+                    : Command.Put.of(key, Bytes.wrap(new byte[1 + random.nextInt(1_000)]));
+            var entry = new Committed.CommandEntry(i, 1, CommandCodec.encode(i, command));
+            kv.apply(List.of(entry)).view().close();
+            new Compaction(store).step(1 + random.nextInt(3));
+            revision = assertFullHash(store, random);
+            Bytes old = Bytes.utf8("~" + random.nextInt(i));
+            byte[] row = store.latest().get(KvStore.Space.LIVE, old.array());
+            if (row != null) {
+              KvStore.Batch damage = store.newBatch();
+              damage.delete(KvStore.Space.LIVE, old.array());
+              if (random.nextBoolean()) {
+                damage.put(KvStore.Space.LIVE, old.array(), Arrays.copyOf(row, row.length + 1));
+              }
+              store.write(damage);
+              assertFullHash(store, random);
+              set(store, KvStore.Space.LIVE, old.array(), row);
+            }
+          }
+        });
+  }
+
+  /// Returns the current revision.
+  private static long assertFullHash(KvStore store, RandomGenerator random) {
+    try (ReadView view = KvStateMachine.open(store).view()) {
+      long revision = random.nextLong(Math.max(1, view.compactRevision()), view.revision() + 1);
+      assertThat(view.hash(revision)).isEqualTo(hash(view, revision, new HashScope(1, 0, 0)));
+      return view.revision();
+    }
+  }
+
   /// One member has removed nothing, and has applied more than the hashed revision.
   @Test
   void partialHash_isEqualOnEqualStores() {

@@ -203,6 +203,17 @@ final class ReadWorkTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"10", "4000"})
+  void hash_looksUpOnlyTheReplacedVersions(int valueBytes) {
+    putAll(1_000, valueBytes);
+    putAll(20, valueBytes);
+    apply(List.of(new Command.Compact(1_010)));
+    try (ReadView view = kv.view()) {
+      assertThat(work(() -> view.hash(0)).lookups()).isBetween(20L, 30L);
+    }
+  }
+
+  @ParameterizedTest
   @CsvSource({"1000", "10000"})
   void partialHash_readsTheChangesAndItsSlice(int keys) {
     putAll(keys, 10);

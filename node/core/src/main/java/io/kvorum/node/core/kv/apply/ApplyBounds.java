@@ -1,6 +1,7 @@
 package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.store.Rows;
 
 /// Memory limits for applying a batch. A single delete may change more than fits in the heap. The
 /// limits decide when changes are written and what is reported, never what a read finds.
@@ -11,10 +12,8 @@ import io.kvorum.node.core.invariant.Invariant;
 /// @param answerBytes the limit for a batch's responses; a response beyond it is omitted
 /// @param inlineBytes the largest value that is copied into LIVE, where a range reads it faster
 public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes, int inlineBytes) {
-  private static final int INLINE_BYTES = 512;
-
   public ApplyBounds(int writeBytes, long eventBytes, long answerBytes) {
-    this(writeBytes, eventBytes, answerBytes, INLINE_BYTES);
+    this(writeBytes, eventBytes, answerBytes, Rows.INLINE_BYTES);
   }
 
   public ApplyBounds {

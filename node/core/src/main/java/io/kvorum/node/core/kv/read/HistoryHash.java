@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
 /// The checksum of retained versions in revision order. For [HashScope#ALL] it covers the same
@@ -39,12 +40,25 @@ final class HistoryHash {
     visibleAt = empty ? view.compactRevision() : upTo;
   }
 
-  /// Returns nothing if the hash is not wanted any more. Call it once.
+  /// Returns nothing if the hash is not wanted any more.
   Optional<Outcome> of(HashScope scope) {
+    // Old versions must be looked up anyway, so a store of mostly such gains nothing.
+    if (scope.equals(HashScope.ALL) && 2 * view.keys() > view.retained().rows()) {
+      var current = new CurrentVersions(view, this::goesOn);
+      Optional<Outcome> hashed = of(scope, current::maybeAssume);
+      if (current.areConfirmed(upTo) && !isAbandoned) {
+        return hashed;
+      }
+    }
+    return of(scope, _ -> false);
+  }
+
+  private Optional<Outcome> of(HashScope scope, Predicate<HistoryWalk> isCurrent) {
+    hash.reset();
     hash.update(BUCKET);
     long older = Math.min(upTo, scope.recentFrom() - 1);
-    long sliceEnd = add(scope.sliceFrom(), older, scope.sliceBytes());
-    var _ = add(scope.recentFrom(), upTo, Long.MAX_VALUE);
+    long sliceEnd = add(scope.sliceFrom(), older, scope.sliceBytes(), isCurrent);
+    var _ = add(scope.recentFrom(), upTo, Long.MAX_VALUE, isCurrent);
     long nextSlice = sliceEnd < older ? sliceEnd + 1 : 0;
     return isAbandoned
         ? Optional.empty()
@@ -55,16 +69,16 @@ final class HistoryHash {
 
   /// Adds whole revisions until they reach a size, and returns the last. Only included versions
   /// count, or a member that has removed less would end earlier.
-  private long add(long first, long last, long maxBytes) {
-    if (first > last || isAbandoned) {
+  private long add(long first, long last, long maxBytes, Predicate<HistoryWalk> isCurrent) {
+    if (first > last) {
       return last;
     }
     long end = last;
     long bytes = 0;
     try (HistoryWalk walk = HistoryWalk.from(view.reader(), first, 0)) {
-      while (!isAbandoned && walk.next() && walk.main() <= end) {
-        isAbandoned = !isWanted.getAsBoolean();
-        if (maybeAdd(walk)) {
+      while (walk.next() && walk.main() <= end && goesOn()) {
+        if (isCurrent.test(walk) || lookUp(walk)) {
+          add(walk);
           bytes += Rows.cost(walk.keyLength(), walk.valueLength());
           end = bytes >= maxBytes ? walk.main() : end;
         }
@@ -73,7 +87,13 @@ final class HistoryHash {
     return end;
   }
 
-  private boolean maybeAdd(HistoryWalk walk) {
+  private boolean goesOn() {
+    isAbandoned = isAbandoned || !isWanted.getAsBoolean();
+    return !isAbandoned;
+  }
+
+  /// Checks a version against LIVE, and returns whether the hash includes it.
+  private boolean lookUp(HistoryWalk walk) {
     StoredVersion live = walk.isDeletion() ? null : view.present().head(walk.key());
     // Reads get a small value from LIVE, so damage there must change the hash too.
     if (live != null
@@ -82,10 +102,11 @@ final class HistoryHash {
         && !live.withTrail(Bytes.EMPTY).equals(walk.stored())) {
       hash.update(1);
     }
-    if (walk.main() <= view.compactRevision()
-        && (walk.isDeletion() || !view.past(visibleAt).shows(walk, live))) {
-      return false;
-    }
+    return walk.main() > view.compactRevision()
+        || (!walk.isDeletion() && view.past(visibleAt).shows(walk, live));
+  }
+
+  private void add(HistoryWalk walk) {
     int keySize = KeyValueFormat.revisionKeySize(walk);
     int size = keySize + KeyValueFormat.size(walk) - walk.valueLength();
     row = row.length < size ? new byte[size] : row;
@@ -93,6 +114,5 @@ final class HistoryHash {
     hash.update(row, 0, KeyValueFormat.writeBeforeValue(walk, row, keySize));
     hash.update(walk.upTo(walk.length), walk.length - walk.valueLength(), walk.valueLength());
     hash.update(row, 0, KeyValueFormat.writeField(KeyValueFormat.LEASE_TAG, walk.lease(), row, 0));
-    return true;
   }
 }

@@ -186,6 +186,14 @@ public sealed class HistoryRow permits HistoryWalk {
         Bytes.wrap(Arrays.copyOfRange(upTo(length), valueFrom, length)));
   }
 
+  /// The version as LIVE has it, but without a trail.
+  StoredVersion head() {
+    return valueLength() <= Rows.INLINE_BYTES
+        ? stored()
+        : new StoredVersion(
+            main, sub, create, version, lease, Bytes.EMPTY, valueLength(), Bytes.EMPTY);
+  }
+
   void copyKey(byte[] into, int at) {
     System.arraycopy(upTo(valueFrom), keyFrom, into, at, keyLength());
   }

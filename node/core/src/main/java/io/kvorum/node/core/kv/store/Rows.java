@@ -28,6 +28,9 @@ public final class Rows {
   private static final int ROW_OVERHEAD = 48;
   public static final int REVISION_BYTES = 12;
 
+  /// The largest value that a member copies into LIVE.
+  public static final int INLINE_BYTES = 512;
+
   private static final int ESCAPED_ZERO = 0xFF;
 
   /// The overhead of a version: revisions, counters and the store's own data. It is added to the
