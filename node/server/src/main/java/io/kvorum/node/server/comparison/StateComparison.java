@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.NodeConfig;
@@ -128,7 +129,9 @@ public final class StateComparison {
     List<Alarm> alarms = backend.alarms();
     withdrawOfRemoved(alarms);
     cleared &= hasCorruptAlarm(alarms);
-    boolean alone = backend.cluster().members().size() < 2;
+    // A joining member has nothing to compare, and a hash would slow its snapshot.
+    boolean alone =
+        backend.cluster().members().values().stream().filter(MemberRecord::started).count() < 2;
     boolean accused = hasCorruptAlarm(alarms) && !cleared;
     if (alone || !hasState() || !latest.isDone()) {
       return;
@@ -185,7 +188,8 @@ public final class StateComparison {
     }
   }
 
-  /// Starts a full comparison, or joins the running one. A mismatch counts only if it is found twice.
+  /// Starts a full comparison, or joins the running one. A mismatch counts only if it is found
+  /// twice.
   private CompletableFuture<HashVerdict> compare() {
     if (latest.isDone()) {
       long compacted = compactRevision();
