@@ -26,6 +26,10 @@ public final class TransferPace {
   private static final double INCREASE = 1.02;
   private static final int AVERAGED_WINDOWS = 32;
 
+  /// [#INCREASE] undoes a drop in this many windows. If all were fast, the drop had another cause
+  /// than the disk's limit, and the rate rises as fast as it falls.
+  private static final int RECOVERY_WINDOWS = 16;
+
   private double bytesPerNano = Double.POSITIVE_INFINITY;
 
   /// The slowest sync of a window without transfers, on average.
@@ -42,6 +46,9 @@ public final class TransferPace {
   private long windowBeganAt;
   private long windowBytes;
   private long slowestNanos;
+
+  /// The windows since the last drop.
+  private int fastWindows;
 
   public TransferPace(long nowNanos) {
     windowBeganAt = nowNanos;
@@ -78,6 +85,9 @@ public final class TransferPace {
     } else if (isSlow) {
       double reached = (double) windowBytes / (nowNanos - windowBeganAt);
       bytesPerNano = Math.max(MIN_BYTES_PER_NANO, Math.min(reached, DECREASE * bytesPerNano));
+      fastWindows = 0;
+    } else if (++fastWindows > RECOVERY_WINDOWS) {
+      bytesPerNano /= DECREASE;
     } else {
       bytesPerNano *= INCREASE / Math.pow(DECREASE, quietSlowShare);
     }

@@ -47,6 +47,21 @@ final class TransferPaceTest {
     assertThat(megabytesPerSecond(1_000, 1, STEPS)).isEqualTo(500);
   }
 
+  /// The transfer stalled too, so the rate drops to its minimum.
+  @Test
+  void oneStall_limitsTheTransferOnlyForSeconds() {
+    pace.synced(MILLI, 1_000 * MILLI);
+    var _ = pace.delayNanos(PIECE_BYTES, 1_100 * MILLI);
+    pace.synced(200 * MILLI, 1_400 * MILLI);
+    long bytes = 0;
+    long now = 1_400 * MILLI;
+    for (; bytes < 1_000_000_000; bytes += PIECE_BYTES) {
+      now += Math.max(MILLI, pace.delayNanos(PIECE_BYTES, now));
+      pace.synced(MILLI, now);
+    }
+    assertThat(now / MILLI - 1_400).isBetween(4_000L, 8_000L);
+  }
+
   @Test
   void limit_endsWithTheWrites() {
     assertThat(megabytesPerSecond(1_000, 50, 3_000)).isGreaterThan(490);
