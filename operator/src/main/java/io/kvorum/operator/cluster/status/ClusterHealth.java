@@ -1,11 +1,14 @@
 package io.kvorum.operator.cluster.status;
 
+import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubernetes.ConditionList;
+import io.kvorum.operator.members.RolloutRules;
 import io.kvorum.operator.model.ClusterRecord;
+import io.kvorum.operator.model.ListedMember;
 import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
@@ -95,7 +98,23 @@ final class ClusterHealth {
     return result.text()
         + observed.members().stream()
             .flatMap(member -> progress(member).stream())
-            .collect(Collectors.joining());
+            .collect(Collectors.joining())
+        + rollout();
+  }
+
+  /// A member counts once it is ready again, because only then the next one restarts.
+  private String rollout() {
+    if (situation.operation().filter(each -> each.type() == ChangeType.UPDATE_MEMBER).isEmpty()
+        || situation.ownVoters().isEmpty()) {
+      return "";
+    }
+    List<ListedMember> behind = RolloutRules.behind(situation);
+    return "; %d of %d members are updated"
+        .formatted(
+            situation.ownVoters().stream()
+                .filter(each -> each.ready() && !behind.contains(each))
+                .count(),
+            situation.ownVoters().size());
   }
 
   /// Rounded, because each change costs a write of the status.

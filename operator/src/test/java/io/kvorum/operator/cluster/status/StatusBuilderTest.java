@@ -3,6 +3,7 @@ package io.kvorum.operator.cluster.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.MemberPhase;
 import io.kvorum.crds.Reason;
@@ -74,6 +75,44 @@ final class StatusBuilderTest {
     assertThat(status.failuresTolerated()).isZero();
     assertThat(condition(ConditionType.SPREAD, status))
         .startsWith("False SharedNode node n has 3 of 3 voters, and the store stops if it fails;");
+  }
+
+  @Test
+  void rollingRestart_countsTheMembersThatAreReadyWithTheNewPod() {
+    String template = SETTINGS.desired().templates().of(SETTINGS.desired().peerScheme());
+    List<PodState> pods =
+        List.of(
+            pod(0, Trouble.NONE),
+            pod(1, Trouble.NONE, false, template),
+            pod(0, Trouble.NONE, false, template));
+    var members = new ArrayList<ObservedMember>();
+    var list = new ArrayList<MemberListEntry>();
+    for (int serial = 1; serial <= 3; serial++) {
+      var up = new MemberHealth.Up("" + serial, "1", false);
+      members.add(member(serial, MemberPhase.VOTER, pods.get(serial - 1), up));
+      list.add(new MemberListEntry("" + serial, "demo-" + serial, url(serial), false, up));
+    }
+    ClusterRecord record =
+        ClusterRecord.NONE
+            .formed("c1")
+            .begin(ChangeType.UPDATE_MEMBER, "demo-2", Instant.EPOCH, "");
+
+    StoreClusterStatus status =
+        StatusBuilder.of(
+            Demo.cluster(""),
+            SETTINGS,
+            Demo.observed(record, members, new ReadResult.Known<>(list), CertificateState.NONE),
+            Map.of(),
+            new StepResult(
+                new Decision(new Step.Wait(""), List.of()),
+                new StepOutcome.Nothing(),
+                null,
+                null,
+                null));
+
+    assertThat(condition(ConditionType.RECONCILING, status))
+        .startsWith("True UpdatingMember")
+        .endsWith("; 1 of 3 members are updated");
   }
 
   @Test
@@ -267,18 +306,22 @@ final class StatusBuilderTest {
   }
 
   private static PodState pod(int restarts, Trouble trouble, boolean terminating) {
+    return pod(restarts, trouble, terminating, "t");
+  }
+
+  private static PodState pod(int restarts, Trouble trouble, boolean terminating, String template) {
     return new PodState.Present(
         "u",
         terminating,
         PodState.Phase.RUNNING,
         restarts == 0 && trouble == Trouble.NONE,
-        "t",
+        template,
         PodState.Role.VOTER,
         PodState.NodeState.READY,
         trouble,
         restarts,
         OptionalInt.empty(),
-        Set.of(url(1), url(2)),
+        Set.of(url(1), url(2), url(3)),
         new PodState.Placement("n", "north", false, false));
   }
 
