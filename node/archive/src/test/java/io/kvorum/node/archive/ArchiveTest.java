@@ -364,6 +364,14 @@ final class ArchiveTest {
   }
 
   @Test
+  void backupThatIsTooLargeForAnObject_isRejectedBeforeItsUpload() {
+    fixture.destination.maxObjectBytes = 1_000;
+    assertThat(refusal(() -> writeAnd(Run.FULL), Reason.DESTINATION_FULL))
+        .endsWith("use a folder instead");
+    assertThat(fixture.destination.objects).containsOnlyKeys("c1/writer");
+  }
+
+  @Test
   void deleteAll_leavesAnothersFileThatHasNoManifest() {
     BackupName foreign = writeAnd(Run.FULL);
     fixture.destination.objects.remove("c1/" + foreign.manifestObject());

@@ -31,6 +31,7 @@ final class MemoryDestination implements Destination {
   final Set<String> listed = new HashSet<>();
   int reads;
   int maxObjects = Integer.MAX_VALUE;
+  long maxObjectBytes = Long.MAX_VALUE;
 
   private final Map<String, Instant> modified = new HashMap<>();
   private final InstantSource clock;
@@ -42,6 +43,11 @@ final class MemoryDestination implements Destination {
   @Override
   public String uri(String name) {
     return "memory://" + name;
+  }
+
+  @Override
+  public long maxObjectBytes() {
+    return maxObjectBytes;
   }
 
   @Override

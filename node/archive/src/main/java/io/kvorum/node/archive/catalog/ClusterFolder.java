@@ -113,6 +113,12 @@ public record ClusterFolder(Destination destination, String clusterId, int numbe
       BackupDraft draft, long lastSequence, List<Ancestor> ancestors, IntConsumer percent) {
     MessageDigest digest = BackupFile.sha256();
     try (var data = new DigestInputStream(Files.newInputStream(draft.file()), digest)) {
+      if (Files.size(draft.file()) > destination.maxObjectBytes()) {
+        throw new ArchiveException(
+            Reason.DESTINATION_FULL,
+            "the backup is over %d GiB, the limit of an object in %s; use a folder instead"
+                .formatted(destination.maxObjectBytes() >> 30, uri()));
+      }
       BackupName name = takeName(draft, lastSequence);
       var counted = new ProgressStream(data, name.sizeBytes(), percent);
       requireCreated(

@@ -23,6 +23,11 @@ public interface Destination extends AutoCloseable {
   /// @return whether the object now has this content; false if the name was taken by other content
   boolean create(String name, InputStream content);
 
+  /// The most that [#create] can take.
+  default long maxObjectBytes() {
+    return Long.MAX_VALUE;
+  }
+
   /// Opens an object. The stream resumes after a broken connection.
   ///
   /// @throws DestinationException of the kind `MISSING` if there is no such object

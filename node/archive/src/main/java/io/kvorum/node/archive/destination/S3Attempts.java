@@ -12,7 +12,8 @@ import java.util.concurrent.TimeoutException;
 /// The attempts at one call to an S3 store.
 ///
 /// If 30 % of all requests fail, one call in 30 billion uses up its attempts. A store that is down
-/// is given up after about 40 seconds, and one that is silent after a minute.
+/// is given up after about 40 seconds, and one that is silent after a minute. But a command that
+/// has run for longer waits as long as it has run, because a failure would repeat all of that work.
 final class S3Attempts {
 
   private static final int MAX_ATTEMPTS = 20;
@@ -26,23 +27,31 @@ final class S3Attempts {
   /// @param firstPause the longest pause after the first failure
   /// @param answer the limit of an attempt that sends no data
   /// @param transfer the limit of one that sends a part, or joins the parts
-  record Timing(Duration firstPause, Duration answer, Duration transfer) {
+  /// @param outage the longest that any command waits for a store that is unavailable
+  record Timing(Duration firstPause, Duration answer, Duration transfer, Duration outage) {
 
     static final Timing DEFAULT =
-        new Timing(Duration.ofMillis(30), Duration.ofSeconds(20), Duration.ofMinutes(10));
+        new Timing(
+            Duration.ofMillis(30),
+            Duration.ofSeconds(20),
+            Duration.ofMinutes(10),
+            Duration.ofMinutes(15));
   }
 
   private final String task;
   private final Timing timing;
+  private final long patientUntilNanos;
   private int failures;
   private int slowFailures;
 
   /// Starts to count.
   ///
   /// @param task such as `read s3://bucket/name`
-  S3Attempts(String task, Timing timing) {
+  /// @param age how long the command has run
+  S3Attempts(String task, Timing timing, Duration age) {
     this.task = task;
     this.timing = timing;
+    patientUntilNanos = System.nanoTime() + Math.min(age.toNanos(), timing.outage().toNanos());
   }
 
   /// Repeats a request that sends no data until it succeeds.
@@ -96,7 +105,11 @@ final class S3Attempts {
           case TWICE -> ++slowFailures >= MAX_SLOW_FAILURES;
           case NEVER -> true;
         };
-    if (last || failures >= MAX_ATTEMPTS) {
+    boolean isPatient =
+        failure.kind() == Kind.UNAVAILABLE
+            && failure.retry() != S3Failure.Retry.NEVER
+            && System.nanoTime() - patientUntilNanos < 0;
+    if ((last || failures >= MAX_ATTEMPTS) && !isPatient) {
       String count =
           failure.kind() == Kind.UNAVAILABLE && failures > 1 ? " in " + failures + " attempts" : "";
       throw new DestinationException(

@@ -1,9 +1,12 @@
 package io.kvorum.node.archive.destination;
 
+import java.time.Duration;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /// What every call to a bucket needs.
-record S3Bucket(S3Client client, S3Address address, S3Attempts.Timing timing) {
+///
+/// @param openedNanos a command opens its destination before any long work
+record S3Bucket(S3Client client, S3Address address, S3Attempts.Timing timing, long openedNanos) {
 
   String name() {
     return address.bucket();
@@ -13,6 +16,7 @@ record S3Bucket(S3Client client, S3Address address, S3Attempts.Timing timing) {
   S3Attempts attempts(String operation, String name) {
     String at =
         client.serviceClientConfiguration().endpointOverride().map(url -> " at " + url).orElse("");
-    return new S3Attempts(operation + " " + address.uri(name) + at, timing);
+    Duration age = Duration.ofNanos(System.nanoTime() - openedNanos);
+    return new S3Attempts(operation + " " + address.uri(name) + at, timing, age);
   }
 }

@@ -39,7 +39,8 @@ final class S3Destination implements Destination {
       S3Options options,
       AwsCredentialsProvider credentials,
       S3Attempts.Timing timing) {
-    this.bucket = new S3Bucket(S3Clients.create(options, credentials), address, timing);
+    this.bucket =
+        new S3Bucket(S3Clients.create(options, credentials), address, timing, System.nanoTime());
     this.kmsKeyId = options.kmsKeyId();
   }
 
@@ -56,6 +57,11 @@ final class S3Destination implements Destination {
   @Override
   public boolean create(String name, InputStream content) {
     return new S3Upload(bucket, name, kmsKeyId, conditionalWrites).create(content);
+  }
+
+  @Override
+  public long maxObjectBytes() {
+    return S3Upload.MAX_BYTES;
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.CompleteMultipartUploadRequest;
@@ -29,10 +30,13 @@ import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 final class S3Upload {
 
   /// The limit of the S3 API.
-  static final int MAX_PARTS = 10_000;
+  private static final int MAX_PARTS = 10_000;
 
   private static final int FIRST_PART_BYTES = 8 << 20;
   private static final int PARTS_PER_SIZE = 2_500;
+
+  static final long MAX_BYTES =
+      IntStream.rangeClosed(1, MAX_PARTS).mapToLong(S3Upload::partBytes).sum();
 
   private static final Set<String> UNSUPPORTED =
       Set.of("NotImplemented", "InvalidArgument", "InvalidRequest", "UnsupportedHeader");
@@ -133,11 +137,6 @@ final class S3Upload {
   private List<CompletedPart> sendParts(String id, byte[] first, InputStream content) {
     var parts = new ArrayList<CompletedPart>();
     for (byte[] part = first; part.length > 0; part = nextPart(content, parts.size() + 1)) {
-      if (parts.size() == MAX_PARTS) {
-        String uri = bucket.address().uri(name);
-        throw new DestinationException(
-            Kind.FULL, "cannot write " + uri + ": it is over 195 GiB; use a folder instead", null);
-      }
       parts.add(sendPart(id, parts.size() + 1, part));
     }
     return parts;

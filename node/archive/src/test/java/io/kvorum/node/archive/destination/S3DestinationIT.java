@@ -49,7 +49,7 @@ final class S3DestinationIT {
 
   private static final Duration PATIENT = Duration.ofMinutes(3);
   private static final S3Attempts.Timing NO_PAUSES =
-      new S3Attempts.Timing(Duration.ofNanos(100), PATIENT, PATIENT);
+      new S3Attempts.Timing(Duration.ofNanos(100), PATIENT, PATIENT, Duration.ZERO);
 
   private final S3Server server;
   private final Path bucket;
@@ -252,8 +252,7 @@ final class S3DestinationIT {
 
   @Test
   void parts_holdOver100Gigabytes() {
-    assertThat(IntStream.rangeClosed(1, S3Upload.MAX_PARTS).mapToLong(S3Upload::partBytes).sum())
-        .isBetween(195L << 30, 196L << 30);
+    assertThat(destination.maxObjectBytes()).isBetween(195L << 30, 196L << 30);
   }
 
   @Test
@@ -299,7 +298,8 @@ final class S3DestinationIT {
 
   @Test
   void silentEndpoint_isGivenUp() throws IOException {
-    var hasty = new S3Attempts.Timing(Duration.ofNanos(100), Duration.ofMillis(50), PATIENT);
+    var hasty =
+        new S3Attempts.Timing(Duration.ofNanos(100), Duration.ofMillis(50), PATIENT, Duration.ZERO);
     try (var silent = new ServerSocket(0, 10, InetAddress.ofLiteral("127.0.0.1"))) {
       S3Options there = at("http://127.0.0.1:" + silent.getLocalPort());
       var credentials = AwsBasicCredentials.create("a", "b");
