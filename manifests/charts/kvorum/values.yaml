@@ -34,7 +34,7 @@ limits:
 rbac:
   # -- Create the roles and their bindings.
   create: true
-  # -- With `watchNamespaces`: add a ClusterRole that reads Nodes. The operator needs it to see zones and to detect node failures quickly.
+  # -- With `watchNamespaces`: add a ClusterRole that reads Nodes and StorageClasses. The operator needs it to see zones, to detect node failures quickly, and to give large Jobs a volume.
   clusterRoleForNodes: false
   # -- Without `watchNamespaces`: add Kvorum's resources to the built-in roles `view`, `edit` and `admin`.
   aggregateRoles: true

@@ -116,4 +116,8 @@
 - apiGroups: [""]
   resources: [nodes]
   verbs: [list, watch]
+# To see whether the Job of a large store can get a temporary volume.
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses]
+  verbs: [get]
 {{- end }}

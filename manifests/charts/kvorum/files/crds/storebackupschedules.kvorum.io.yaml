@@ -303,7 +303,8 @@ spec:
                   workVolume:
                     description: 'A temporary volume for the Job''s files. It needs
                       three times the size of the database. Default: an emptyDir on
-                      the node.'
+                      the node. Above a quota of 8Gi, backups and restores use the
+                      members'' storage if they can.'
                     properties:
                       size:
                         anyOf:

@@ -24,7 +24,7 @@ public record JobSpec(
             "Customizes the Pod, on top of the members' podTemplate. The members' sidecars, anti-affinity and spread constraints are left out.")
         @Nullable PodTemplateSpec podTemplate,
     @JsonPropertyDescription(
-            "A temporary volume for the Job's files. It needs three times the size of the database. Default: an emptyDir on the node.")
+            "A temporary volume for the Job's files. It needs three times the size of the database. Default: an emptyDir on the node. Above a quota of 8Gi, backups and restores use the members' storage if they can.")
         @Nullable WorkVolume workVolume,
     @Min(1)
         @Max(604_800)

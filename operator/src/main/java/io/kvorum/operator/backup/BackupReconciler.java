@@ -59,6 +59,9 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   /// How long the Job of a failed backup stays, for its log.
   private static final Duration FAILED_JOB_TTL = Duration.ofDays(1);
 
+  /// The same if its Pods hold volumes that the user did not ask for.
+  private static final Duration FAILED_JOB_WITH_CLAIM_TTL = Duration.ofHours(1);
+
   /// A running Job sends an event when it ends, unless a sidecar or a lost node keeps its Pod.
   private static final Duration WHILE_JOB_RUNS = Duration.ofSeconds(15);
 
@@ -186,8 +189,12 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     } else if (step instanceof BackupStep.Start) {
       clusters.addEvidence(
           command, backup.getMetadata().getNamespace(), BackupRules.cluster(backup));
+      boolean hasClaim =
+          BackupRules.mayCopyStore(backup, schedule(backup))
+              && command.maybeClaimWorkVolume(client);
+      Duration ttl = hasClaim ? FAILED_JOB_WITH_CLAIM_TTL : FAILED_JOB_TTL;
       Job job = command.build(backup, name);
-      job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(FAILED_JOB_TTL.toSeconds()));
+      job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(ttl.toSeconds()));
       Optional<String> refusal = objects.create(backup, job);
       if (refusal.isPresent()) {
         return perform(saved, facts.refused(refusal.get()), command);

@@ -11,6 +11,7 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.Reason;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.jobs.JobFields;
@@ -273,6 +274,17 @@ final class BackupRules {
             !ConditionList.holds(SavedStatus.of(other).conditions(), ConditionType.STALLED))
         .min(BackupObjects.OLDEST_FIRST)
         .map(other -> other.getMetadata().getName());
+  }
+
+  /// Whether the Job should have room for the whole store. A schedule's deltas are small, and too
+  /// frequent for a volume each. But one that cannot continue its chain makes a full backup.
+  static boolean mayCopyStore(StoreBackup backup, Optional<StoreBackupSchedule> schedule) {
+    return backup.getSpec().type() != BackupType.DELTA
+        || schedule.isEmpty()
+        || ConditionList.hasReason(
+            schedule.map(each -> each.getStatus()).map(each -> each.conditions()).orElse(null),
+            ConditionType.READY,
+            Reason.DISK_FULL);
   }
 
   static RunPhase phase(StoreBackupStatus status) {

@@ -9,6 +9,9 @@ import io.fabric8.kubernetes.api.model.KeyToPath;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimTemplate;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
@@ -17,11 +20,15 @@ import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
+import io.fabric8.kubernetes.api.model.storage.StorageClass;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.BackupDestination;
 import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.JobSpec;
 import io.kvorum.crds.SecretKeyRef;
 import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.kubernetes.ApiRejection;
 import io.kvorum.operator.model.BuiltInUser;
 import io.kvorum.operator.model.Naming;
 import io.kvorum.operator.model.Plane;
@@ -40,6 +47,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Builds a Job that runs one command of `ctl`. The command writes its result to the container's
 /// termination message, where [Jobs] reads it.
@@ -51,6 +60,7 @@ public final class CtlJob {
   /// The exit code with which `ctl` reports a failure, after its own retries.
   static final int REPORTED_FAILURE = 1;
 
+  private static final Logger LOG = LoggerFactory.getLogger(CtlJob.class);
   private static final String CLAIMS = "/mnt/claims/";
   private static final String CLIENT_TLS_MOUNT = "/etc/kvorum/tls/client";
   private static final String S3_CA_MOUNT = "/etc/kvorum/tls/s3";
@@ -126,6 +136,52 @@ public final class CtlJob {
     return pod.setting(JobSpec::activeDeadlineSeconds)
         .map(Duration::ofSeconds)
         .orElse(DEFAULT_DEADLINE.multipliedBy(settings.sizeFactor()));
+  }
+
+  /// Whether a Job that fills a member's volume should keep its files there too.
+  public boolean worksOnMemberVolume() {
+    return !pod.setsWorkVolume() && WorkVolumes.usesMemberVolume(settings);
+  }
+
+  /// Puts [#WORK_DIR] on a claim, if the store is large and Kubernetes would grant one now. A Job
+  /// that may wait forever is worse than one that may fill its node.
+  ///
+  /// @return whether it did
+  public boolean maybeClaimWorkVolume(KubernetesClient client) {
+    Optional<Volume> claimed =
+        WorkVolumes.claim(settings)
+            .filter(_ -> !pod.setsWorkVolume())
+            .map(wanted -> workVolume(wanted).build())
+            .filter(volume -> isGranted(client, volume.getEphemeral().getVolumeClaimTemplate()));
+    claimed.ifPresent(volume ->
+        volumes.replaceAll(each -> JobPod.WORK_VOLUME.equals(each.getName()) ? volume : each));
+    return claimed.isPresent();
+  }
+
+  /// The dry run passes ResourceQuotas and admission policies, and names the default class.
+  private boolean isGranted(KubernetesClient client, PersistentVolumeClaimTemplate template) {
+    Naming naming = settings.naming();
+    PersistentVolumeClaim claim =
+        new PersistentVolumeClaimBuilder()
+            .withNewMetadataLike(template.getMetadata())
+            .withNamespace(naming.namespace())
+            .withGenerateName(naming.cluster() + "-work-")
+            .endMetadata()
+            .withSpec(template.getSpec())
+            .build();
+    boolean hasOtherClaim =
+        volumes.stream().anyMatch(each -> each.getPersistentVolumeClaim() != null);
+    try {
+      return Optional.ofNullable(
+              client.resource(claim).dryRun().create().getSpec().getStorageClassName())
+          .filter(name -> !name.isEmpty())
+          .map(name -> client.resources(StorageClass.class).withName(name).get())
+          .filter(storage -> WorkVolumes.suits(storage, hasOtherClaim))
+          .isPresent();
+    } catch (KubernetesClientException e) {
+      LOG.warn("a Job gets an emptyDir instead of a work volume: {}", ApiRejection.message(e));
+      return false;
+    }
   }
 
   /// Adds `--name=value`, unless the value is null. As one argument, no value can become a flag.
@@ -384,7 +440,7 @@ public final class CtlJob {
   }
 
   private VolumeBuilder workVolume(JobSpec.@Nullable WorkVolume asked) {
-    VolumeBuilder volume = new VolumeBuilder().withName("work");
+    VolumeBuilder volume = new VolumeBuilder().withName(JobPod.WORK_VOLUME);
     if (asked == null) {
       return volume.withNewEmptyDir().endEmptyDir();
     }

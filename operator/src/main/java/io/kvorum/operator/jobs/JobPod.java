@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It lacks the label [Labels#CLUSTER], so no Service, budget or monitor takes it for a member.
 final class JobPod {
+  static final String WORK_VOLUME = "work";
+
   private final ClusterSettings settings;
 
   /// What customizes the Job, by the name of its field. A later one goes on top.
@@ -56,6 +58,15 @@ final class JobPod {
     return List.copyOf(layers.values()).reversed().stream()
         .flatMap(job -> Stream.ofNullable(field.apply(job)))
         .findFirst();
+  }
+
+  /// Whether the user has chosen the work volume, by its field or in a template.
+  boolean setsWorkVolume() {
+    return setting(JobSpec::workVolume).isPresent()
+        || layers.values().stream()
+            .flatMap(job -> Stream.ofNullable(template(job).spec()))
+            .flatMap(spec -> spec.path("volumes").valueStream())
+            .anyMatch(volume -> volume.path("name").asText().equals(WORK_VOLUME));
   }
 
   /// The user's labels and annotations, and the label by which a NetworkPolicy admits the Pod.

@@ -76,7 +76,12 @@ public final class VolumeJobs {
     }
     job.mountClaim(PodTemplate.DATA_VOLUME, step.member(), PodTemplate.DATA_MOUNT, false);
     job.flag("data-dir", settings.runsEtcd() ? FOR_ETCD : PodTemplate.DATA_DIR);
-    job.flag("work-dir", CtlJob.WORK_DIR);
+    if (job.worksOnMemberVolume()) {
+      job.flag("work-dir", PodTemplate.DATA_MOUNT);
+    } else {
+      job.flag("work-dir", CtlJob.WORK_DIR);
+      job.maybeClaimWorkVolume(client);
+    }
     var member =
         new TreeMap<>(
             Map.of(

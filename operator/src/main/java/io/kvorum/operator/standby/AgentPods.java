@@ -42,6 +42,7 @@ final class AgentPods {
             List.of("migrate", "follow", String.join(",", source.endpoints())));
     job.reach(source);
     job.connectToAdminPorts(members, BuiltInUser.RESERVED + "import", PodTemplate.IMPORT_PASSWORD);
+    // An agent claims no volume unasked: it may have to lift a fence, so it must always start.
     job.flag("work-dir", CtlJob.WORK_DIR);
     return job;
   }

@@ -33,6 +33,9 @@ final class BackupReconcilerTest {
   static final String BUCKET =
       "destination: {s3: {bucket: safe, credentialsSecretRef: {name: keys}}}";
 
+  static final String LARGE =
+      "storage: {size: 20Gi, storageClassName: fast}, config: {quotaBackendBytes: 9Gi}";
+
   private final BackupWorld world = new BackupWorld();
 
   @AfterEach
@@ -72,16 +75,88 @@ final class BackupReconcilerTest {
                 "CLUSTER-UID"));
   }
 
-  /// A class of local disks or a ResourceQuota may never grant it, and the Job would wait.
-  @Test
-  void largeQuota_claimsNoVolumeUnasked() {
-    world.cluster(
-        "storage: {size: 20Gi, storageClassName: local}, config: {quotaBackendBytes: 9Gi}");
-    world.backup("once", BUCKET);
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          8Gi    | csi                          | Delete | Immediate            | s3: {bucket: b}        | emptyDir
+          8200Mi | csi                          | Delete | Immediate            | s3: {bucket: b}        | 27Gi of fast
+          9Gi    | kubernetes.io/no-provisioner | Delete | WaitForFirstConsumer | s3: {bucket: b}        | emptyDir
+          9Gi    | csi                          | Retain | WaitForFirstConsumer | s3: {bucket: b}        | emptyDir
+          9Gi    | csi                          | Delete | WaitForFirstConsumer | volume: {claimName: c} | 27Gi of fast
+          9Gi    | csi                          | Delete | Immediate            | volume: {claimName: c} | emptyDir
+          """)
+  void largeQuota_getsAClaim_ifItsClassSuits(
+      String quota, String provisioner, String policy, String mode, String to, String expected) {
+    world.cluster(LARGE.replace("9Gi", quota));
+    world.storageClass(provisioner, policy, mode);
+    world.backup("once", "destination: {" + to + "}");
     world.reconcile();
 
-    assertThat(world.job().getSpec().getTemplate().getSpec().getVolumes())
-        .allMatch(volume -> volume.getEphemeral() == null);
+    assertThat(world.workVolume()).isEqualTo(expected);
+    assertThat(world.job().getSpec().getTtlSecondsAfterFinished())
+        .isEqualTo(expected.equals("emptyDir") ? 86_400 : 3_600);
+  }
+
+  /// A ResourceQuota rejects the claim, or the operator may not read the class.
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"POST .*/persistentvolumeclaims.*dryRun=All.*", "GET .*/storageclasses/.*"})
+  void largeQuota_keepsTheEmptyDir_ifTheClaimIsInDoubt(String forbidden) {
+    world.forbidden = forbidden;
+    assertThat(workVolume(LARGE, "")).isEqualTo("emptyDir");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          type: Delta,                                                        | 27Gi of fast
+          job: {workVolume: {size: 5Gi, storageClassName: own}},              | 5Gi of own
+          job: {podTemplate: {spec: {volumes: [{name: work, emptyDir: {}}]}}}, | emptyDir
+          """)
+  void largeQuota_leavesTheChoiceToTheUser(String backup, String expected) {
+    assertThat(workVolume(LARGE, backup)).isEqualTo(expected);
+  }
+
+  @Test
+  void largeQuota_keepsTheEmptyDir_ifVolumesNeedPreparing() {
+    String prepared =
+        ", podTemplate: {spec: {initContainers: [{name: chown, volumeMounts: [{name: data, mountPath: /d}]}]}}";
+    assertThat(workVolume(LARGE + prepared, "")).isEqualTo("emptyDir");
+  }
+
+  @Test
+  void scheduledDelta_getsAClaim_onlyAfterAFullDisk() {
+    world.cluster(LARGE);
+    world.storageClass("csi", "Delete", "Immediate");
+    world.schedule("nightly", BUCKET + ", verification: {mode: Disabled}");
+    world.reconcile();
+    assertThat(world.workVolume()).isEqualTo("27Gi of fast");
+    world.end(0, BackupWorld.RESULT);
+
+    world.revisions.note("demo-2.demo-peer.test.svc", "c1", 12);
+    world.later = Duration.ofMinutes(30);
+    world.reconcile();
+    assertThat(world.arguments()).contains("--delta=true");
+    assertThat(world.workVolume()).isEqualTo("emptyDir");
+
+    world.end(1, "{\"error\": {\"reason\": \"DiskFull\", \"message\": \"full\"}}");
+    world.client.resource(world.job()).delete();
+    world.later = Duration.ofMinutes(60);
+    world.reconcile();
+    assertThat(world.arguments()).contains("--delta=true");
+    assertThat(world.workVolume()).isEqualTo("27Gi of fast");
+  }
+
+  private String workVolume(String cluster, String backup) {
+    world.cluster(cluster);
+    world.storageClass("csi", "Delete", "Immediate");
+    world.backup("once", backup + " " + BUCKET);
+    world.reconcile();
+    return world.workVolume();
   }
 
   @Test

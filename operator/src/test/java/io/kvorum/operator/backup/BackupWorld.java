@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
@@ -111,6 +112,27 @@ final class BackupWorld implements AutoCloseable {
             - {name: demo-4, role: Learner, healthy: true}
         """
             .formatted(spec));
+  }
+
+  /// Creates the class `fast`.
+  void storageClass(String provisioner, String reclaimPolicy, String bindingMode) {
+    create(
+        StorageClass.class,
+        "metadata: {name: fast}\nprovisioner: %s\nreclaimPolicy: %s\nvolumeBindingMode: %s"
+            .formatted(provisioner, reclaimPolicy, bindingMode));
+  }
+
+  /// The size and class of the only Job's work volume, or `emptyDir`.
+  String workVolume() {
+    return job().getSpec().getTemplate().getSpec().getVolumes().stream()
+        .flatMap(volume -> Stream.ofNullable(volume.getEphemeral()))
+        .map(volume -> volume.getVolumeClaimTemplate().getSpec())
+        .map(claim ->
+            claim.getResources().getRequests().get("storage")
+                + " of "
+                + claim.getStorageClassName())
+        .findFirst()
+        .orElse("emptyDir");
   }
 
   /// Gives a member a new Pod, which the operator has not reached yet.

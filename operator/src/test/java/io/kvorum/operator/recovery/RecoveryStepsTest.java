@@ -25,6 +25,8 @@ import io.kvorum.operator.objects.Labels;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// What the steps of restores, recoveries and suspensions write to Kubernetes.
 @EnableKubernetesMockClient(https = false)
@@ -86,6 +88,36 @@ final class RecoveryStepsTest {
                 + " --initial-cluster-token=demo-7b1e0a52 --name=demo-1"
                 + " --drop-managed-users=true --declared-users=kvorum-backup"
                 + " --if-missing=true --result-file=/dev/termination-log");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          storage: {size: 18Gi}                                 | /var/lib/kvorum      | 0
+          storage: {size: 17Gi}                                 | /var/lib/kvorum-work | 1
+          storage: {size: 40Gi}, engine: Etcd                   | /var/lib/kvorum-work | 1
+          storage: {size: 18Gi}, job: {workVolume: {size: 1Gi}} | /var/lib/kvorum-work | 1
+          """)
+  void restoreOfALargeStore_worksOnTheMembersVolume_ifThatHasRoom(
+      String spec, String directory, int claims) throws InterruptedException {
+    has(
+        "/apis/storage.k8s.io/v1/storageclasses/default",
+        "provisioner: csi\nreclaimPolicy: Delete\nvolumeBindingMode: WaitForFirstConsumer");
+    server
+        .expect()
+        .post()
+        .withPath(CORE + "persistentvolumeclaims?dryRun=All")
+        .andReturn(201, "{\"spec\": {\"storageClassName\": \"default\"}}")
+        .once();
+    server.expect().post().withPath(JOBS).andReturn(201, "{\"metadata\":{}}").once();
+    String large = ", config: {quotaBackendBytes: 9Gi}, bootstrap: {restore: {" + BUCKET + "}}";
+    StepExecutorTest.perform(client, Demo.settings(spec + large), RESTORE);
+
+    PodSpec pod = podOfJob();
+    assertThat(Serialization.asJson(pod)).contains("\"--work-dir=" + directory + "\"");
+    assertThat(pod.getVolumes()).filteredOn(each -> each.getEphemeral() != null).hasSize(claims);
   }
 
   @Test

@@ -106,7 +106,8 @@ final class RightsIT {
 
   private void liveALife() throws IOException {
     kubernetes.applyCluster(
-        "demo", "replicas: 2, storage: {size: 1Gi, retention: {whenDeleted: Delete}}");
+        "demo",
+        "replicas: 2, storage: {size: 10Gi, retention: {whenDeleted: Delete}}, config: {quotaBackendBytes: 9Gi}");
     kubernetes.awaitSettled("demo", 2, BOUND);
     kubernetes.apply(
         """
@@ -122,7 +123,7 @@ final class RightsIT {
     awaitAsked("patch kvorum.io:storestates");
     kubernetes.patch("demo", "{\"service\": {\"name\": \"store\"}}");
     awaitAsked("delete :services");
-    kubernetes.patch("demo", "{\"replicas\": 1, \"storage\": {\"size\": \"2Gi\"}}");
+    kubernetes.patch("demo", "{\"replicas\": 1, \"storage\": {\"size\": \"11Gi\"}}");
     kubernetes.awaitSettled("demo", 1, BOUND);
     awaitAsked("patch :persistentvolumeclaims");
     awaitAsked("delete :persistentvolumeclaims");
@@ -142,6 +143,7 @@ final class RightsIT {
         "clusterRef: {name: demo}, whenDeleted: Delete, "
             + BackupTrial.claim(kubernetes, "archive");
     kubernetes.apply("StoreBackup", "once", spec + ", ttlSecondsAfterFinished: 0");
+    awaitAsked("get storage.k8s.io:storageclasses");
     awaitAsked("delete kvorum.io:storebackups");
     kubernetes.apply(
         "StoreBackupSchedule",
