@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// yields entries in ascending order or throws [DamagedBoltException].
 public final class BoltFile {
 
-  private static final int MIN_PAGE_BYTES = 1_024;
+  public static final int MIN_PAGE_BYTES = 1_024;
   private static final int MAX_PAGE_BYTES = 65_536;
 
   /// The limit for a page with its overflow pages. No store holds a longer value.
@@ -91,6 +91,10 @@ public final class BoltFile {
     }
     var page = new byte[HEADER_BYTES + META_BYTES];
     source.read(offset, page);
+    return meta(page);
+  }
+
+  private static @Nullable Meta meta(byte[] page) {
     int at = HEADER_BYTES;
     int size = BoltFormat.getInt(page, at + 8);
     boolean valid =
@@ -108,6 +112,15 @@ public final class BoltFile {
             BoltFormat.getLong(page, at + 40),
             BoltFormat.getLong(page, at + 48))
         : null;
+  }
+
+  /// The size of a file's pages, from its first [#MIN_PAGE_BYTES] bytes.
+  public static int pageBytes(byte[] start) {
+    Meta first = start.length < MIN_PAGE_BYTES ? null : meta(start);
+    if (first == null) {
+      throw new DamagedBoltException("the first page is not a valid meta page");
+    }
+    return first.pageBytes;
   }
 
   /// The names of the buckets, sorted.

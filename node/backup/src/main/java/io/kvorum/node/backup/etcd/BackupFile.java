@@ -3,10 +3,14 @@ package io.kvorum.node.backup.etcd;
 import io.kvorum.node.backup.bolt.BoltBucket;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.bolt.BoltImage;
+import io.kvorum.node.backup.bolt.LeafFilter;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,13 +43,36 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   }
 
   public static BackupFile open(Path path) throws IOException {
-    return of(FileChannel.open(path));
-  }
-
-  public static BackupFile of(FileChannel channel) throws IOException {
+    FileChannel channel = FileChannel.open(path);
     long size = channel.size();
     boolean hashed = endsWithHash(size);
     return new BackupFile(channel, hashed ? size - HASH_BYTES : size, hashed);
+  }
+
+  /// Copies a backup into an empty file, and checks its hash. The leaves of the key bucket become
+  /// holes, so the copy takes little room, and only its other buckets can be read.
+  public static BackupFile copyWithoutKeys(InputStream backup, FileChannel file)
+      throws IOException {
+    var bytes = new BufferedInputStream(backup, BUFFER_BYTES);
+    bytes.mark(BoltFile.MIN_PAGE_BYTES);
+    var page = new byte[BoltFile.pageBytes(bytes.readNBytes(BoltFile.MIN_PAGE_BYTES))];
+    bytes.reset();
+    var filter = new LeafFilter(bytes, EtcdRows::isRevision);
+    MessageDigest hash = sha256();
+    long size = 0;
+    int length;
+    while ((length = bytes.readNBytes(page, 0, page.length)) == page.length) {
+      hash.update(page);
+      if (filter.keeps(page)) {
+        Channels.newOutputStream(file.position(size)).write(page);
+      }
+      size += length;
+    }
+    if (length != HASH_BYTES) {
+      throw new DamagedBackupException("the snapshot is truncated at byte " + (size + length));
+    }
+    requireEqual(Arrays.copyOf(page, length), hash.digest());
+    return new BackupFile(file, size, false);
   }
 
   /// Writes the backup of a store that has never been written to.

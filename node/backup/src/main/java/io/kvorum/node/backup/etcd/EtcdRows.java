@@ -64,6 +64,11 @@ final class EtcdRows {
     return main;
   }
 
+  /// Whether this is a key of the key bucket. A user's name would need a zero byte to look like one.
+  static boolean isRevision(byte[] key) {
+    return (key.length == REVISION_BYTES || isDeletion(key)) && key[8] == '_' && key[9] == 0;
+  }
+
   static boolean isDeletion(byte[] key) {
     return key.length == REVISION_BYTES + 1 && key[REVISION_BYTES] == 't';
   }

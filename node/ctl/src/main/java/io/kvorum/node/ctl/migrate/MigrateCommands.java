@@ -55,7 +55,7 @@ public final class MigrateCommands {
               MigrateCommands::follow,
               FlagSpec.text("node", "", "name of this machine; default: its host name"),
               FlagSpec.text(
-                  "work-dir", "/tmp", "room for 1 GiB of changes and a snapshot of the source"),
+                  "work-dir", "/tmp", "room for the changes that wait to be copied"),
               FlagSpec.text("result-file", "", "write the result to this file as JSON"))
           .withFlags(SecondClusterFlags.accessFlags("source-", "the source"))
           .withDetails(

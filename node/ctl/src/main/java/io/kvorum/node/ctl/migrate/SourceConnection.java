@@ -1,5 +1,6 @@
 package io.kvorum.node.ctl.migrate;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
@@ -49,14 +50,16 @@ import io.kvorum.node.standby.StoreFailure.Kind;
 import io.kvorum.node.standby.StoreFailure.Side;
 import io.kvorum.node.standby.Stores;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -370,12 +373,12 @@ final class SourceConnection implements Stores.Source {
                         SNAPSHOT_TIMEOUT.plusSeconds(
                             status.getDbSize() / MIN_SNAPSHOT_BYTES_PER_SECOND))
                     .snapshot(SnapshotRequest.getDefaultInstance());
-            while (parts.hasNext()) {
-              parts.next().getBlob().writeTo(Channels.newOutputStream(file));
-            }
+            Iterator<InputStream> blobs =
+                Iterators.transform(parts, part -> part.getBlob().newInput());
+            BackupFile backup =
+                BackupFile.copyWithoutKeys(
+                    new SequenceInputStream(Iterators.asEnumeration(blobs)), file);
             requireWatch();
-            BackupFile backup = BackupFile.of(file);
-            backup.requireHash();
             return new BackupContents(BoltFile.open(backup)).accounts();
           } catch (StatusRuntimeException e) {
             throw failure(client.failure(e.getStatus()));
