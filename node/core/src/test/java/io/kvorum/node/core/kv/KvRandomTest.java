@@ -29,6 +29,7 @@ import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.store.StoredVersion;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayDeque;
@@ -44,6 +45,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The state machine against one that is obviously right, over random commands.
 final class KvRandomTest {
@@ -393,6 +395,23 @@ final class KvRandomTest {
             }
           }
         });
+  }
+
+  /// Compares and puts take a key's version from LIVE, also if its value is only in HISTORY.
+  @ParameterizedTest
+  @ValueSource(ints = {Rows.INLINE_BYTES, Rows.INLINE_BYTES + 1})
+  void wrongVersionInLive_changesTheHash(int valueBytes) {
+    var store = new MemoryStore();
+    Bytes key = Bytes.utf8("k");
+    Bytes value = Bytes.wrap(new byte[valueBytes]);
+    var put = new Committed.CommandEntry(1, 1, CommandCodec.encode(1, Command.Put.of(key, value)));
+    try (ReadView sound = KvStateMachine.open(store).apply(List.of(put)).view()) {
+      var wrong = new StoredVersion(sound.revision(), 0, sound.revision(), 2, 0, value);
+      set(store, KvStore.Space.LIVE, key.array(), Rows.live(wrong, Rows.INLINE_BYTES));
+      try (ReadView altered = KvStateMachine.open(store).view()) {
+        assertThat(hash(altered, 0)).isNotEqualTo(hash(sound, 0));
+      }
+    }
   }
 
   /// Returns the current revision.

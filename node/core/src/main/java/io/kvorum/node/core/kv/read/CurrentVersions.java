@@ -52,7 +52,8 @@ final class CurrentVersions {
     if (change.isDeletion() || replaced.get(bit(change.main(), change.sub()))) {
       return false;
     }
-    sum += fingerprint(change.key().array(), change.head());
+    boolean isInline = change.valueLength() <= Rows.INLINE_BYTES;
+    sum += fingerprint(change.key().array(), change.head(isInline));
     return true;
   }
 

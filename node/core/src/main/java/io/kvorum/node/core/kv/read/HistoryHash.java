@@ -95,11 +95,10 @@ final class HistoryHash {
   /// Checks a version against LIVE, and returns whether the hash includes it.
   private boolean lookUp(HistoryWalk walk) {
     StoredVersion live = walk.isDeletion() ? null : view.present().head(walk.key());
-    // Reads get a small value from LIVE, so damage there must change the hash too.
+    // Reads and writes use the copy in LIVE, so damage there must change the hash too.
     if (live != null
         && live.isAt(walk.main(), walk.sub())
-        && !live.lacksValue()
-        && !live.withTrail(Bytes.EMPTY).equals(walk.stored())) {
+        && !live.withTrail(Bytes.EMPTY).equals(walk.head(!live.lacksValue()))) {
       hash.update(1);
     }
     return walk.main() > view.compactRevision()

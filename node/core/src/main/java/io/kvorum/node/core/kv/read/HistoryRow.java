@@ -187,8 +187,8 @@ public sealed class HistoryRow permits HistoryWalk {
   }
 
   /// The version as LIVE has it, but without a trail.
-  StoredVersion head() {
-    return valueLength() <= Rows.INLINE_BYTES
+  StoredVersion head(boolean withValue) {
+    return withValue
         ? stored()
         : new StoredVersion(
             main, sub, create, version, lease, Bytes.EMPTY, valueLength(), Bytes.EMPTY);
