@@ -70,12 +70,17 @@ final class ComparisonSchedule {
   ///
   /// @param writtenBytes the size of all versions ever written
   Optional<HashScope> duePart(long nowNanos, long compactRevision, long writtenBytes) {
+    if (agreement == null || !isWanted(compactRevision)) {
+      return Optional.empty();
+    }
     long affordableBytes = (nowNanos - endedNanos) / (PAUSE_FACTOR * NANOS_PER_BYTE);
-    return Optional.ofNullable(agreement)
-        .filter(last ->
-            isWanted(compactRevision) && writtenBytes - last.writtenBytes() <= affordableBytes)
-        .map(Agreement::hash)
-        .map(last -> new HashScope(last.hashedRevision() + 1, last.nextSlice(), affordableBytes));
+    long changedBytes = writtenBytes - agreement.writtenBytes();
+    // The changes lengthen the rotation. A slice that did not make up for them might never end it.
+    long sliceBytes = affordableBytes + changedBytes;
+    Outcome.Hashed last = agreement.hash();
+    return changedBytes <= affordableBytes
+        ? Optional.of(new HashScope(last.hashedRevision() + 1, last.nextSlice(), sliceBytes))
+        : Optional.empty();
   }
 
   private boolean isWanted(long compactRevision) {

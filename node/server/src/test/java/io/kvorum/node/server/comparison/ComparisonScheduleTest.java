@@ -68,12 +68,33 @@ final class ComparisonScheduleTest {
     assertThat(schedule.duePart(at(300), 0, 0)).as("without a compaction").isEmpty();
     assertThat(schedule.isDue(at(300), false, 7, 100 * BYTES)).isFalse();
     assertThat(schedule.duePart(at(99), 7, BYTES)).isEmpty();
-    assertThat(schedule.duePart(at(100), 7, BYTES)).hasValue(new HashScope(51, 0, BYTES));
+    assertThat(schedule.duePart(at(100), 7, BYTES)).hasValue(new HashScope(51, 0, 2 * BYTES));
 
     schedule.found(AGREED, hashed(60, 20), BYTES);
     schedule.partEnded(at(100), AGREED, 7);
     assertThat(schedule.duePart(at(400), 7, BYTES)).isEmpty();
-    assertThat(schedule.duePart(at(400), 8, 4 * BYTES)).hasValue(new HashScope(61, 20, 3 * BYTES));
+    assertThat(schedule.duePart(at(400), 8, 4 * BYTES)).hasValue(new HashScope(61, 20, 6 * BYTES));
+  }
+
+  /// Each revision has one byte. Clients add 99 kB a second, and compact every five minutes.
+  @Test
+  void slices_coverAGigabyteInThreeHours_whileTheStateGrows() {
+    var schedule = new ComparisonSchedule(BY_ITSELF, at(0));
+    long revision = 100 * BYTES;
+    schedule.found(AGREED, hashed(revision, 0), revision);
+    schedule.ended(at(0), AGREED, 0);
+    long seconds = 0;
+    long nextSlice;
+    do {
+      seconds += 300;
+      revision += 300 * 99_000;
+      HashScope scope = schedule.duePart(at(seconds), seconds, revision).orElseThrow();
+      long sliceEnd = scope.sliceFrom() + scope.sliceBytes();
+      nextSlice = sliceEnd < scope.recentFrom() ? sliceEnd : 0;
+      schedule.found(AGREED, hashed(revision, nextSlice), revision);
+      schedule.partEnded(at(seconds), AGREED, seconds);
+    } while (nextSlice > 0);
+    assertThat(Duration.ofSeconds(seconds)).isLessThan(Duration.ofHours(3));
   }
 
   @Test
