@@ -129,11 +129,8 @@ public final class StateComparison {
     List<Alarm> alarms = backend.alarms();
     withdrawOfRemoved(alarms);
     cleared &= hasCorruptAlarm(alarms);
-    // A joining member has nothing to compare, and a hash would slow its snapshot.
-    boolean alone =
-        backend.cluster().members().values().stream().filter(MemberRecord::started).count() < 2;
     boolean accused = hasCorruptAlarm(alarms) && !cleared;
-    if (alone || !hasState() || !latest.isDone()) {
+    if (isAlone(backend.cluster()) || !hasState() || !latest.isDone()) {
       return;
     }
     long now = System.nanoTime();
@@ -145,6 +142,11 @@ public final class StateComparison {
           .duePart(now, compacted, writtenBytes())
           .ifPresent(scope -> comparePart(scope, compacted));
     }
+  }
+
+  /// A joining member has nothing to compare, and a hash would slow its snapshot.
+  static boolean isAlone(Cluster cluster) {
+    return cluster.members().values().stream().filter(MemberRecord::started).count() < 2;
   }
 
   private void comparePart(HashScope scope, long compacted) {
