@@ -6,10 +6,10 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.kvorum.node.archive.destination.DestinationException.Kind;
+import io.kvorum.node.backup.etcd.SyncingOutput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
@@ -89,15 +89,11 @@ final class FolderDestination implements Destination {
   }
 
   private static void write(Path upload, InputStream content) throws IOException {
-    try (var channel = FileChannel.open(upload, Set.of(CREATE_NEW, WRITE), MODE)) {
+    try (var out = SyncingOutput.to(FileChannel.open(upload, Set.of(CREATE_NEW, WRITE), MODE))) {
       var bytes = new byte[BUFFER_BYTES];
       for (int length = fill(bytes, content); length > 0; length = fill(bytes, content)) {
-        var buffer = ByteBuffer.wrap(bytes, 0, length);
-        while (buffer.hasRemaining()) {
-          channel.write(buffer);
-        }
+        out.write(bytes, 0, length);
       }
-      channel.force(true);
     }
   }
 

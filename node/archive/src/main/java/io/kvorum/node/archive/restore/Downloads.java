@@ -9,10 +9,10 @@ import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.SyncingOutput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
@@ -59,7 +59,7 @@ final class Downloads {
     try (InputStream in =
             new ProgressStream(
                 catalog.folder().read(name.dataObject()), name.sizeBytes(), percent);
-        OutputStream out = new DigestOutputStream(Files.newOutputStream(file), digest)) {
+        OutputStream out = new DigestOutputStream(SyncingOutput.to(file), digest)) {
       long sizeBytes = in.transferTo(out);
       check(manifest, sizeBytes, HexFormat.of().formatHex(digest.digest()));
     } catch (IOException e) {

@@ -15,6 +15,7 @@ import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.ComposedBackup;
 import io.kvorum.node.backup.etcd.KeyBucket;
 import io.kvorum.node.backup.etcd.LeasesAndAccounts;
+import io.kvorum.node.backup.etcd.SyncingOutput;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -214,7 +215,7 @@ public final class Retrieval {
     List<Path> deltas = route.deltas().stream().map(this::file).toList();
     BackupManifest state = stateOf(route, target);
     try (BackupFile full = BackupFile.open(file(route.base()));
-        OutputStream out = Files.newOutputStream(file)) {
+        OutputStream out = SyncingOutput.to(file)) {
       BoltFile base = BoltFile.open(full);
       new ComposedBackup(
               base,

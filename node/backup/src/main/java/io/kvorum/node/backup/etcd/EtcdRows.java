@@ -64,7 +64,8 @@ final class EtcdRows {
     return main;
   }
 
-  /// Whether this is a key of the key bucket. A user's name would need a zero byte to look like one.
+  /// Whether this is a key of the key bucket. A user's name would need a zero byte to look like
+  /// one.
   static boolean isRevision(byte[] key) {
     return (key.length == REVISION_BYTES || isDeletion(key)) && key[8] == '_' && key[9] == 0;
   }

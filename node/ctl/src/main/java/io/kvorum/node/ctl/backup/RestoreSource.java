@@ -19,6 +19,7 @@ import io.kvorum.node.archive.restore.RestorePoint;
 import io.kvorum.node.archive.restore.Retrieval;
 import io.kvorum.node.archive.save.SurvivorCopy;
 import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.SyncingOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.migrate.ImportSource;
@@ -260,7 +261,7 @@ sealed interface RestoreSource extends AutoCloseable {
       int slash = uri().lastIndexOf('/');
       try (Destination folder = run.flags().open(uri().substring(0, slash));
           InputStream in = folder.read(uri().substring(slash + 1))) {
-        try (OutputStream out = Files.newOutputStream(file)) {
+        try (OutputStream out = SyncingOutput.to(file)) {
           // The object's size is not known.
           for (long mebibytes = 0;
               ByteStreams.limit(in, 1 << 20).transferTo(out) > 0;

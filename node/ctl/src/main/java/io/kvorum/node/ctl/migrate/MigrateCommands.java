@@ -54,8 +54,7 @@ public final class MigrateCommands {
               "keep a standby equal to a running etcd (3.4 or later) or Kvorum",
               MigrateCommands::follow,
               FlagSpec.text("node", "", "name of this machine; default: its host name"),
-              FlagSpec.text(
-                  "work-dir", "/tmp", "room for the changes that wait to be copied"),
+              FlagSpec.text("work-dir", "/tmp", "room for the changes that wait to be copied"),
               FlagSpec.text("result-file", "", "write the result to this file as JSON"))
           .withFlags(SecondClusterFlags.accessFlags("source-", "the source"))
           .withDetails(

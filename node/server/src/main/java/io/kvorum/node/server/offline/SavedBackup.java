@@ -2,13 +2,13 @@ package io.kvorum.node.server.offline;
 
 import io.kvorum.node.backup.bolt.BoltImage;
 import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.SyncingOutput;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.server.backup.Backups;
 import io.kvorum.node.server.snapshot.StateFolder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,20 +49,20 @@ record SavedBackup(long sizeBytes, String sha256) {
   private static SavedBackup write(BoltImage image, Path part, ProgressLines progress)
       throws IOException {
     MessageDigest ofFile = BackupFile.sha256();
-    try (FileChannel channel =
+    FileChannel channel =
         FileChannel.open(
             part,
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    try (var out = SyncingOutput.to(channel)) {
       BoltImage.Sink sink =
           (bytes, length) -> {
             ofFile.update(bytes, 0, length);
-            append(channel, ByteBuffer.wrap(bytes, 0, length), part);
+            append(out, bytes, length, part);
             progress.advance(length);
           };
       image.writeTo(sink);
       sink.accept(hashSoFar(ofFile), BackupFile.HASH_BYTES);
-      channel.force(true);
       return new SavedBackup(channel.size(), HexFormat.of().formatHex(ofFile.digest()));
     }
   }
@@ -75,11 +75,9 @@ record SavedBackup(long sizeBytes, String sha256) {
     }
   }
 
-  private static void append(FileChannel channel, ByteBuffer bytes, Path part) {
+  private static void append(SyncingOutput out, byte[] bytes, int length, Path part) {
     try {
-      while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
+      out.write(bytes, 0, length);
     } catch (IOException e) {
       throw failure(part, e);
     }
