@@ -414,6 +414,26 @@ final class KvRandomTest {
     }
   }
 
+  /// A deletion that missed LIVE leaves such a row, once its history is compacted. With few keys
+  /// for its versions, a store is hashed with lookups.
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5})
+  void keyThatIsOnlyInLive_changesTheHash(int keys) {
+    var store = new MemoryStore();
+    var log = new ArrayList<Committed>();
+    for (int i = 1; i <= 5; i++) {
+      Command put = Command.Put.of(Bytes.utf8("k" + i % keys), Bytes.EMPTY);
+      log.add(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, put)));
+    }
+    try (ReadView sound = KvStateMachine.open(store).apply(log).view()) {
+      var stray = new StoredVersion(2, 1, 2, 1, 0, Bytes.EMPTY);
+      set(store, KvStore.Space.LIVE, Bytes.utf8("deleted").array(), Rows.live(stray, 0));
+      try (ReadView altered = KvStateMachine.open(store).view()) {
+        assertThat(hash(altered, 0)).isNotEqualTo(hash(sound, 0));
+      }
+    }
+  }
+
   /// Returns the current revision.
   private static long assertFullHash(KvStore store, RandomGenerator random) {
     try (ReadView view = KvStateMachine.open(store).view()) {

@@ -3,6 +3,7 @@ package io.kvorum.node.core.kv.read;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.charset.StandardCharsets;
@@ -32,6 +33,9 @@ final class HistoryHash {
   private byte[] row = new byte[0];
   private boolean isAbandoned;
 
+  /// How many of the versions that were looked up are in LIVE.
+  private long foundInLive;
+
   HistoryHash(ReadView view, long upTo, BooleanSupplier isWanted) {
     this.view = view;
     this.upTo = upTo;
@@ -45,21 +49,41 @@ final class HistoryHash {
     // Old versions must be looked up anyway, so a store of mostly such gains nothing.
     if (scope.equals(HashScope.ALL) && 2 * view.keys() > view.retained().rows()) {
       var current = new CurrentVersions(view, this::goesOn);
-      Optional<Outcome> hashed = of(scope, current::maybeAssume);
-      if (current.areConfirmed(upTo) && !isAbandoned) {
-        return hashed;
+      long nextSlice = restart(scope, current::maybeAssume);
+      if (current.areConfirmed(upTo)) {
+        return result(nextSlice);
       }
     }
-    return of(scope, _ -> false);
+    long nextSlice = restart(scope, _ -> false);
+    // A key without a version in HISTORY would be served, but not hashed.
+    if (scope.equals(HashScope.ALL) && countLive() != foundInLive) {
+      hash.update(1);
+    }
+    return result(nextSlice);
   }
 
-  private Optional<Outcome> of(HashScope scope, Predicate<HistoryWalk> isCurrent) {
+  /// Hashes a scope from its start, and returns where the next slice begins.
+  private long restart(HashScope scope, Predicate<HistoryWalk> isCurrent) {
+    foundInLive = 0;
     hash.reset();
     hash.update(BUCKET);
     long older = Math.min(upTo, scope.recentFrom() - 1);
     long sliceEnd = add(scope.sliceFrom(), older, scope.sliceBytes(), isCurrent);
     var _ = add(scope.recentFrom(), upTo, Long.MAX_VALUE, isCurrent);
-    long nextSlice = sliceEnd < older ? sliceEnd + 1 : 0;
+    return sliceEnd < older ? sliceEnd + 1 : 0;
+  }
+
+  private long countLive() {
+    long count = 0;
+    try (KvStore.Cursor rows = view.reader().passing(KvStore.Space.LIVE)) {
+      while (rows.next() && goesOn()) {
+        count += Rows.live(rows.value()).mod() <= upTo ? 1 : 0;
+      }
+    }
+    return count;
+  }
+
+  private Optional<Outcome> result(long nextSlice) {
     return isAbandoned
         ? Optional.empty()
         : Optional.of(
@@ -95,11 +119,12 @@ final class HistoryHash {
   /// Checks a version against LIVE, and returns whether the hash includes it.
   private boolean lookUp(HistoryWalk walk) {
     StoredVersion live = walk.isDeletion() ? null : view.present().head(walk.key());
-    // Reads and writes use the copy in LIVE, so damage there must change the hash too.
-    if (live != null
-        && live.isAt(walk.main(), walk.sub())
-        && !live.withTrail(Bytes.EMPTY).equals(walk.head(!live.lacksValue()))) {
-      hash.update(1);
+    if (live != null && live.isAt(walk.main(), walk.sub())) {
+      foundInLive++;
+      // Reads and writes use the copy in LIVE, so damage there must change the hash too.
+      if (!live.withTrail(Bytes.EMPTY).equals(walk.head(!live.lacksValue()))) {
+        hash.update(1);
+      }
     }
     return walk.main() > view.compactRevision()
         || (!walk.isDeletion() && view.past(visibleAt).shows(walk, live));
