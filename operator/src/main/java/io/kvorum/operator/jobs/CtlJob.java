@@ -138,11 +138,6 @@ public final class CtlJob {
         .orElse(DEFAULT_DEADLINE.multipliedBy(settings.sizeFactor()));
   }
 
-  /// Whether a Job that fills a member's volume should keep its files there too.
-  public boolean worksOnMemberVolume() {
-    return !pod.setsWorkVolume() && WorkVolumes.usesMemberVolume(settings);
-  }
-
   /// Puts [#WORK_DIR] on a claim, if the store is large and Kubernetes would grant one now. A Job
   /// that may wait forever is worse than one that may fill its node.
   ///

@@ -20,14 +20,6 @@ final class WorkVolumes {
 
   private WorkVolumes() {}
 
-  /// Whether the new member's volume has room for a backup beside the restored data. For upstream
-  /// etcd, `ctl` leaves a file to another container, and nothing would delete it afterwards.
-  static boolean usesMemberVolume(ClusterSettings settings) {
-    return applies(settings)
-        && !settings.runsEtcd()
-        && ClusterSettings.bytes(settings.spec().storage().size()) / 2 >= settings.quotaBytes();
-  }
-
   /// The claim to ask for; empty if an emptyDir will do.
   static Optional<JobSpec.WorkVolume> claim(ClusterSettings settings) {
     var size = new Quantity(COPIES * Math.ceilDiv(settings.quotaBytes(), GIBIBYTE) + "Gi");

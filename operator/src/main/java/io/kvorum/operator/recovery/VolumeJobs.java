@@ -76,12 +76,8 @@ public final class VolumeJobs {
     }
     job.mountClaim(PodTemplate.DATA_VOLUME, step.member(), PodTemplate.DATA_MOUNT, false);
     job.flag("data-dir", settings.runsEtcd() ? FOR_ETCD : PodTemplate.DATA_DIR);
-    if (job.worksOnMemberVolume()) {
-      job.flag("work-dir", PodTemplate.DATA_MOUNT);
-    } else {
-      job.flag("work-dir", CtlJob.WORK_DIR);
-      job.maybeClaimWorkVolume(client);
-    }
+    job.flag("work-dir", CtlJob.WORK_DIR);
+    job.maybeClaimWorkVolume(client);
     var member =
         new TreeMap<>(
             Map.of(

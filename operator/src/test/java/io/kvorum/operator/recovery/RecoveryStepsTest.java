@@ -90,21 +90,14 @@ final class RecoveryStepsTest {
                 + " --if-missing=true --result-file=/dev/termination-log");
   }
 
+  /// The new member's volume may have no room for a backup beside the restored data.
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-          storage: {size: 18Gi}                                 | /var/lib/kvorum      | 0
-          storage: {size: 17Gi}                                 | /var/lib/kvorum-work | 1
-          storage: {size: 40Gi}, engine: Etcd                   | /var/lib/kvorum-work | 1
-          storage: {size: 18Gi}, job: {workVolume: {size: 1Gi}} | /var/lib/kvorum-work | 1
-          """)
-  void restoreOfALargeStore_worksOnTheMembersVolume_ifThatHasRoom(
-      String spec, String directory, int claims) throws InterruptedException {
+  @CsvSource({"WaitForFirstConsumer, 1", "Immediate, 0"})
+  void restoreOfALargeStore_getsAClaim_ifThatFollowsTheMembersVolume(String mode, int claims)
+      throws InterruptedException {
     has(
         "/apis/storage.k8s.io/v1/storageclasses/default",
-        "provisioner: csi\nreclaimPolicy: Delete\nvolumeBindingMode: WaitForFirstConsumer");
+        "provisioner: csi\nreclaimPolicy: Delete\nvolumeBindingMode: " + mode);
     server
         .expect()
         .post()
@@ -113,10 +106,10 @@ final class RecoveryStepsTest {
         .once();
     server.expect().post().withPath(JOBS).andReturn(201, "{\"metadata\":{}}").once();
     String large = ", config: {quotaBackendBytes: 9Gi}, bootstrap: {restore: {" + BUCKET + "}}";
-    StepExecutorTest.perform(client, Demo.settings(spec + large), RESTORE);
+    StepExecutorTest.perform(client, Demo.settings("storage: {size: 18Gi}" + large), RESTORE);
 
     PodSpec pod = podOfJob();
-    assertThat(Serialization.asJson(pod)).contains("\"--work-dir=" + directory + "\"");
+    assertThat(arguments(pod)).contains("--work-dir=/var/lib/kvorum-work");
     assertThat(pod.getVolumes()).filteredOn(each -> each.getEphemeral() != null).hasSize(claims);
   }
 
