@@ -59,9 +59,6 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   /// How long the Job of a failed backup stays, for its log.
   private static final Duration FAILED_JOB_TTL = Duration.ofDays(1);
 
-  /// The same if its Pods hold volumes that the user did not ask for.
-  private static final Duration FAILED_JOB_WITH_CLAIM_TTL = Duration.ofHours(1);
-
   /// A running Job sends an event when it ends, unless a sidecar or a lost node keeps its Pod.
   private static final Duration WHILE_JOB_RUNS = Duration.ofSeconds(15);
 
@@ -189,12 +186,11 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     } else if (step instanceof BackupStep.Start) {
       clusters.addEvidence(
           command, backup.getMetadata().getNamespace(), BackupRules.cluster(backup));
-      boolean hasClaim =
-          BackupRules.mayCopyStore(backup, schedule(backup))
-              && command.maybeClaimWorkVolume(client);
-      Duration ttl = hasClaim ? FAILED_JOB_WITH_CLAIM_TTL : FAILED_JOB_TTL;
+      if (BackupRules.mayCopyStore(backup, schedule(backup))) {
+        command.maybeClaimWorkVolume(client);
+      }
       Job job = command.build(backup, name);
-      job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(ttl.toSeconds()));
+      job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(FAILED_JOB_TTL.toSeconds()));
       Optional<String> refusal = objects.create(backup, job);
       if (refusal.isPresent()) {
         return perform(saved, facts.refused(refusal.get()), command);
@@ -225,12 +221,16 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   }
 
   /// Deletes the object after its TTL. A Job goes at once if it has succeeded, because its Pod
-  /// still holds its volumes, or if it could run again.
+  /// still holds its volumes, or if it could run again. So does one with a default claim, whose
+  /// room a new member may need.
   private Optional<Duration> expire(StoreBackup backup) {
     StoreBackupStatus status = SavedStatus.of(backup);
+    var jobs = new Jobs(client, backup);
+    String name = BackupRules.jobName(backup);
     if (status.phase() == RunPhase.SUCCEEDED
-        || ConditionList.hasReason(status.conditions(), ConditionType.READY, Reason.POD_LOST)) {
-      new Jobs(client, backup).delete(BackupRules.jobName(backup));
+        || ConditionList.hasReason(status.conditions(), ConditionType.READY, Reason.POD_LOST)
+        || jobs.hasDefaultClaim(name)) {
+      jobs.delete(name);
     }
     return SavedStatus.expire(
         client,

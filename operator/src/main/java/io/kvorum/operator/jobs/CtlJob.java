@@ -42,6 +42,7 @@ import io.kvorum.operator.store.MemberEndpoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -86,6 +87,7 @@ public final class CtlJob {
   private final List<String> choices = new ArrayList<>();
 
   private @Nullable List<String> etcdCommand;
+  private boolean hasDefaultClaim;
 
   /// Starts a Job for a cluster. `command` is what follows `ctl`, such as `backup` and a URI.
   public CtlJob(ClusterSettings settings, @Nullable JobSpec options, List<String> command) {
@@ -140,9 +142,7 @@ public final class CtlJob {
 
   /// Puts [#WORK_DIR] on a claim, if the store is large and Kubernetes would grant one now. A Job
   /// that may wait forever is worse than one that may fill its node.
-  ///
-  /// @return whether it did
-  public boolean maybeClaimWorkVolume(KubernetesClient client) {
+  public void maybeClaimWorkVolume(KubernetesClient client) {
     Optional<Volume> claimed =
         WorkVolumes.claim(settings)
             .filter(_ -> !pod.setsWorkVolume())
@@ -150,7 +150,7 @@ public final class CtlJob {
             .filter(volume -> isGranted(client, volume.getEphemeral().getVolumeClaimTemplate()));
     claimed.ifPresent(volume ->
         volumes.replaceAll(each -> JobPod.WORK_VOLUME.equals(each.getName()) ? volume : each));
-    return claimed.isPresent();
+    hasDefaultClaim = claimed.isPresent();
   }
 
   /// The dry run passes ResourceQuotas and admission policies, and names the default class.
@@ -356,6 +356,7 @@ public final class CtlJob {
         .withNamespace(settings.naming().namespace())
         .addToLabels(Labels.JOB_OF, settings.naming().cluster())
         .addToLabels(Labels.OWNER_UID, owner.getMetadata().getUid())
+        .addToLabels(hasDefaultClaim ? Map.of(Labels.DEFAULT_CLAIM, "true") : Map.of())
         .withOwnerReferences(reference(owner))
         .endMetadata()
         .withNewSpec()

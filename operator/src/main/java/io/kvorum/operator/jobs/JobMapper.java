@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
 import io.kvorum.crds.Reason;
+import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodTemplate;
 import java.time.Duration;
 import java.time.Instant;
@@ -47,6 +48,10 @@ final class JobMapper {
   static boolean lingers(HasMetadata object, Instant now) {
     String due = object.getMetadata().getDeletionTimestamp();
     return due != null && now.isAfter(Instant.parse(due).plus(DELETION_LIMIT));
+  }
+
+  static boolean hasDefaultClaim(Job job) {
+    return job.getMetadata().getLabels().containsKey(Labels.DEFAULT_CLAIM);
   }
 
   /// Finds the state. `warning` gives the newest Warning about an object.

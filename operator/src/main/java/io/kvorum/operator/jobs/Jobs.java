@@ -64,6 +64,12 @@ public final class Jobs {
     return JobMapper.state(job, pods, now, object -> warning(object, now));
   }
 
+  /// Whether the Job exists, and got its work volume from [CtlJob#maybeClaimWorkVolume].
+  public boolean hasDefaultClaim(String name) {
+    Job job = get(name);
+    return job != null && JobMapper.hasDefaultClaim(job);
+  }
+
   /// Creates a Job. It is fine if the name exists: [#state] tells whose it is.
   ///
   /// @throws KubernetesClientException if Kubernetes refuses it

@@ -62,6 +62,9 @@ public final class Labels {
   /// On a Job: the UID of the object that it was made for.
   public static final String OWNER_UID = "kvorum.io/owner-uid";
 
+  /// On a Job: `true` if its work volume is a claim that the user did not ask for.
+  public static final String DEFAULT_CLAIM = "kvorum.io/default-claim";
+
   /// On a claim: the UID of the StoreMember that it was created for, or was seen healthy on it.
   public static final String CREATED_FOR = "kvorum.io/created-for";
 

@@ -95,8 +95,17 @@ final class BackupReconcilerTest {
     world.reconcile();
 
     assertThat(world.workVolume()).isEqualTo(expected);
-    assertThat(world.job().getSpec().getTtlSecondsAfterFinished())
-        .isEqualTo(expected.equals("emptyDir") ? 86_400 : 3_600);
+  }
+
+  /// A schedule keeps several failed runs, and a new member may need the room of their claims.
+  @ParameterizedTest
+  @CsvSource({"'', 0", "'job: {workVolume: {size: 5Gi}},', 1"})
+  void failedJob_goesAtOnce_ifTheOperatorChoseItsClaim(String backup, int jobs) {
+    assertThat(workVolume(LARGE, backup)).isNotEqualTo("emptyDir");
+    world.end(1, "{\"error\": {\"reason\": \"AccessDenied\", \"message\": \"no\"}}");
+
+    assertThat(world.ready(world.list(StoreBackup.class).getFirst())).startsWith("AccessDenied");
+    assertThat(world.list(Job.class)).hasSize(jobs);
   }
 
   /// A ResourceQuota rejects the claim, or the operator may not read the class.
