@@ -141,8 +141,9 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     boolean orphaned = owner(backup).isPresent() && schedule.isEmpty();
     boolean outdated =
         state instanceof JobState.Waiting
-            && Witnesses.haveEnded(
-                client, backup.getMetadata().getNamespace(), BackupRules.cluster(backup), name);
+            && (Witnesses.haveEnded(
+                    client, backup.getMetadata().getNamespace(), BackupRules.cluster(backup), name)
+                || jobs.awaitsDefaultClaim(name, now.minus(BackupRules.CLAIM_LIMIT)));
     CtlJob command =
         cluster
             .commands()
@@ -186,7 +187,8 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     } else if (step instanceof BackupStep.Start) {
       clusters.addEvidence(
           command, backup.getMetadata().getNamespace(), BackupRules.cluster(backup));
-      if (BackupRules.mayCopyStore(backup, schedule(backup))) {
+      if (BackupRules.mayCopyStore(backup, schedule(backup))
+          && !BackupRules.isLateForClaim(backup, facts.now())) {
         command.maybeClaimWorkVolume(client);
       }
       Job job = command.build(backup, name);

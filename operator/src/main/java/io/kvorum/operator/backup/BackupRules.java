@@ -33,10 +33,15 @@ import org.jspecify.annotations.Nullable;
 /// Decides the next step of an unfinished StoreBackup, and the status that follows. It is pure.
 final class BackupRules {
 
+  /// How long a Pod may wait for a claim that the user did not ask for. No dry run shows that a
+  /// class is out of space, and a schedule makes no delta meanwhile.
+  static final Duration CLAIM_LIMIT = Duration.ofMinutes(10);
+
   /// What a StoreBackup finds around it.
   ///
   /// @param orphaned whether its schedule is gone
-  /// @param outdated whether the cluster may have got old volumes while the Job waited
+  /// @param outdated whether the cluster may have got old volumes while the Job waited, or the Job
+  ///   has waited for [#CLAIM_LIMIT]
   /// @param ahead the StoreBackup that it has to wait for
   /// @param refusal why the operator's limits or Kubernetes refuse the Job
   record Facts(
@@ -274,6 +279,12 @@ final class BackupRules {
             !ConditionList.holds(SavedStatus.of(other).conditions(), ConditionType.STALLED))
         .min(BackupObjects.OLDEST_FIRST)
         .map(other -> other.getMetadata().getName());
+  }
+
+  /// Whether an earlier Job of the backup may have waited for its claim in vain.
+  static boolean isLateForClaim(StoreBackup backup, Instant now) {
+    Instant started = SavedStatus.of(backup).startTime();
+    return started != null && started.isBefore(now.minus(CLAIM_LIMIT));
   }
 
   /// Whether the Job should have room for the whole store. A schedule's deltas are small, and too

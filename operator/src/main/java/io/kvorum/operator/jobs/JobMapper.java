@@ -54,6 +54,13 @@ final class JobMapper {
     return job.getMetadata().getLabels().containsKey(Labels.DEFAULT_CLAIM);
   }
 
+  /// The scheduler's condition, if it has not found a node for the Pod.
+  static Optional<PodCondition> unscheduled(Pod pod) {
+    return status(pod).getConditions().stream()
+        .filter(each -> "PodScheduled".equals(each.getType()) && "False".equals(each.getStatus()))
+        .findFirst();
+  }
+
   /// Finds the state. `warning` gives the newest Warning about an object.
   static JobState state(
       Job job, List<Pod> pods, Instant now, Function<HasMetadata, Optional<String>> warning) {
@@ -84,7 +91,7 @@ final class JobMapper {
     return newestFirst.stream()
         .filter(pod -> end(pod).isEmpty() && !"Failed".equals(status(pod).getPhase()))
         .findFirst()
-        .map(pod -> lingers(pod, now) ? lost(pod) : unfinished(name, pod, warning))
+        .map(pod -> lingers(pod, now) ? lost(pod) : unfinished(job, pod, warning))
         .orElseGet(() -> waiting(name, warning.apply(job)));
   }
 
@@ -181,15 +188,12 @@ final class JobMapper {
   }
 
   private static JobState unfinished(
-      String job, Pod pod, Function<HasMetadata, Optional<String>> warning) {
+      Job job, Pod pod, Function<HasMetadata, Optional<String>> warning) {
     if (container(pod).map(ContainerState::getRunning).isPresent()) {
       return new JobState.Running(pod.getMetadata().getName());
     }
     Optional<String> unscheduled =
-        status(pod).getConditions().stream()
-            .filter(
-                each -> "PodScheduled".equals(each.getType()) && "False".equals(each.getStatus()))
-            .findFirst()
+        unscheduled(pod)
             .map(PodCondition::getMessage)
             // The scheduler says this of every Pod until its volume is provisioned.
             .filter(message ->
@@ -199,7 +203,13 @@ final class JobMapper {
             .map(ContainerState::getWaiting)
             .filter(each -> each.getReason() != null && !STARTING.contains(each.getReason()))
             .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getReason()));
-    return waiting(job, unscheduled.or(() -> refused).or(() -> warning.apply(pod)));
+    String hint =
+        hasDefaultClaim(job) && unscheduled(pod).isPresent()
+            ? "; if its work volume is the cause, set another in job.workVolume"
+            : "";
+    return waiting(
+        job.getMetadata().getName(),
+        unscheduled.or(() -> refused).or(() -> warning.apply(pod)).map(why -> why + hint));
   }
 
   private static JobState waiting(String job, Optional<String> obstacle) {

@@ -57,11 +57,18 @@ public final class Jobs {
       return new JobState.Waiting(
           Reason.JOB_STARTING, "the previous Job " + name + " is being deleted", false);
     }
-    List<Pod> pods =
-        client.pods().inNamespace(namespace).withLabel("job-name", name).list().getItems().stream()
-            .filter(pod -> pod.hasOwnerReferenceFor(job))
-            .toList();
-    return JobMapper.state(job, pods, now, object -> warning(object, now));
+    return JobMapper.state(job, pods(job), now, object -> warning(object, now));
+  }
+
+  /// Whether a Pod with a default claim was created before this time, and still has no node.
+  public boolean awaitsDefaultClaim(String name, Instant since) {
+    Job job = get(name);
+    return job != null
+        && JobMapper.hasDefaultClaim(job)
+        && pods(job).stream()
+            .filter(pod -> JobMapper.unscheduled(pod).isPresent())
+            .anyMatch(
+                pod -> Instant.parse(pod.getMetadata().getCreationTimestamp()).isBefore(since));
   }
 
   /// Whether the Job exists, and got its work volume from [CtlJob#maybeClaimWorkVolume].
@@ -99,6 +106,19 @@ public final class Jobs {
 
   private @Nullable Job get(String name) {
     return client.batch().v1().jobs().inNamespace(namespace).withName(name).get();
+  }
+
+  private List<Pod> pods(Job job) {
+    String name = job.getMetadata().getName();
+    return client
+        .pods()
+        .inNamespace(namespace)
+        .withLabel("job-name", name)
+        .list()
+        .getItems()
+        .stream()
+        .filter(pod -> pod.hasOwnerReferenceFor(job))
+        .toList();
   }
 
   private boolean isOwn(Job job) {

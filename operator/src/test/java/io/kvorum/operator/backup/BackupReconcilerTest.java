@@ -108,6 +108,38 @@ final class BackupReconcilerTest {
     assertThat(world.list(Job.class)).hasSize(jobs);
   }
 
+  /// No dry run shows that the class has no space left.
+  @ParameterizedTest
+  @CsvSource({"'', emptyDir", "'job: {workVolume: {size: 5Gi, storageClassName: a}},', 5Gi of a"})
+  void unscheduledJob_startsAgainWithoutTheOperatorsClaim(String backup, String expected) {
+    String claim = workVolume(LARGE, backup);
+    world.showUnscheduledPod("3 node(s) did not have enough free storage");
+    world.later = Duration.ofMinutes(9);
+    world.reconcile();
+    assertThat(world.workVolume()).isEqualTo(claim);
+
+    world.later = Duration.ofMinutes(11);
+    world.reconcile();
+    assertThat(world.workVolume()).isEqualTo(expected);
+  }
+
+  @Test
+  void unscheduledJob_namesTheOperatorsClaim() {
+    assertThat(workVolume(LARGE, "")).isEqualTo("27Gi of fast");
+    world.showUnscheduledPod("no storage");
+    assertThat(world.ready(world.list(StoreBackup.class).getFirst()))
+        .endsWith("no storage; if its work volume is the cause, set another in job.workVolume");
+  }
+
+  @Test
+  void scheduledPodThatWaits_keepsTheOperatorsClaim() {
+    assertThat(workVolume(LARGE, "")).isEqualTo("27Gi of fast");
+    world.showPod(new ContainerStateBuilder().withNewWaiting("no image", "ErrImagePull").build());
+    world.later = Duration.ofMinutes(11);
+    world.reconcile();
+    assertThat(world.workVolume()).isEqualTo("27Gi of fast");
+  }
+
   /// A ResourceQuota rejects the claim, or the operator may not read the class.
   @ParameterizedTest
   @ValueSource(

@@ -9,6 +9,8 @@ import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
+import io.fabric8.kubernetes.api.model.PodStatus;
+import io.fabric8.kubernetes.api.model.PodStatusBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -228,6 +230,28 @@ final class BackupWorld implements AutoCloseable {
   }
 
   void showPod(ContainerState state) {
+    showPod(
+        new PodStatusBuilder()
+            .addNewContainerStatus()
+            .withName("store")
+            .withState(state)
+            .endContainerStatus()
+            .build());
+  }
+
+  /// Gives the only Job a Pod that no node takes, and reconciles.
+  void showUnscheduledPod(String why) {
+    showPod(
+        new PodStatusBuilder()
+            .addNewCondition()
+            .withType("PodScheduled")
+            .withStatus("False")
+            .withMessage(why)
+            .endCondition()
+            .build());
+  }
+
+  private void showPod(PodStatus status) {
     Job job = job();
     client
         .resource(
@@ -237,12 +261,7 @@ final class BackupWorld implements AutoCloseable {
                 .addToLabels("job-name", job.getMetadata().getName())
                 .withOwnerReferences(CtlJob.reference(job))
                 .endMetadata()
-                .withNewStatus()
-                .addNewContainerStatus()
-                .withName("store")
-                .withState(state)
-                .endContainerStatus()
-                .endStatus()
+                .withStatus(status)
                 .build())
         .create();
     reconcile();
