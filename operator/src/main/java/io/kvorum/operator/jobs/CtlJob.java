@@ -165,7 +165,8 @@ public final class CtlJob {
             .withSpec(template.getSpec())
             .build();
     boolean hasOtherClaim =
-        volumes.stream().anyMatch(each -> each.getPersistentVolumeClaim() != null);
+        podSpec().spec().getVolumes().stream()
+            .anyMatch(each -> each.getPersistentVolumeClaim() != null);
     try {
       return Optional.ofNullable(
               client.resource(claim).dryRun().create().getSpec().getStorageClassName())

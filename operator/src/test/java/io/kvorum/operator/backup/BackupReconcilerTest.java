@@ -163,6 +163,13 @@ final class BackupReconcilerTest {
   }
 
   @Test
+  void largeQuota_keepsTheEmptyDir_ifATemplatesClaimMayBeInAnotherZone() {
+    String mounted =
+        "job: {podTemplate: {spec: {volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]}}},";
+    assertThat(workVolume(LARGE, mounted)).isEqualTo("emptyDir");
+  }
+
+  @Test
   void largeQuota_keepsTheEmptyDir_ifVolumesNeedPreparing() {
     String prepared =
         ", podTemplate: {spec: {initContainers: [{name: chown, volumeMounts: [{name: data, mountPath: /d}]}]}}";
