@@ -63,8 +63,8 @@ final class JobPod {
   /// Whether the user has chosen the work volume, by its field or in a template.
   boolean setsWorkVolume() {
     return setting(JobSpec::workVolume).isPresent()
-        || layers.values().stream()
-            .flatMap(job -> Stream.ofNullable(template(job).spec()))
+        || Stream.concat(Stream.of(ofMembers()), layers.values().stream().map(JobPod::template))
+            .flatMap(template -> Stream.ofNullable(template.spec()))
             .flatMap(spec -> spec.path("volumes").valueStream())
             .anyMatch(volume -> volume.path("name").asText().equals(WORK_VOLUME));
   }

@@ -170,6 +170,14 @@ final class BackupReconcilerTest {
   }
 
   @Test
+  void workVolumeOfTheMembersTemplate_isNoDefaultClaim() {
+    String own = ", podTemplate: {spec: {volumes: [{name: work, emptyDir: {}}]}}";
+    assertThat(workVolume(LARGE + own, "")).isEqualTo("emptyDir");
+    world.end(1, "{\"error\": {\"reason\": \"AccessDenied\", \"message\": \"no\"}}");
+    assertThat(world.list(Job.class)).hasSize(1);
+  }
+
+  @Test
   void largeQuota_keepsTheEmptyDir_ifVolumesNeedPreparing() {
     String prepared =
         ", podTemplate: {spec: {initContainers: [{name: chown, volumeMounts: [{name: data, mountPath: /d}]}]}}";
