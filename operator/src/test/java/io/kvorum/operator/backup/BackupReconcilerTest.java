@@ -95,8 +95,49 @@ final class BackupReconcilerTest {
     world.reconcile();
 
     assertThat(world.workVolume()).isEqualTo(expected);
-    assertThat(world.job().getSpec().getTtlSecondsAfterFinished())
-        .isEqualTo(expected.equals("emptyDir") ? 86_400 : 3_600);
+  }
+
+  /// A schedule keeps several failed runs, and a new member may need the room of their claims.
+  @ParameterizedTest
+  @CsvSource({"'', 0", "'job: {workVolume: {size: 5Gi}},', 1"})
+  void failedJob_goesAtOnce_ifTheOperatorChoseItsClaim(String backup, int jobs) {
+    assertThat(workVolume(LARGE, backup)).isNotEqualTo("emptyDir");
+    world.end(1, "{\"error\": {\"reason\": \"AccessDenied\", \"message\": \"no\"}}");
+
+    assertThat(world.ready(world.list(StoreBackup.class).getFirst())).startsWith("AccessDenied");
+    assertThat(world.list(Job.class)).hasSize(jobs);
+  }
+
+  /// No dry run shows that the class has no space left.
+  @ParameterizedTest
+  @CsvSource({"'', emptyDir", "'job: {workVolume: {size: 5Gi, storageClassName: a}},', 5Gi of a"})
+  void unscheduledJob_startsAgainWithoutTheOperatorsClaim(String backup, String expected) {
+    String claim = workVolume(LARGE, backup);
+    world.showUnscheduledPod("3 node(s) did not have enough free storage");
+    world.later = Duration.ofMinutes(9);
+    world.reconcile();
+    assertThat(world.workVolume()).isEqualTo(claim);
+
+    world.later = Duration.ofMinutes(11);
+    world.reconcile();
+    assertThat(world.workVolume()).isEqualTo(expected);
+  }
+
+  @Test
+  void unscheduledJob_namesTheOperatorsClaim() {
+    assertThat(workVolume(LARGE, "")).isEqualTo("27Gi of fast");
+    world.showUnscheduledPod("no storage");
+    assertThat(world.ready(world.list(StoreBackup.class).getFirst()))
+        .endsWith("no storage; if its work volume is the cause, set another in job.workVolume");
+  }
+
+  @Test
+  void scheduledPodThatWaits_keepsTheOperatorsClaim() {
+    assertThat(workVolume(LARGE, "")).isEqualTo("27Gi of fast");
+    world.showPod(new ContainerStateBuilder().withNewWaiting("no image", "ErrImagePull").build());
+    world.later = Duration.ofMinutes(11);
+    world.reconcile();
+    assertThat(world.workVolume()).isEqualTo("27Gi of fast");
   }
 
   /// A ResourceQuota rejects the claim, or the operator may not read the class.
@@ -119,6 +160,21 @@ final class BackupReconcilerTest {
           """)
   void largeQuota_leavesTheChoiceToTheUser(String backup, String expected) {
     assertThat(workVolume(LARGE, backup)).isEqualTo(expected);
+  }
+
+  @Test
+  void largeQuota_keepsTheEmptyDir_ifATemplatesClaimMayBeInAnotherZone() {
+    String mounted =
+        "job: {podTemplate: {spec: {volumes: [{name: a, persistentVolumeClaim: {claimName: a}}]}}},";
+    assertThat(workVolume(LARGE, mounted)).isEqualTo("emptyDir");
+  }
+
+  @Test
+  void workVolumeOfTheMembersTemplate_isNoDefaultClaim() {
+    String own = ", podTemplate: {spec: {volumes: [{name: work, emptyDir: {}}]}}";
+    assertThat(workVolume(LARGE + own, "")).isEqualTo("emptyDir");
+    world.end(1, "{\"error\": {\"reason\": \"AccessDenied\", \"message\": \"no\"}}");
+    assertThat(world.list(Job.class)).hasSize(1);
   }
 
   @Test
