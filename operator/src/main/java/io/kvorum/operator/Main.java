@@ -233,7 +233,7 @@ public final class Main {
     overrider
         .withKubernetesClient(client)
         // One thread at most for each object. Clusters whose members hang would fill a fixed pool.
-        .withExecutorService(Executors.newCachedThreadPool())
+        .withExecutorService(Executors.newVirtualThreadPerTaskExecutor())
         // The client is still needed after the stop, to release the Lease.
         .withCloseClientOnStop(false)
         .withCacheSyncTimeout(SYNC_LIMIT)

@@ -16,7 +16,6 @@ import io.kvorum.crds.Finding;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.operator.cluster.status.ErrorStatus;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.kubernetes.EditedOrStatusLost;
@@ -34,7 +33,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -63,14 +61,6 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// Only a restart ends a pass that has been stale this many times over.
   private static final int HANG_FACTOR = 5;
 
-  /// A first pass makes TLS handshakes, which share one thread. After a restart, those of hundreds
-  /// of clusters would time out together, and each cluster would seem to have lost its quorum.
-  private static final int MAX_FIRST_PASSES = 4;
-
-  /// A first pass that takes longer waits for silent members, and no longer counts.
-  private static final long FIRST_PASS_NANOS =
-      TimeUnit.SECONDS.toNanos(CpuLimit.OF_PROCESS.stretch(2));
-
   /// What the reconciler needs to know of the operator's flags and permissions.
   ///
   /// @param identity the operator's name in Events
@@ -84,8 +74,11 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// When each running pass began, by `System.nanoTime`.
   private final Map<ResourceID, Long> passes = new ConcurrentHashMap<>();
 
-  /// The same for the first passes that count.
-  private final Map<ResourceID, Long> firstPasses = new ConcurrentHashMap<>();
+  private final PassLimit limit = new PassLimit();
+
+  /// Apart from the watchdog, which may wait for the API server.
+  private final ScheduledThreadPoolExecutor progressChecks =
+      new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().name("passes").daemon().factory());
 
   private final ScheduledThreadPoolExecutor watchdog =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().name("watchdog").daemon().factory());
@@ -127,14 +120,15 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
       StoreCluster cluster, Context<StoreCluster> context) {
 
     ResourceID id = ResourceID.fromResource(cluster);
-    if (!clusters.containsKey(id)
-        && !context.isPrimaryResourceDeleted()
-        && !maybeBeginFirstPass(id)) {
-      return UpdateControl.<StoreCluster>noUpdate()
-          .rescheduleAfter(
-              Duration.ofNanos(ThreadLocalRandom.current().nextLong(FIRST_PASS_NANOS)));
-    }
-    passes.put(id, System.nanoTime());
+    PassLimit.Permit permit = limit.acquire(!clusters.containsKey(id));
+    long began = System.nanoTime();
+    passes.put(id, began);
+    Timers.Timer progress =
+        Timers.every(
+            progressChecks,
+            PassLimit.SILENCE.toNanos() / 2,
+            TimeUnit.NANOSECONDS,
+            () -> permit.maybeRelease(Duration.ofNanos(System.nanoTime() - began), silence(id)));
     Timers.Timer alarm =
         Timers.every(
             watchdog, staleNanos, TimeUnit.NANOSECONDS, () -> reportHang(cluster, context));
@@ -146,13 +140,13 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     } finally {
       alarm.cancel();
       passes.remove(id);
-      firstPasses.remove(id);
+      progress.cancel();
+      permit.release();
     }
   }
 
-  private synchronized boolean maybeBeginFirstPass(ResourceID id) {
-    firstPasses.values().removeIf(began -> System.nanoTime() - began > FIRST_PASS_NANOS);
-    return firstPasses.size() < MAX_FIRST_PASSES && firstPasses.put(id, System.nanoTime()) == null;
+  private Duration silence(ResourceID id) {
+    return Optional.ofNullable(clusters.get(id)).map(ManagedCluster::silence).orElse(Duration.ZERO);
   }
 
   /// Whether a pass has run for so long that the operator should be restarted.

@@ -140,6 +140,11 @@ final class ManagedCluster implements AutoCloseable {
     return settings.uid().equals(cluster.getMetadata().getUid());
   }
 
+  /// How long the running pass has been waiting for the members' status. Any thread may ask.
+  Duration silence() {
+    return stores.silence();
+  }
+
   /// Takes one step, and returns the time until the next.
   ///
   /// @param save writes the status, and returns false if the StoreCluster has changed

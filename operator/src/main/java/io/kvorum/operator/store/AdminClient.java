@@ -140,6 +140,9 @@ public final class AdminClient implements AutoCloseable {
   private volatile Login login = Login.NONE;
   private long nextLoginNanos = System.nanoTime();
 
+  /// When [#statuses] began to wait, by `System.nanoTime`; null while it does not.
+  private volatile @Nullable Long askedNanos;
+
   /// The result of a Status call: a reply, or the reason why there is none.
   public sealed interface StatusOutcome {
     record Replied(StatusReply reply) implements StatusOutcome {}
@@ -187,12 +190,23 @@ public final class AdminClient implements AutoCloseable {
         outcomes.put(name, new StatusOutcome.Silent(String.valueOf(e.getMessage())));
       }
     });
-    calls.forEach((name, call) ->
-        outcomes.put(name, await(endpoints.getOrDefault(name, NOWHERE), call, true)));
+    askedNanos = System.nanoTime();
+    try {
+      calls.forEach((name, call) ->
+          outcomes.put(name, await(endpoints.getOrDefault(name, NOWHERE), call, true)));
+    } finally {
+      askedNanos = null;
+    }
     if (outcomes.values().stream().allMatch(StatusOutcome.Silent.class::isInstance)) {
       logOut();
     }
     return outcomes;
+  }
+
+  /// How long [#statuses] has been waiting; zero if it is not. Any thread may ask.
+  public Duration silence() {
+    Long asked = askedNanos;
+    return asked == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - asked);
   }
 
   private static final MemberEndpoint NOWHERE = new MemberEndpoint("", 0, "", null);
