@@ -1,5 +1,6 @@
 package io.kvorum.localkube.kubelet;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.json.PodJson;
@@ -10,7 +11,11 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /// A hosts file for the cluster. It lists the Pods that have a hostname and a subdomain, and the
 /// Services. A headless Service resolves to its Pods.
@@ -37,7 +42,10 @@ final class HostsFile {
   /// Brings the file up to date.
   synchronized void update(List<ObjectNode> pods, List<ObjectNode> services) {
     var text = new StringBuilder("127.0.0.1 localhost\n");
+    var byLabel = new HashMap<Map.Entry<String, JsonNode>, List<ObjectNode>>();
     for (ObjectNode pod : pods) {
+      Json.fields(pod, "metadata", "labels")
+          .forEach(label -> byLabel.computeIfAbsent(label, _ -> new ArrayList<>()).add(pod));
       String hostname = Json.text(pod, "spec", "hostname");
       String subdomain = Json.text(pod, "spec", "subdomain");
       if (!hostname.isEmpty() && !subdomain.isEmpty()) {
@@ -45,13 +53,23 @@ final class HostsFile {
       }
     }
     for (ObjectNode service : services) {
-      for (String address : addressesOf(service, pods)) {
+      for (String address : addressesOf(service, candidates(service, byLabel))) {
         line(text, address, Json.name(service), Json.namespace(service));
       }
     }
     if (!written.contentEquals(text)) {
       write(text.toString());
     }
+  }
+
+  /// The Pods with the rarest label of the selector. To try all Pods for hundreds of Services would
+  /// take a core.
+  private static List<ObjectNode> candidates(
+      ObjectNode service, Map<Map.Entry<String, JsonNode>, List<ObjectNode>> byLabel) {
+    return Json.fields(service, "spec", "selector").stream()
+        .map(label -> byLabel.getOrDefault(label, List.of()))
+        .min(Comparator.comparingInt(List::size))
+        .orElse(List.of());
   }
 
   private List<String> addressesOf(ObjectNode service, List<ObjectNode> pods) {
