@@ -189,11 +189,15 @@ public final class Informers implements ObjectCache, RecentWrites {
     return watchesNodes ? source(Node.class).list().toList() : List.of();
   }
 
-  /// It scans the cache, because an index of fabric8 7.5 lacks an object during its update.
+  /// It reads the SDK's index, because one of fabric8 7.5 lacks an object during its update. A scan
+  /// took half of a pass among 200 clusters.
   @Override
   public <T extends HasMetadata> List<T> list(Class<T> type, Naming cluster) {
-    return source(type)
-        .list(cluster.namespace(), object -> isOf(cluster, object))
+    var primary = new StoreCluster();
+    primary.getMetadata().setName(cluster.cluster());
+    primary.getMetadata().setNamespace(cluster.namespace());
+    return source(type).getSecondaryResources(primary).stream()
+        .filter(object -> isOf(cluster, object))
         .flatMap(object -> Stubs.whole(client, object).stream())
         .filter(object -> isOf(cluster, object))
         .toList();
