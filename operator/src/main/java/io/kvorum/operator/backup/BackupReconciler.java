@@ -143,7 +143,7 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
         state instanceof JobState.Waiting
             && (Witnesses.haveEnded(
                     client, backup.getMetadata().getNamespace(), BackupRules.cluster(backup), name)
-                || jobs.awaitsDefaultClaim(name, now.minus(BackupRules.CLAIM_LIMIT)));
+                || jobs.awaitsDefaultClaim(name, now));
     CtlJob command =
         cluster
             .commands()

@@ -33,15 +33,11 @@ import org.jspecify.annotations.Nullable;
 /// Decides the next step of an unfinished StoreBackup, and the status that follows. It is pure.
 final class BackupRules {
 
-  /// How long a Pod may wait for a claim that the user did not ask for. No dry run shows that a
-  /// class is out of space, and a schedule makes no delta meanwhile.
-  static final Duration CLAIM_LIMIT = Duration.ofMinutes(10);
-
   /// What a StoreBackup finds around it.
   ///
   /// @param orphaned whether its schedule is gone
   /// @param outdated whether the cluster may have got old volumes while the Job waited, or the Job
-  ///   has waited for [#CLAIM_LIMIT]
+  ///   has waited for [Jobs#CLAIM_LIMIT]
   /// @param ahead the StoreBackup that it has to wait for
   /// @param refusal why the operator's limits or Kubernetes refuse the Job
   record Facts(
@@ -284,7 +280,7 @@ final class BackupRules {
   /// Whether an earlier Job of the backup may have waited for its claim in vain.
   static boolean isLateForClaim(StoreBackup backup, Instant now) {
     Instant started = SavedStatus.of(backup).startTime();
-    return started != null && started.isBefore(now.minus(CLAIM_LIMIT));
+    return started != null && started.isBefore(now.minus(Jobs.CLAIM_LIMIT));
   }
 
   /// Whether the Job should have room for the whole store. A schedule's deltas are small, and too

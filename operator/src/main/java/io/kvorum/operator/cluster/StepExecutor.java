@@ -40,9 +40,11 @@ import io.kvorum.operator.store.StoreException;
 import java.net.HttpURLConnection;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -62,6 +64,7 @@ public final class StepExecutor {
   /// Since when each attempt to create a member's Pod has been rejected.
   private final Map<String, Instant> rejectedSince = new HashMap<>();
 
+  private final Set<String> withoutDefaultClaim = new HashSet<>();
   private final CertificateObserver certificates;
 
   public StepExecutor(
@@ -119,7 +122,7 @@ public final class StepExecutor {
 
   private StepOutcome write(ClusterSettings settings, ClusterView view, Step step) {
     String namespace = settings.naming().namespace();
-    var recovery = new RecoverySteps(client, settings);
+    var recovery = new RecoverySteps(client, settings, withoutDefaultClaim);
     RecoveryRules.dryRuns(new Situation(settings.desired(), view.observed()), step)
         .forEach(recovery::dryRun);
     return switch (step) {

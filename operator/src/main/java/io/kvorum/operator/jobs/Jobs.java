@@ -22,6 +22,10 @@ import org.jspecify.annotations.Nullable;
 /// a stale read could repeat one.
 public final class Jobs {
 
+  /// How long a Pod may wait for a claim that the user did not ask for. No dry run shows that a
+  /// class is out of space. It is half of the time after which a blocked recovery gives up.
+  public static final Duration CLAIM_LIMIT = Duration.ofMinutes(5);
+
   /// A Job or Pod that has not started after this time may have an Event that says why.
   private static final Duration SLOW_TO_START = Duration.ofSeconds(20);
 
@@ -60,8 +64,9 @@ public final class Jobs {
     return JobMapper.state(job, pods(job), now, object -> warning(object, now));
   }
 
-  /// Whether a Pod with a default claim was created before this time, and still has no node.
-  public boolean awaitsDefaultClaim(String name, Instant since) {
+  /// Whether a Pod with a default claim has had no node for [#CLAIM_LIMIT].
+  public boolean awaitsDefaultClaim(String name, Instant now) {
+    Instant since = now.minus(CLAIM_LIMIT);
     Job job = get(name);
     return job != null
         && JobMapper.hasDefaultClaim(job)

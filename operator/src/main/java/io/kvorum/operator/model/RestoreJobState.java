@@ -23,7 +23,16 @@ public sealed interface RestoreJobState {
 
   /// The Job has not finished. `obstacle` says why its Pod cannot start, if it cannot. `progress`
   /// is an ending for a message.
-  record Active(String uid, @Nullable String obstacle, String progress) implements Present {}
+  ///
+  /// @param awaitsDefaultClaim whether its Pod has waited too long for a node, with a claim that the
+  ///     user did not ask for
+  record Active(String uid, @Nullable String obstacle, String progress, boolean awaitsDefaultClaim)
+      implements Present {
+
+    public Active(String uid, @Nullable String obstacle, String progress) {
+      this(uid, obstacle, progress, false);
+    }
+  }
 
   /// The volume holds the data.
   record Succeeded(String uid, RestoredData data) implements Present {}

@@ -230,9 +230,15 @@ public final class RecoveryObserver {
       if (job.isMarkedForDeletion()) {
         return new RestoreJobState.Unsettled("Job " + name + " is being deleted");
       }
-      return cluster.getMetadata().getUid().equals(PodMapper.label(job, Labels.OWNER_UID))
-          ? state(job.getMetadata(), new Jobs(client, cluster).state(name, now), fields)
-          : new RestoreJobState.Unsettled("Job " + name + " belongs to something else; delete it");
+      if (!cluster.getMetadata().getUid().equals(PodMapper.label(job, Labels.OWNER_UID))) {
+        return new RestoreJobState.Unsettled(
+            "Job " + name + " belongs to something else; delete it");
+      }
+      var jobs = new Jobs(client, cluster);
+      JobState state = jobs.state(name, now);
+      return state instanceof JobState.Waiting waiting && jobs.awaitsDefaultClaim(name, now)
+          ? new RestoreJobState.Active(job.getMetadata().getUid(), waiting.message(), "", true)
+          : state(job.getMetadata(), state, fields);
     } catch (RuntimeException e) {
       return new RestoreJobState.Unknown("cannot read Job " + name + ": " + e.getMessage());
     }

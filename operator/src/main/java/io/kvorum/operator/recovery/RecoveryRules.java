@@ -370,6 +370,8 @@ public final class RecoveryRules {
               "copying " + what(recovery) + " to its volume");
       case RestoreJobState.Unknown(String why) -> new Step.Wait(why);
       case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
+      case RestoreJobState.Active active when active.awaitsDefaultClaim() ->
+          RestoreRules.withoutDefaultClaim(s, recovery.member());
       case RestoreJobState.Active active ->
           new Step.Wait(job + " is copying " + what(recovery) + active.progress());
       case RestoreJobState.Succeeded(var _, RestoredData data) ->

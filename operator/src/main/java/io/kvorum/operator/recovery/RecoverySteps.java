@@ -18,9 +18,11 @@ import io.kvorum.operator.objects.ClusterObjects;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.PodTemplate;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +32,13 @@ public final class RecoverySteps {
   private final KubernetesClient client;
   private final ClusterSettings settings;
   private final String namespace;
+  private final Set<String> withoutDefaultClaim;
 
-  public RecoverySteps(KubernetesClient client, ClusterSettings settings) {
+  /// @param withoutDefaultClaim the members whose Job has waited for that claim in vain. After a
+  ///     restart of the operator, it only waits once more
+  public RecoverySteps(
+      KubernetesClient client, ClusterSettings settings, Set<String> withoutDefaultClaim) {
+    this.withoutDefaultClaim = withoutDefaultClaim;
     this.client = client;
     this.settings = settings;
     this.namespace = settings.naming().namespace();
@@ -41,6 +48,9 @@ public final class RecoverySteps {
     return switch (new VolumeJobs(client, settings).fill(step, users)) {
       case VolumeJobs.Draft.Impossible(String why) -> new StepOutcome.Refused(why);
       case VolumeJobs.Draft.Ready(CtlJob job) -> {
+        if (!withoutDefaultClaim.contains(step.member())) {
+          job.maybeClaimWorkVolume(client);
+        }
         new Jobs(client, owner()).create(job.build(owner(), Naming.restoreJob(step.member())));
         yield new StepOutcome.Made();
       }
@@ -48,7 +58,12 @@ public final class RecoverySteps {
   }
 
   public StepOutcome delete(Step.DeleteJob step) {
-    new Jobs(client, owner()).delete(Naming.restoreJob(step.member()));
+    var jobs = new Jobs(client, owner());
+    String name = Naming.restoreJob(step.member());
+    if (jobs.awaitsDefaultClaim(name, Instant.now())) {
+      withoutDefaultClaim.add(step.member());
+    }
+    jobs.delete(name);
     return new StepOutcome.Made();
   }
 

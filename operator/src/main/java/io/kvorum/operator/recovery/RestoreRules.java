@@ -143,6 +143,8 @@ public final class RestoreRules {
               "restoring the backup to its volume");
       case RestoreJobState.Unknown(String why) -> new Step.Wait(why);
       case RestoreJobState.Unsettled(String why) -> new Step.Wait(why);
+      case RestoreJobState.Active job when job.awaitsDefaultClaim() ->
+          withoutDefaultClaim(s, seed.name());
       case RestoreJobState.Active job ->
           new Step.Wait(
               "Job "
@@ -153,6 +155,11 @@ public final class RestoreRules {
           save(s, restore.succeeded(data), "revision " + data.revision() + " is restored");
       case RestoreJobState.Failed failed -> retry(s, restore, failed);
     };
+  }
+
+  /// No dry run shows that a class is out of space. A Job may be repeated, so nothing is lost.
+  static Step withoutDefaultClaim(Situation s, String member) {
+    return s.deleteJob(member, "its Pod has no node; it starts again with an emptyDir");
   }
 
   /// The failed Job stays until the next attempt, so that its log can be read.

@@ -77,7 +77,6 @@ public final class VolumeJobs {
     job.mountClaim(PodTemplate.DATA_VOLUME, step.member(), PodTemplate.DATA_MOUNT, false);
     job.flag("data-dir", settings.runsEtcd() ? FOR_ETCD : PodTemplate.DATA_DIR);
     job.flag("work-dir", CtlJob.WORK_DIR);
-    job.maybeClaimWorkVolume(client);
     var member =
         new TreeMap<>(
             Map.of(

@@ -114,11 +114,11 @@ final class BackupReconcilerTest {
   void unscheduledJob_startsAgainWithoutTheOperatorsClaim(String backup, String expected) {
     String claim = workVolume(LARGE, backup);
     world.showUnscheduledPod("3 node(s) did not have enough free storage");
-    world.later = Duration.ofMinutes(9);
+    world.later = Duration.ofMinutes(4);
     world.reconcile();
     assertThat(world.workVolume()).isEqualTo(claim);
 
-    world.later = Duration.ofMinutes(11);
+    world.later = Duration.ofMinutes(6);
     world.reconcile();
     assertThat(world.workVolume()).isEqualTo(expected);
   }
@@ -135,7 +135,7 @@ final class BackupReconcilerTest {
   void scheduledPodThatWaits_keepsTheOperatorsClaim() {
     assertThat(workVolume(LARGE, "")).isEqualTo("27Gi of fast");
     world.showPod(new ContainerStateBuilder().withNewWaiting("no image", "ErrImagePull").build());
-    world.later = Duration.ofMinutes(11);
+    world.later = Duration.ofMinutes(6);
     world.reconcile();
     assertThat(world.workVolume()).isEqualTo("27Gi of fast");
   }

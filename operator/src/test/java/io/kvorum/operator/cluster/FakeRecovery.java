@@ -52,6 +52,7 @@ final class FakeRecovery {
     final String source;
     final Instant end;
     RestoreJobState state;
+    boolean lacksClaim;
 
     Job(String uid, Step.CreateJob step, String source, Instant end) {
       this.uid = uid;
@@ -78,6 +79,9 @@ final class FakeRecovery {
   String clusterId = "c1";
   boolean nextJobFails;
   boolean readsFail;
+
+  /// The next Job gets a claim that is never bound.
+  boolean nextClaimIsStuck;
 
   /// No Job starts, as with a mistyped Secret.
   boolean jobsAreBlocked;
@@ -197,6 +201,9 @@ final class FakeRecovery {
     if (jobsAreBlocked || !canMount(target) || (recovers && !canMount(survivor))) {
       return new RestoreJobState.Active(job.uid, "its volume cannot be mounted", "");
     }
+    if (job.lacksClaim) {
+      return new RestoreJobState.Active(job.uid, "no storage", "", !world.now.isBefore(job.end));
+    }
     if (jobsAreSlow || world.now.isBefore(job.end)) {
       return new RestoreJobState.Active(job.uid, null, "");
     }
@@ -280,8 +287,12 @@ final class FakeRecovery {
         restores
             ? Objects.requireNonNull(restore).settings()
             : recovery != null && recovery.inPlace() ? BACKUP : step.survivor();
-    jobs.computeIfAbsent(
-        step.member(), _ -> new Job(kubernetes.newUid(), step, source, world.now.plus(JOB_TIME)));
+    Job job =
+        jobs.computeIfAbsent(
+            step.member(),
+            _ -> new Job(kubernetes.newUid(), step, source, world.now.plus(JOB_TIME)));
+    job.lacksClaim |= nextClaimIsStuck;
+    nextClaimIsStuck = false;
   }
 
   void delete(Step.DeleteJob step) {

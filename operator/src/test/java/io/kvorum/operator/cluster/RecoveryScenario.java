@@ -80,6 +80,7 @@ final class RecoveryScenario {
       case 4 -> world.recoveries.nextJobFails = true;
       case 5 -> removeRestore();
       case 6 -> replaceFirstVolume();
+      case 7, 8 -> world.recoveries.nextClaimIsStuck = true;
       default -> {}
     }
   }
@@ -163,6 +164,7 @@ final class RecoveryScenario {
         case 5 -> world.recoveries.nextJobFails = true;
         case 6 -> deleteNewVolume();
         case 7 -> world.recoveries.jobsAreBlocked = !world.recoveries.jobsAreBlocked;
+        case 8, 9 -> world.recoveries.nextClaimIsStuck = true;
         default -> faults.wipeStatuses(random);
       }
     });
@@ -588,6 +590,7 @@ final class RecoveryScenario {
       case 10 -> world.recoveries.nextJobFails = true;
       case 11 -> deleteNewVolume();
       case 12 -> kubernetes.deadNodes.clear();
+      case 13, 14 -> world.recoveries.nextClaimIsStuck = true;
       default -> {}
     }
   }

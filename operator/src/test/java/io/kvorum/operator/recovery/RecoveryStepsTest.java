@@ -22,6 +22,8 @@ import io.kvorum.operator.model.Scheme;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StepOutcome;
 import io.kvorum.operator.objects.Labels;
+import io.kvorum.operator.objects.ClusterSettings;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -65,6 +67,18 @@ final class RecoveryStepsTest {
         client, Demo.settings("bootstrap: {restore: {%s}}".formatted(restore)), step);
   }
 
+  private void grantClaim(String mode) {
+    has(
+        "/apis/storage.k8s.io/v1/storageclasses/default",
+        "provisioner: csi\nreclaimPolicy: Delete\nvolumeBindingMode: " + mode);
+    server
+        .expect()
+        .post()
+        .withPath(CORE + "persistentvolumeclaims?dryRun=All")
+        .andReturn(201, "{\"spec\": {\"storageClassName\": \"default\"}}")
+        .once();
+  }
+
   private String lastBody() throws InterruptedException {
     return server.getLastRequest().getUtf8Body();
   }
@@ -95,15 +109,7 @@ final class RecoveryStepsTest {
   @CsvSource({"WaitForFirstConsumer, 1", "Immediate, 0"})
   void restoreOfALargeStore_getsAClaim_ifThatFollowsTheMembersVolume(String mode, int claims)
       throws InterruptedException {
-    has(
-        "/apis/storage.k8s.io/v1/storageclasses/default",
-        "provisioner: csi\nreclaimPolicy: Delete\nvolumeBindingMode: " + mode);
-    server
-        .expect()
-        .post()
-        .withPath(CORE + "persistentvolumeclaims?dryRun=All")
-        .andReturn(201, "{\"spec\": {\"storageClassName\": \"default\"}}")
-        .once();
+    grantClaim(mode);
     server.expect().post().withPath(JOBS).andReturn(201, "{\"metadata\":{}}").once();
     String large = ", config: {quotaBackendBytes: 9Gi}, bootstrap: {restore: {" + BUCKET + "}}";
     StepExecutorTest.perform(client, Demo.settings("storage: {size: 18Gi}" + large), RESTORE);
@@ -111,6 +117,33 @@ final class RecoveryStepsTest {
     PodSpec pod = podOfJob();
     assertThat(arguments(pod)).contains("--work-dir=/var/lib/kvorum-work");
     assertThat(pod.getVolumes()).filteredOn(each -> each.getEphemeral() != null).hasSize(claims);
+  }
+
+  @Test
+  void restoreThatWaitedForItsDefaultClaim_startsAgainWithAnEmptyDir() throws InterruptedException {
+    ClusterSettings settings =
+        Demo.settings(
+            "storage: {size: 18Gi}, config: {quotaBackendBytes: 9Gi}, bootstrap: {restore: {%s}}"
+                .formatted(BUCKET));
+    has(
+        JOBS + "/demo-1-restore",
+        "metadata: {name: demo-1-restore, uid: j, labels: {%s: 'true', %s: %s}}"
+            .formatted(Labels.DEFAULT_CLAIM, Labels.OWNER_UID, settings.uid()));
+    has(
+        CORE + "pods?labelSelector=job-name%3Ddemo-1-restore",
+        """
+        items:
+        - metadata: {creationTimestamp: '2020-01-01T00:00:00Z', ownerReferences: [{uid: j}]}
+          status: {conditions: [{type: PodScheduled, status: 'False'}]}
+        """);
+    grantClaim("WaitForFirstConsumer");
+    server.expect().post().withPath(JOBS).andReturn(201, "{\"metadata\":{}}").once();
+    var steps = new RecoverySteps(client, settings, new HashSet<>());
+
+    steps.delete(new Step.DeleteJob("demo-1", ""));
+    steps.create((Step.CreateJob) RESTORE, List.of());
+
+    assertThat(podOfJob().getVolumes()).noneMatch(each -> each.getEphemeral() != null);
   }
 
   @Test
