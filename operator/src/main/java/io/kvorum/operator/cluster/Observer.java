@@ -566,7 +566,7 @@ public final class Observer {
       StatusReply reply =
           statuses.get(name) instanceof StatusOutcome.Replied(StatusReply said) ? said : null;
       Optional<String> unbound =
-          now.isBefore(PodMapper.created(pod).plus(PodMapper.SLOW_TO_START))
+          reply != null || now.isBefore(PodMapper.created(pod).plus(PodMapper.SLOW_TO_START))
               ? Optional.empty()
               : new PodEvents(client).unboundClaim(pod);
       details.put(

@@ -76,7 +76,7 @@ public final class ClusterSettings {
   private @Nullable DesiredState desired;
 
   private @Nullable ObjectNode specOfPods;
-  private @Nullable PodSpec podSpec;
+  private @Nullable PodPatch podPatch;
 
   private ClusterSettings(
       Naming naming,
@@ -221,10 +221,14 @@ public final class ClusterSettings {
 
   /// The spec of a member's Pod, without its identity. Do not change it.
   public PodSpec podSpec() {
-    if (podSpec == null) {
-      podSpec = PodPatch.of(PodTemplate.unpatched(this), PodTemplate.FIELD, podTemplate()).spec();
+    return podPatch().spec();
+  }
+
+  PodPatch podPatch() {
+    if (podPatch == null) {
+      podPatch = PodPatch.of(PodTemplate.unpatched(this), PodTemplate.FIELD, podTemplate());
     }
-    return podSpec;
+    return podPatch;
   }
 
   /// The desired state for the planner.

@@ -115,7 +115,7 @@ public final class PodTemplate {
         || (settings.podTemplate().spec() == null && policy.allowedImages().isEmpty())) {
       return refusal;
     }
-    PodPatch patched = PodPatch.of(unpatched(settings), FIELD, settings.podTemplate());
+    PodPatch patched = settings.podPatch();
     return Optional.ofNullable(patched.fault()).or(() -> policy.refusalOfImages(patched.spec()));
   }
 
