@@ -50,7 +50,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -356,8 +355,10 @@ final class ClusterReconcilerTest {
         client.resource(Demo.cluster("")).create();
         Await.until("the other has a status", BOUND, () -> statusOf(client).health() != null);
         var threads = operator.getConfigurationService().getExecutorService();
-        assertThat(((ThreadPoolExecutor) threads).getMaximumPoolSize())
-            .isEqualTo(Integer.MAX_VALUE);
+        assertThat(threads.submit(() -> Thread.currentThread().isVirtual()))
+            .as("no pool limits the passes that hang")
+            .succeedsWithin(BOUND)
+            .isEqualTo(true);
       } finally {
         released.complete(true);
         operator.stop();
