@@ -14,6 +14,7 @@ import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.processing.event.Event;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.AbstractEventSource;
+import io.javaoperatorsdk.operator.processing.event.source.Cache;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.kvorum.crds.Api;
@@ -55,8 +56,7 @@ public final class Informers implements ObjectCache, RecentWrites {
           ConfigMap.class,
           PodDisruptionBudget.class);
 
-  private final Map<Class<?>, InformerEventSource<? extends HasMetadata, StoreCluster>> sources =
-      new LinkedHashMap<>();
+  private final Map<Class<?>, Source<?>> sources = new LinkedHashMap<>();
 
   private final WakeUps wakeUps = new WakeUps();
   private final KubernetesClient client;
@@ -92,6 +92,20 @@ public final class Informers implements ObjectCache, RecentWrites {
     wakeUps.send(cluster);
   }
 
+  private static final class Source<T extends HasMetadata>
+      extends InformerEventSource<T, StoreCluster> {
+    Source(InformerEventSourceConfiguration<T> config, EventSourceContext<StoreCluster> context) {
+      super(config, context);
+    }
+
+    /// An object as the watch has it. The SDK prefers the operator's last write until the next
+    /// event, which never comes if the watch has overtaken that write or missed the object.
+    Optional<T> watched(T object) {
+      Cache<T> watch = manager();
+      return watch.get(ResourceID.fromResource(object));
+    }
+  }
+
   private static final class WakeUps extends AbstractEventSource<Void, StoreCluster> {
     WakeUps() {
       super(Void.class, "wake-ups");
@@ -109,9 +123,9 @@ public final class Informers implements ObjectCache, RecentWrites {
     }
   }
 
-  private static <T extends HasMetadata> InformerEventSource<T, StoreCluster> ofCluster(
+  private static <T extends HasMetadata> Source<T> ofCluster(
       Class<T> type, EventSourceContext<StoreCluster> context) {
-    return new InformerEventSource<>(
+    return new Source<>(
         InformerEventSourceConfiguration.from(type, StoreCluster.class)
             .withLabelSelector(Labels.CLUSTER)
             .withNamespacesInheritedFromController()
@@ -134,9 +148,9 @@ public final class Informers implements ObjectCache, RecentWrites {
         : Set.of(new ResourceID(cluster, object.getMetadata().getNamespace()));
   }
 
-  private static <T extends HasMetadata> InformerEventSource<T, StoreCluster> unlabelled(
+  private static <T extends HasMetadata> Source<T> unlabelled(
       Class<T> type, EventSourceContext<StoreCluster> context) {
-    return new InformerEventSource<>(
+    return new Source<>(
         InformerEventSourceConfiguration.from(type, StoreCluster.class)
             .withNamespacesInheritedFromController()
             .withInformerListLimit(Stubs.PAGE_SIZE)
@@ -147,10 +161,9 @@ public final class Informers implements ObjectCache, RecentWrites {
 
   /// Only a deleted StoreUser triggers a reconciliation, and at most one in each second. Otherwise
   /// a tenant could use up the cluster's rate limit. The periodic pass finds the others.
-  private static InformerEventSource<StoreUser, StoreCluster> deletedUsers(
-      EventSourceContext<StoreCluster> context) {
+  private static Source<StoreUser> deletedUsers(EventSourceContext<StoreCluster> context) {
     var lastSecond = new AtomicLong();
-    return new InformerEventSource<>(
+    return new Source<>(
         InformerEventSourceConfiguration.from(StoreUser.class, StoreCluster.class)
             .withNamespacesInheritedFromController()
             .withInformerListLimit(Stubs.PAGE_SIZE)
@@ -167,9 +180,8 @@ public final class Informers implements ObjectCache, RecentWrites {
   }
 
   /// Node changes trigger no reconciliation, because heartbeats would do so constantly.
-  private static InformerEventSource<Node, StoreCluster> nodes(
-      EventSourceContext<StoreCluster> context) {
-    return new InformerEventSource<>(
+  private static Source<Node> nodes(EventSourceContext<StoreCluster> context) {
+    return new Source<>(
         InformerEventSourceConfiguration.from(Node.class, StoreCluster.class)
             .withWatchAllNamespaces()
             .withSecondaryToPrimaryMapper(_ -> Set.of())
@@ -197,6 +209,7 @@ public final class Informers implements ObjectCache, RecentWrites {
     primary.getMetadata().setName(cluster.cluster());
     primary.getMetadata().setNamespace(cluster.namespace());
     return source(type).getSecondaryResources(primary).stream()
+        .flatMap(object -> source(type).watched(object).stream())
         .filter(object -> isOf(cluster, object))
         .flatMap(object -> Stubs.whole(client, object).stream())
         .filter(object -> isOf(cluster, object))
@@ -217,8 +230,8 @@ public final class Informers implements ObjectCache, RecentWrites {
   }
 
   @SuppressWarnings("unchecked") // `start` puts each source under its own type.
-  private <T extends HasMetadata> InformerEventSource<T, StoreCluster> source(Class<T> type) {
-    var source = (InformerEventSource<T, StoreCluster>) sources.get(type);
+  private <T extends HasMetadata> Source<T> source(Class<T> type) {
+    var source = (Source<T>) sources.get(type);
     if (source == null) {
       throw new IllegalStateException("no cache of " + type.getSimpleName());
     }

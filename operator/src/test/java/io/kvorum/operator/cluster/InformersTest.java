@@ -1,0 +1,91 @@
+package io.kvorum.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
+import io.javaoperatorsdk.operator.Operator;
+import io.javaoperatorsdk.operator.api.reconciler.Context;
+import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
+import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
+import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
+import io.javaoperatorsdk.operator.processing.event.source.EventSource;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.Demo;
+import io.kvorum.operator.objects.ClusterSettings;
+import io.kvorum.testkit.Await;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/// The operator's own writes do not outlast what the watch knows.
+@EnableKubernetesMockClient(https = false, crud = true)
+final class InformersTest {
+  private static final Duration BOUND = Duration.ofMinutes(1);
+
+  private final ClusterSettings settings = Demo.settings("");
+
+  @SuppressWarnings("NullAway.Init") // The extension fills it in.
+  private KubernetesClient client;
+
+  /// A watch that has to list again never reports such a Pod, so nobody would create it again.
+  @Test
+  void podThatWasCreatedAndDeletedUnseen_isNotListed() {
+    run(informers -> {
+      informers.wrote(Demo.pod(settings));
+
+      assertThat(pods(informers)).isEmpty();
+    });
+  }
+
+  @Test
+  void lateAnswerToAWrite_hidesNoLaterChange() {
+    run(informers -> {
+      Pod answer = client.resource(Demo.pod(settings)).create();
+      Pod later = client.resource(answer).get();
+      later.getSpec().setNodeName("a");
+      client.resource(later).update();
+      Await.until("the watch has the change", BOUND, () -> hasNode(informers));
+
+      informers.wrote(answer);
+
+      assertThat(hasNode(informers)).isTrue();
+    });
+  }
+
+  private boolean hasNode(Informers informers) {
+    return pods(informers).stream().anyMatch(pod -> "a".equals(pod.getSpec().getNodeName()));
+  }
+
+  private List<Pod> pods(Informers informers) {
+    return informers.list(Pod.class, settings.naming());
+  }
+
+  private void run(Consumer<Informers> test) {
+    var informers = new Informers(client, false);
+    var operator = new Operator(overrider -> overrider.withKubernetesClient(client));
+    operator.register(new Idle(informers));
+    operator.start();
+    try {
+      test.accept(informers);
+    } finally {
+      operator.stop();
+    }
+  }
+
+  private record Idle(Informers informers) implements Reconciler<StoreCluster> {
+    @Override
+    public List<EventSource<?, StoreCluster>> prepareEventSources(
+        EventSourceContext<StoreCluster> context) {
+      return informers.start(context);
+    }
+
+    @Override
+    public UpdateControl<StoreCluster> reconcile(
+        StoreCluster cluster, Context<StoreCluster> context) {
+      return UpdateControl.noUpdate();
+    }
+  }
+}
