@@ -120,7 +120,9 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
       StoreCluster cluster, Context<StoreCluster> context) {
 
     ResourceID id = ResourceID.fromResource(cluster);
-    PassLimit.Permit permit = limit.acquire(!clusters.containsKey(id));
+    ManagedCluster known = clusters.get(id);
+    PassLimit.Permit permit =
+        known != null && known.isTimeCritical() ? limit.bypass() : limit.acquire(known == null);
     long began = System.nanoTime();
     passes.put(id, began);
     Timers.Timer progress =

@@ -105,6 +105,7 @@ final class ManagedCluster implements AutoCloseable {
 
   private StoreClusterSpec spec;
   private @Nullable String logged;
+  private boolean isTimeCritical;
 
   ManagedCluster(Shared shared, StoreCluster cluster) {
     KubernetesClient client = shared.client();
@@ -145,6 +146,11 @@ final class ManagedCluster implements AutoCloseable {
     return stores.silence();
   }
 
+  /// Whether the last pass saw a cut-over for which clients wait.
+  boolean isTimeCritical() {
+    return isTimeCritical;
+  }
+
   /// Takes one step, and returns the time until the next.
   ///
   /// @param save writes the status, and returns false if the StoreCluster has changed
@@ -160,6 +166,7 @@ final class ManagedCluster implements AutoCloseable {
     ObservedState observed = view.observed();
     Step step = decision.step();
     var situation = new Situation(settings.desired(), observed);
+    isTimeCritical = StandbyRules.isTimeCritical(situation);
     if (!(step instanceof Step.Wait || step instanceof Step.Done)
         && !holds(situation, step, cluster)) {
       return WHILE_WAITING;
@@ -192,7 +199,7 @@ final class ManagedCluster implements AutoCloseable {
             && (step instanceof Step.UpdateOperationStatus
                 || essentials(status).equals(essentials(before)));
     boolean isSaved = canWait || report(shared, cluster, status, save);
-    if (StandbyRules.isTimeCritical(situation)) {
+    if (isTimeCritical) {
       return isFresh ? DURING_A_FENCE : AFTER_A_WRITE;
     }
     if (!isSaved) {

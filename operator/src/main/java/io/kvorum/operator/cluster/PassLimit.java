@@ -33,15 +33,22 @@ final class PassLimit {
       firstPasses.acquireUninterruptibly();
     }
     passes.acquireUninterruptibly();
-    return new Permit(isFirst);
+    return new Permit(true, isFirst);
+  }
+
+  /// Lets a pass begin at once, and does not count it. A cut-over takes many passes while clients
+  /// wait, and each would queue behind all other clusters.
+  Permit bypass() {
+    return new Permit(false, false);
   }
 
   /// What one pass counts for. Any thread may release it, and more than once.
   final class Permit {
-    private final AtomicBoolean counts = new AtomicBoolean(true);
+    private final AtomicBoolean counts;
     private final AtomicBoolean countsAsFirst;
 
-    private Permit(boolean isFirst) {
+    private Permit(boolean isCounted, boolean isFirst) {
+      counts = new AtomicBoolean(isCounted);
       countsAsFirst = new AtomicBoolean(isFirst);
     }
 

@@ -60,6 +60,17 @@ final class PassLimitTest {
     awaitBegun(next);
   }
 
+  @Test
+  void passThatBypassesTheQueue_neitherWaitsNorMakesRoom() {
+    List<PassLimit.Permit> working = acquire(PassLimit.MAX_PASSES, false);
+
+    awaitBegun(Thread.startVirtualThread(() -> limit.bypass().release()));
+
+    Thread next = queued(false);
+    working.getFirst().release();
+    awaitBegun(next);
+  }
+
   private List<PassLimit.Permit> acquire(int count, boolean isFirst) {
     return Stream.generate(() -> limit.acquire(isFirst)).limit(count).toList();
   }
