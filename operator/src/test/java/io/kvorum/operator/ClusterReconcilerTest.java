@@ -355,9 +355,10 @@ final class ClusterReconcilerTest {
         client.resource(Demo.cluster("")).create();
         Await.until("the other has a status", BOUND, () -> statusOf(client).health() != null);
         var threads = operator.getConfigurationService().getExecutorService();
-        assertThat(CompletableFuture.supplyAsync(Thread::currentThread, threads).join().isVirtual())
-            .as("no pool limits the passes that wait")
-            .isTrue();
+        assertThat(threads.submit(() -> Thread.currentThread().isVirtual()))
+            .as("no pool limits the passes that hang")
+            .succeedsWithin(BOUND)
+            .isEqualTo(true);
       } finally {
         released.complete(true);
         operator.stop();
