@@ -1,5 +1,6 @@
 package io.kvorum.operator.cluster;
 
+import com.google.common.primitives.Longs;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
@@ -249,10 +250,18 @@ public final class Informers implements ObjectCache, RecentWrites {
   private <T extends HasMetadata> void remember(T object) {
     var source = source((Class<T>) object.getClass());
     ResourceID id = ResourceID.fromResource(object);
-    source
-        .get(id)
-        .ifPresentOrElse(
-            before -> source.handleRecentResourceUpdate(id, object, before),
-            () -> source.handleRecentResourceCreate(id, object));
+    T before = source.get(id).orElse(null);
+    if (before == null) {
+      source.handleRecentResourceCreate(id, object);
+    } else if (!isNewer(before, object)) {
+      source.handleRecentResourceUpdate(id, object, before);
+    }
+  }
+
+  /// The watch may have overtaken the answer to a write. That must not hide the later change.
+  private static boolean isNewer(HasMetadata object, HasMetadata other) {
+    Long version = Longs.tryParse(String.valueOf(object.getMetadata().getResourceVersion()));
+    Long otherVersion = Longs.tryParse(String.valueOf(other.getMetadata().getResourceVersion()));
+    return version != null && otherVersion != null && version > otherVersion;
   }
 }

@@ -52,6 +52,9 @@ final class InformersTest {
       informers.wrote(answer);
 
       assertThat(hasNode(informers)).isTrue();
+      assertThat(informers.get(Pod.class, "default", answer.getMetadata().getName()))
+          .map(pod -> pod.getSpec().getNodeName())
+          .contains("a");
     });
   }
 
