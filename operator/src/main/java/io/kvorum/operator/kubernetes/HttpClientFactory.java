@@ -24,7 +24,8 @@ final class HttpClientFactory extends OkHttpClientFactory {
 
   @Override
   protected void additionalConfig(OkHttpClient.Builder builder) {
-    builder.connectionPool(new ConnectionPool(MAX_IDLE_CONNECTIONS, IDLE_SECONDS, TimeUnit.SECONDS));
+    builder.connectionPool(
+        new ConnectionPool(MAX_IDLE_CONNECTIONS, IDLE_SECONDS, TimeUnit.SECONDS));
     builder.addInterceptor(chain -> {
       Request request = chain.request();
       RequestBody body = request.body();

@@ -24,8 +24,8 @@ public sealed interface RestoreJobState {
   /// The Job has not finished. `obstacle` says why its Pod cannot start, if it cannot. `progress`
   /// is an ending for a message.
   ///
-  /// @param awaitsDefaultClaim whether its Pod has waited too long for a node, with a claim that the
-  ///     user did not ask for
+  /// @param awaitsDefaultClaim whether its Pod has waited too long for a node, with a claim that
+  ///   the user did not ask for
   record Active(String uid, @Nullable String obstacle, String progress, boolean awaitsDefaultClaim)
       implements Present {
 

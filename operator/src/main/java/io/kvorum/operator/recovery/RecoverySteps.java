@@ -35,7 +35,7 @@ public final class RecoverySteps {
   private final Set<String> withoutDefaultClaim;
 
   /// @param withoutDefaultClaim the members whose Job has waited for that claim in vain. After a
-  ///     restart of the operator, it only waits once more
+  ///   restart of the operator, it only waits once more
   public RecoverySteps(
       KubernetesClient client, ClusterSettings settings, Set<String> withoutDefaultClaim) {
     this.withoutDefaultClaim = withoutDefaultClaim;
