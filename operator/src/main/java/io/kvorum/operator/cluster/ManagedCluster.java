@@ -141,7 +141,7 @@ final class ManagedCluster implements AutoCloseable {
     return settings.uid().equals(cluster.getMetadata().getUid());
   }
 
-  /// How long the running pass has been waiting for the members' status. Any thread may ask.
+  /// How long the running pass has been waiting for its members. Any thread may ask.
   Duration silence() {
     return stores.silence();
   }

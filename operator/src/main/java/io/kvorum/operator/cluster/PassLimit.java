@@ -19,7 +19,7 @@ final class PassLimit {
   /// Members that have not answered in this time are probably unreachable.
   static final Duration SILENCE = Duration.ofMillis(CpuLimit.OF_PROCESS.stretch(200));
 
-  /// A pass that takes longer waits for something else, such as a defragmentation or a webhook.
+  /// A pass that takes longer waits for something else, such as an admission webhook.
   static final Duration LONG_PASS = Duration.ofSeconds(CpuLimit.OF_PROCESS.stretch(2));
 
   private final Semaphore passes = new Semaphore(MAX_PASSES, true);
@@ -53,7 +53,7 @@ final class PassLimit {
     }
 
     /// @param age how long the pass has run
-    /// @param silence how long it has been waiting for its members' status; handshakes count too
+    /// @param silence how long it has been waiting for its members; handshakes count too
     void maybeRelease(Duration age, Duration silence) {
       if (age.compareTo(LONG_PASS) >= 0) {
         release();

@@ -140,7 +140,7 @@ public final class AdminClient implements AutoCloseable {
   private volatile Login login = Login.NONE;
   private long nextLoginNanos = System.nanoTime();
 
-  /// When [#statuses] began to wait, by `System.nanoTime`; null while it does not.
+  /// When the latest call began, by `System.nanoTime`; null once a call has ended.
   private volatile @Nullable Long askedNanos;
 
   /// The result of a Status call: a reply, or the reason why there is none.
@@ -203,7 +203,7 @@ public final class AdminClient implements AutoCloseable {
     return outcomes;
   }
 
-  /// How long [#statuses] has been waiting; zero if it is not. Any thread may ask.
+  /// How long the latest call has been waiting for members; zero if none is. Any thread may ask.
   public Duration silence() {
     Long asked = askedNanos;
     return asked == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - asked);
@@ -515,6 +515,7 @@ public final class AdminClient implements AutoCloseable {
   private <T> T call(MemberEndpoint endpoint, String operation, Function<Channel, T> call) {
     for (boolean mayLogIn = true; ; mayLogIn = false) {
       guard.run();
+      askedNanos = System.nanoTime();
       try {
         return call.apply(channel(endpoint));
       } catch (StatusRuntimeException e) {
@@ -523,6 +524,8 @@ public final class AdminClient implements AutoCloseable {
           throw new StoreException(
               operation, endpoint, ErrorType.of(e.getStatus()), why(e.getStatus()));
         }
+      } finally {
+        askedNanos = null;
       }
     }
   }
