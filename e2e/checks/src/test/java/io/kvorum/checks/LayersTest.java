@@ -33,7 +33,7 @@ final class LayersTest {
               "io\\.fabric8\\.kubernetes\\.client\\..*#(create|update|patch|replace|edit|accept|delete|evict|scale|restart|undo|pause|resume|exec|upload|serverSideApply|raw|sendAsync|consumeBytes).*",
               "io\\.javaoperatorsdk\\..*(UpdateControl#patch|CacheUtils#).*",
               "io\\.grpc\\.stub\\.ClientCalls#.*|.*Grpc#new.*Stub",
-              ".*\\.AdminClient#(?!(<init>|statuses|members|read|dataHash|memory|keepOnly|watchLeader|onLeaderLoss|logInWith|logOut|takeAccessDenied|close)$).*",
+              ".*\\.AdminClient#(?!(<init>|statuses|members|read|dataHash|memory|keepOnly|watchLeader|onLeaderLoss|logInWith|logOut|takeAccessDenied|silence|close)$).*",
               ".*\\.(StoreStates#write|SavedStatus#(write|expire)|Jobs#(create|delete))",
               ".*\\.(Destination|ClusterFolder)#(delete|abortUploads)"));
 
@@ -66,9 +66,9 @@ final class LayersTest {
           "Jobs",
           "SavedStatus",
           "StoreStates",
-          // Their calls change nothing: a dry run, access reviews, and a read of the standby's
-          // record.
+          // Their calls change nothing: dry runs, access reviews, and a read of the standby's record.
           "PodDryRun",
+          "CtlJob",
           "StartupChecks",
           "MemberCalls",
           // They run in Jobs.
