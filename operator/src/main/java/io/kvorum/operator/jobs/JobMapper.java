@@ -197,7 +197,8 @@ final class JobMapper {
             .map(PodCondition::getMessage)
             // The scheduler says this of every Pod until its volume is provisioned.
             .filter(message ->
-                !message.contains("unbound immediate") && !message.contains("ephemeral volume"));
+                Stream.of("unbound immediate", "ephemeral volume", "could not find v1.Persistent")
+                    .noneMatch(message::contains));
     Optional<String> refused =
         container(pod)
             .map(ContainerState::getWaiting)
