@@ -66,7 +66,8 @@ final class LayersTest {
           "Jobs",
           "SavedStatus",
           "StoreStates",
-          // Their calls change nothing: dry runs, access reviews, and a read of the standby's record.
+          // Their calls change nothing: dry runs, access reviews, and a read of the standby's
+          // record.
           "PodDryRun",
           "CtlJob",
           "StartupChecks",
