@@ -20,13 +20,12 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the event loop time that an HTTP/2 connection can use.
 ///
-/// The connection runs in [TimeSlices]. It is closed if it floods the server with settings changes,
+/// The connection runs in time slices. It is closed if it floods the server with settings changes,
 /// each of which visits all its streams, or with calls that it cancels at once.
 public final class FrameLimits extends Http2FrameListenerDecorator {
 
@@ -46,7 +45,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   /// The flow-control window of a whole connection, however small that of its streams is.
   private static final int CONNECTION_WINDOW_BYTES = 1 << 20;
 
-  private final Function<EventExecutor, LoopRounds> rounds;
+  private final Function<ChannelHandlerContext, ChannelHandler> timeSlices;
   private final Http2Connection connection;
 
   /// The stream property that releases its charge.
@@ -57,9 +56,10 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   private int settingsInWindow;
 
   private FrameLimits(
-      GrpcHttp2ConnectionHandler handler, Function<EventExecutor, LoopRounds> rounds) {
+      GrpcHttp2ConnectionHandler handler,
+      Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
     super(handler.decoder().frameListener());
-    this.rounds = rounds;
+    this.timeSlices = timeSlices;
     connection = handler.connection();
     refund = connection.newKey();
     connection.addListener(
@@ -83,10 +83,11 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
   /// Applies the limits to a new connection.
   ///
-  /// @param rounds finds the rounds in which the connection takes its turns on an event loop
+  /// @param timeSlices creates the handler that passes input on in time slices
   static void install(
-      GrpcHttp2ConnectionHandler handler, Function<EventExecutor, LoopRounds> rounds) {
-    handler.decoder().frameListener(new FrameLimits(handler, rounds));
+      GrpcHttp2ConnectionHandler handler,
+      Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
+    handler.decoder().frameListener(new FrameLimits(handler, timeSlices));
   }
 
   /// Returns the credentials for a gRPC-only port with these limits.
@@ -94,8 +95,10 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   /// @param tls null for plaintext only
   /// @param plain whether plaintext is also accepted
   public static ServerCredentials credentials(
-      @Nullable SslContext tls, boolean plain, int maxMessageBytes) {
-
+      @Nullable SslContext tls,
+      boolean plain,
+      int maxMessageBytes,
+      Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
     ProtocolNegotiator usual =
         tls == null
             ? InternalProtocolNegotiators.serverPlaintext()
@@ -111,8 +114,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
             // Members never wait for memory. The port has an account of its own.
             MessageLengths.install(handler, maxMessageBytes, false);
-            // Heartbeats must not queue behind clients.
-            install(handler, LoopRounds::new);
+            install(handler, timeSlices);
             return tls != null && plain
                 ? new PlainOrTls(handler, usual)
                 : usual.newHandler(handler);
@@ -170,14 +172,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       throws Http2Exception {
     if (!begun) {
       begun = true;
-      ctx.pipeline()
-          .addBefore(
-              ctx.name(),
-              null,
-              new TimeSlices(
-                  System::nanoTime,
-                  rounds.apply(ctx.executor()),
-                  ConnectionMemory.of(ctx.channel())::share));
+      ctx.pipeline().addBefore(ctx.name(), null, timeSlices.apply(ctx));
       ctx.pipeline().addLast(ConnectionMemory.of(ctx.channel()));
       Http2LocalFlowController windows = connection.local().flowController();
       Http2Stream all = connection.connectionStream();

@@ -1,8 +1,8 @@
 package io.kvorum.node.runtime.port;
 
-import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
@@ -13,6 +13,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
@@ -20,6 +21,8 @@ import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -27,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One request and its response on an HTTP/2 stream. Body bytes are acknowledged only when the
 /// handler asks for them, so the flow-control window bounds the buffer.
-final class Http2Exchange implements HttpReply {
+final class Http2Exchange implements HttpReply, Http2Pages.Exchange {
 
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
   private static final AsciiString CONTENT_LENGTH = AsciiString.of("content-length");
@@ -36,11 +39,12 @@ final class Http2Exchange implements HttpReply {
   private static final int PIECE_BYTES = 32;
 
   private final ChannelHandlerContext ctx;
-  private final GrpcHttp2ConnectionHandler handler;
+  private final Http2ConnectionHandler handler;
   private final OpenExchanges exchanges;
   private final int streamId;
-  private final boolean head;
+  private final HttpPages pages;
 
+  private boolean head;
   private @Nullable HttpRequestHandler bodyHandler;
   private @Nullable PendingPage page;
   private Timers.@Nullable Timer deadline;
@@ -56,25 +60,59 @@ final class Http2Exchange implements HttpReply {
 
   Http2Exchange(
       ChannelHandlerContext ctx,
-      GrpcHttp2ConnectionHandler handler,
+      Http2ConnectionHandler handler,
       OpenExchanges exchanges,
       int streamId,
-      boolean head) {
+      HttpPages pages) {
     this.ctx = ctx;
     this.handler = handler;
     this.exchanges = exchanges;
     this.streamId = streamId;
-    this.head = head;
+    this.pages = pages;
   }
 
   // ---- The request
 
+  @Override
+  public void receiveHeaders(Http2Headers headers) {
+    String method = text(headers.method());
+    head = method.equals("HEAD");
+    HttpCall.Client client = RemoteClient.of(ctx);
+    HttpCall call;
+    try {
+      call = HttpCall.of(method, text(headers.path()), toMap(headers), client);
+    } catch (IllegalArgumentException _) {
+      page(() -> CompletableFuture.completedFuture(HttpAnswer.badRequest()));
+      return;
+    }
+    HttpPages.HandlerFactory handlerFactory = pages.handlerFactory(call);
+    if (handlerFactory == null) {
+      page(() -> pages.answer(call));
+    } else {
+      handleWith(handlerFactory);
+    }
+  }
+
+  private static Map<String, String> toMap(Http2Headers from) {
+    var headers = new HashMap<String, String>();
+    from.forEach(
+        header -> headers.putIfAbsent(header.getKey().toString(), header.getValue().toString()));
+    if (from.authority() != null) {
+      headers.put("host", text(from.authority()));
+    }
+    return headers;
+  }
+
+  private static String text(@Nullable CharSequence value) {
+    return value == null ? "" : value.toString();
+  }
+
   /// Responds with a page once the body has been discarded.
-  void page(Supplier<CompletableFuture<HttpAnswer>> source) {
+  private void page(Supplier<CompletableFuture<HttpAnswer>> source) {
     page = new PendingPage(this, source);
   }
 
-  void handleWith(HttpPages.HandlerFactory handlerFactory) {
+  private void handleWith(HttpPages.HandlerFactory handlerFactory) {
     exchanges.add(this);
     bodyHandler = handlerFactory.open(this);
   }
@@ -86,10 +124,8 @@ final class Http2Exchange implements HttpReply {
     }
   }
 
-  /// Receives a data frame.
-  ///
-  /// @return how many of its bytes are consumed now
-  int receive(ByteBuf data, int padding, boolean last) {
+  @Override
+  public int receive(ByteBuf data, int padding, boolean last) {
     int bytes = data.readableBytes();
     boolean kept = bodyHandler != null && !answered && bytes > 0;
     if (kept) {
@@ -104,8 +140,8 @@ final class Http2Exchange implements HttpReply {
     return kept ? padding : bytes + padding;
   }
 
-  /// Marks the request as completely received.
-  void ended() {
+  @Override
+  public void ended() {
     ended = true;
     if (answered) {
       cancelDeadline();
@@ -175,8 +211,8 @@ final class Http2Exchange implements HttpReply {
     ctx.channel().flush();
   }
 
-  /// The stream is closed.
-  void gone() {
+  @Override
+  public void gone() {
     if (page != null) {
       page.cancel();
     }

@@ -1,12 +1,10 @@
 package io.kvorum.node.runtime.port;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
-import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.http.HttpCall;
-import io.kvorum.node.runtime.http.HttpPages;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
@@ -15,8 +13,6 @@ import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// Serves HTTP pages on gRPC's HTTP/2 connections. It takes every stream whose content type is not
 /// gRPC.
@@ -25,25 +21,45 @@ final class Http2Pages extends Http2FrameListenerDecorator {
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
   private static final String GRPC_TYPE = "application/grpc";
 
-  private final HttpPages pages;
+  /// One request and its response.
+  interface Exchange {
+    /// Receives the headers that start the request.
+    void receiveHeaders(Http2Headers headers);
+
+    /// Receives a data frame.
+    ///
+    /// @return how many of its bytes are consumed now
+    int receive(ByteBuf data, int padding, boolean last);
+
+    /// Marks the request as completely received.
+    void ended();
+
+    /// The stream is closed.
+    void gone();
+  }
+
+  /// Creates the exchange of a new stream, which responds through the handler.
+  interface ExchangeFactory {
+    Exchange create(ChannelHandlerContext ctx, Http2ConnectionHandler handler, int streamId);
+  }
+
   private final GrpcHttp2ConnectionHandler handler;
-  private final OpenExchanges open;
+  private final ExchangeFactory factory;
 
   /// Requests whose response is not complete. Bounded by the number of concurrent streams.
-  private final Map<Integer, Http2Exchange> exchanges = new HashMap<>();
+  private final Map<Integer, Exchange> exchanges = new HashMap<>();
 
-  private Http2Pages(HttpPages pages, GrpcHttp2ConnectionHandler handler, OpenExchanges open) {
+  private Http2Pages(GrpcHttp2ConnectionHandler handler, ExchangeFactory factory) {
     super(handler.decoder().frameListener());
-    this.pages = pages;
     this.handler = handler;
-    this.open = open;
+    this.factory = factory;
     handler
         .connection()
         .addListener(
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamClosed(Http2Stream stream) {
-                Http2Exchange exchange = exchanges.remove(stream.id());
+                Exchange exchange = exchanges.remove(stream.id());
                 if (exchange != null) {
                   exchange.gone();
                 }
@@ -51,8 +67,8 @@ final class Http2Pages extends Http2FrameListenerDecorator {
             });
   }
 
-  static void install(GrpcHttp2ConnectionHandler handler, HttpPages pages, OpenExchanges open) {
-    Http2FrameListener listener = new Http2Pages(pages, handler, open);
+  static void install(GrpcHttp2ConnectionHandler handler, ExchangeFactory factory) {
+    Http2FrameListener listener = new Http2Pages(handler, factory);
     handler.decoder().frameListener(listener);
   }
 
@@ -90,7 +106,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
   public int onDataRead(
       ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
-    Http2Exchange exchange = exchanges.get(streamId);
+    Exchange exchange = exchanges.get(streamId);
     if (exchange == null) {
       return super.onDataRead(ctx, streamId, data, padding, endOfStream);
     }
@@ -116,7 +132,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
 
   private void received(
       ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean endStream) {
-    Http2Exchange known = exchanges.get(streamId);
+    Exchange known = exchanges.get(streamId);
     if (known != null) {
       // Trailers are ignored.
       if (endStream) {
@@ -124,47 +140,11 @@ final class Http2Pages extends Http2FrameListenerDecorator {
       }
       return;
     }
-    String method = text(headers.method());
-    var exchange = new Http2Exchange(ctx, handler, open, streamId, method.equals("HEAD"));
+    Exchange exchange = factory.create(ctx, handler, streamId);
     exchanges.put(streamId, exchange);
-    begin(exchange, method, text(headers.path()), headers(headers), RemoteClient.of(ctx));
+    exchange.receiveHeaders(headers);
     if (endStream) {
       exchange.ended();
     }
-  }
-
-  private void begin(
-      Http2Exchange exchange,
-      String method,
-      String target,
-      Map<String, String> headers,
-      HttpCall.Client client) {
-    HttpCall call;
-    try {
-      call = HttpCall.of(method, target, headers, client);
-    } catch (IllegalArgumentException _) {
-      exchange.page(() -> CompletableFuture.completedFuture(HttpAnswer.badRequest()));
-      return;
-    }
-    HttpPages.HandlerFactory handlerFactory = pages.handlerFactory(call);
-    if (handlerFactory == null) {
-      exchange.page(() -> pages.answer(call));
-    } else {
-      exchange.handleWith(handlerFactory);
-    }
-  }
-
-  private static Map<String, String> headers(Http2Headers from) {
-    var headers = new HashMap<String, String>();
-    from.forEach(
-        header -> headers.putIfAbsent(header.getKey().toString(), header.getValue().toString()));
-    if (from.authority() != null) {
-      headers.put("host", text(from.authority()));
-    }
-    return headers;
-  }
-
-  private static String text(@Nullable CharSequence value) {
-    return value == null ? "" : value.toString();
   }
 }

@@ -16,6 +16,9 @@ import java.util.concurrent.TimeUnit;
 /// which it is.
 final class PlainOrTls extends ByteToMessageDecoder {
 
+  /// The first byte of a TLS connection. No HTTP request starts with it.
+  static final int TLS_HANDSHAKE = 22;
+
   /// A connection that sends nothing for this long is closed.
   private static final long DECISION_SECONDS = CpuLimit.OF_PROCESS.stretch(10);
 
@@ -42,7 +45,7 @@ final class PlainOrTls extends ByteToMessageDecoder {
   @Override
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
     ProtocolNegotiator chosen =
-        in.getUnsignedByte(in.readerIndex()) == PortProtocols.TLS_HANDSHAKE
+        in.getUnsignedByte(in.readerIndex()) == TLS_HANDSHAKE
             ? tls
             : InternalProtocolNegotiators.serverPlaintext();
     ctx.pipeline().addAfter(ctx.name(), null, chosen.newHandler(grpc));

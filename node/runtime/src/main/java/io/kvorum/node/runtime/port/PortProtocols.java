@@ -1,20 +1,9 @@
 package io.kvorum.node.runtime.port;
 
-import io.grpc.Attributes;
-import io.grpc.Grpc;
-import io.grpc.SecurityLevel;
 import io.grpc.ServerCredentials;
-import io.grpc.internal.GrpcAttributes;
-import io.grpc.netty.GrpcHttp2ConnectionHandler;
-import io.grpc.netty.InternalNettyServerCredentials;
-import io.grpc.netty.InternalProtocolNegotiationEvent;
-import io.grpc.netty.InternalProtocolNegotiator;
-import io.grpc.netty.InternalProtocolNegotiators;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
-import io.kvorum.node.runtime.rpc.ResponsePieces;
-import io.kvorum.node.runtime.rpc.StreamRefusal;
 import io.kvorum.node.runtime.tls.ServerTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
@@ -24,14 +13,13 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
-import io.netty.util.AsciiString;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// Detects the protocol of an accepted connection, in its own pipeline. Like [FrameLimits] and
-/// [PlainOrTls], it depends on grpc-netty's internals.
+/// Detects the protocol of an accepted connection, in its own pipeline.
 ///
 /// ```
 /// plaintext:  first byte starts a TLS handshake  -> closed, as in etcd
@@ -52,9 +40,6 @@ final class PortProtocols {
   /// The limit of connections whose protocol is still unknown. Each holds little more than a
   /// socket.
   private static final int MAX_UNDECIDED = 4_096;
-
-  /// The first byte of a TLS connection. No HTTP request starts with it.
-  static final int TLS_HANDSHAKE = 22;
 
   /// The buffers and keys of a TLS connection.
   private static final int TLS_BYTES = 16 << 10;
@@ -99,32 +84,23 @@ final class PortProtocols {
 
   /// Wraps the protocol detection as grpc-netty credentials.
   ServerCredentials credentials() {
-    return InternalNettyServerCredentials.create(new Negotiator());
+    return GrpcConnection.credentials(tls != null, this::firstHandler);
   }
 
-  private final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
-    @Override
-    public AsciiString scheme() {
-      return AsciiString.of(tls == null ? "http" : "https");
-    }
-
-    @Override
-    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
-      MessageLengths.install(grpcHandler, maxMessageBytes, true);
-      if (pages != null) {
-        Http2Pages.install(grpcHandler, pages, exchanges);
-      }
-      FrameLimits.install(grpcHandler, LoopRounds::ofClients);
-      return new Decision(grpcHandler, tls != null && !plain);
-    }
-
-    @Override
-    public void close() {}
+  private ChannelHandler firstHandler(GrpcConnection grpc) {
+    HttpPages served = pages;
+    grpc.interceptFrames(
+        maxMessageBytes,
+        served == null
+            ? null
+            : (ctx, handler, stream) -> new Http2Exchange(ctx, handler, exchanges, stream, served),
+        TimeSlices::ofClient);
+    return new Decision(grpc, tls != null && !plain);
   }
 
   /// The first handler of a connection: stays until the protocol is known.
   private final class Decision extends ByteToMessageDecoder {
-    private final GrpcHttp2ConnectionHandler grpcHandler;
+    private final GrpcConnection grpc;
 
     /// Whether the connection is known to speak TLS.
     private final boolean secure;
@@ -136,8 +112,8 @@ final class PortProtocols {
     /// Set on close, so that data that is still buffered is ignored.
     private boolean hungUp;
 
-    Decision(GrpcHttp2ConnectionHandler grpcHandler, boolean secure) {
-      this.grpcHandler = grpcHandler;
+    Decision(GrpcConnection grpc, boolean secure) {
+      this.grpc = grpc;
       this.secure = secure;
     }
 
@@ -203,12 +179,12 @@ final class PortProtocols {
         in.skipBytes(in.readableBytes());
         return;
       }
-      if (!secure && in.getUnsignedByte(in.readerIndex()) == TLS_HANDSHAKE) {
+      if (!secure && in.getUnsignedByte(in.readerIndex()) == PlainOrTls.TLS_HANDSHAKE) {
         if (tls == null) {
           hangUp(ctx);
           return;
         }
-        ctx.pipeline().addAfter(ctx.name(), null, new Decision(grpcHandler, true));
+        ctx.pipeline().addAfter(ctx.name(), null, new Decision(grpc, true));
         ctx.pipeline().remove(this);
         return;
       }
@@ -236,36 +212,16 @@ final class PortProtocols {
     }
 
     private void configureHttp2(ChannelHandlerContext ctx) {
-      if (!open.addHttp2(ctx.channel(), grpcHandler.connection())) {
+      if (!open.addHttp2(ctx.channel(), grpc.http2())) {
         hangUp(ctx);
         return;
       }
-      Attributes.Builder attributes =
-          Attributes.newBuilder()
-              .set(ConnectionMemory.OF_TRANSPORT, ConnectionMemory.of(ctx.channel()))
-              .set(
-                  ResponsePieces.OF_TRANSPORT,
-                  (call, headers) -> new GrpcPieces(grpcHandler, ctx.channel(), call, headers))
-              .set(StreamRefusal.DRAIN, () -> open.drain(ctx.channel()))
-              .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
-              .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())
-              .set(
-                  GrpcAttributes.ATTR_SECURITY_LEVEL,
-                  sslHandler == null ? SecurityLevel.NONE : SecurityLevel.PRIVACY_AND_INTEGRITY);
-      if (sslHandler != null) {
-        attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, sslHandler.engine().getSession());
-      } else {
+      if (sslHandler == null) {
         sliceWrites(ctx);
       }
-      ctx.pipeline()
-          .addAfter(
-              ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpcHandler))
-          .addAfter(ctx.name(), null, new NoCancellations());
-      // On this event the negotiation handler replaces itself with gRPC's handler. Only then may
-      // this handler be removed, which passes on the buffered bytes.
-      ctx.fireUserEventTriggered(
-          InternalProtocolNegotiationEvent.withAttributes(
-              InternalProtocolNegotiationEvent.getDefault(), attributes.build()));
+      SSLSession session = sslHandler == null ? null : sslHandler.engine().getSession();
+      grpc.start(ctx, session, () -> open.drain(ctx.channel()));
+      // Only now may this handler be removed, which passes on the buffered bytes.
       ctx.pipeline().remove(this);
     }
 

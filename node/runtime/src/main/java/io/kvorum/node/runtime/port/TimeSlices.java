@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.port;
 
+import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.Share;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
@@ -10,7 +11,7 @@ import java.util.function.Supplier;
 
 /// Gives a connection about a millisecond of its event loop at a time. Further input waits here,
 /// and reading pauses, until the other connections have had their turn.
-final class TimeSlices extends ChannelDuplexHandler {
+public final class TimeSlices extends ChannelDuplexHandler {
 
   /// Long enough that the cost of scheduling the next turn is negligible.
   static final long TURN_NANOS = 1_000_000;
@@ -34,6 +35,20 @@ final class TimeSlices extends ChannelDuplexHandler {
     this.share = share;
     this.rounds = rounds;
     this.nanos = nanos;
+  }
+
+  /// A client takes its turns in the rounds that all clients of its loop share.
+  static TimeSlices ofClient(ChannelHandlerContext ctx) {
+    return of(ctx, LoopRounds.ofClients(ctx.executor()));
+  }
+
+  /// A peer has its own rounds, because heartbeats must not queue behind clients.
+  public static TimeSlices ofPeer(ChannelHandlerContext ctx) {
+    return of(ctx, new LoopRounds(ctx.executor()));
+  }
+
+  private static TimeSlices of(ChannelHandlerContext ctx, LoopRounds rounds) {
+    return new TimeSlices(System::nanoTime, rounds, ConnectionMemory.of(ctx.channel())::share);
   }
 
   @Override

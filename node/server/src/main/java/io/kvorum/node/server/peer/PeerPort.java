@@ -12,6 +12,7 @@ import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionLimit;
 import io.kvorum.node.runtime.limits.OpenFiles;
 import io.kvorum.node.runtime.port.FrameLimits;
+import io.kvorum.node.runtime.port.TimeSlices;
 import io.kvorum.node.runtime.rpc.NoCompression;
 import io.kvorum.node.runtime.tls.PeerTls;
 import io.kvorum.node.runtime.tls.ReloadingSslContext;
@@ -136,7 +137,8 @@ public final class PeerPort implements AutoCloseable {
                 FrameLimits.credentials(
                     tls == null ? null : new ReloadingSslContext(tls::context),
                     config.plain(),
-                    maxMessageBytes())),
+                    maxMessageBytes(),
+                    TimeSlices::ofPeer)),
             MAX_CALLS);
     listen.forEachRemaining(builder::addListenAddress);
     builder
