@@ -6,6 +6,7 @@ import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
+import io.kvorum.node.runtime.internals.Http2Pages;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

@@ -3,6 +3,8 @@ package io.kvorum.node.runtime.port;
 import io.grpc.ServerCredentials;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.internals.GrpcConnection;
+import io.kvorum.node.runtime.internals.PlainOrTls;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.tls.ServerTls;
 import io.netty.buffer.ByteBuf;

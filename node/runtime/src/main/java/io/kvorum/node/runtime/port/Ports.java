@@ -7,6 +7,8 @@ import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.internals.FrameLimits;
+import io.kvorum.node.runtime.internals.NoCancellations;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.ConnectionLimit;
 import io.kvorum.node.runtime.limits.OpenFiles;

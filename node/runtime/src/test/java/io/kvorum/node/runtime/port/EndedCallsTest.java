@@ -16,6 +16,7 @@ import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.internals.NoCancellations;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.testkit.Await;

@@ -18,6 +18,7 @@ import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
+import io.kvorum.node.runtime.internals.FrameLimits;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.rpc.NoCompression;
 import io.kvorum.node.runtime.rpc.RequestDecoding;

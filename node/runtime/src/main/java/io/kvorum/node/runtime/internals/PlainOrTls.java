@@ -1,4 +1,4 @@
-package io.kvorum.node.runtime.port;
+package io.kvorum.node.runtime.internals;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -14,10 +14,10 @@ import java.util.concurrent.TimeUnit;
 
 /// The first handler on a gRPC port that accepts both plaintext and TLS. The first byte decides
 /// which it is.
-final class PlainOrTls extends ByteToMessageDecoder {
+public final class PlainOrTls extends ByteToMessageDecoder {
 
   /// The first byte of a TLS connection. No HTTP request starts with it.
-  static final int TLS_HANDSHAKE = 22;
+  public static final int TLS_HANDSHAKE = 22;
 
   /// A connection that sends nothing for this long is closed.
   private static final long DECISION_SECONDS = CpuLimit.OF_PROCESS.stretch(10);

@@ -1,4 +1,4 @@
-package io.kvorum.node.runtime.port;
+package io.kvorum.node.runtime.internals;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
@@ -16,13 +16,13 @@ import java.util.Map;
 
 /// Serves HTTP pages on gRPC's HTTP/2 connections. It takes every stream whose content type is not
 /// gRPC.
-final class Http2Pages extends Http2FrameListenerDecorator {
+public final class Http2Pages extends Http2FrameListenerDecorator {
 
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
   private static final String GRPC_TYPE = "application/grpc";
 
   /// One request and its response.
-  interface Exchange {
+  public interface Exchange {
     /// Receives the headers that start the request.
     void receiveHeaders(Http2Headers headers);
 
@@ -39,7 +39,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
   }
 
   /// Creates the exchange of a new stream, which responds through the handler.
-  interface ExchangeFactory {
+  public interface ExchangeFactory {
     Exchange create(ChannelHandlerContext ctx, Http2ConnectionHandler handler, int streamId);
   }
 

@@ -1,4 +1,4 @@
-package io.kvorum.node.runtime.port;
+package io.kvorum.node.runtime.internals;
 
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;

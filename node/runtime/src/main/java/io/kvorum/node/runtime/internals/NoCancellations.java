@@ -1,4 +1,4 @@
-package io.kvorum.node.runtime.port;
+package io.kvorum.node.runtime.internals;
 
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
@@ -18,7 +18,7 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 /// fails, and after an error of its own. No setting changes that. So this handler reads the
 /// outgoing frames and changes the code to INTERNAL_ERROR. Clients repeat no call after it, and
 /// resume their watches.
-final class NoCancellations extends ChannelOutboundHandlerAdapter {
+public final class NoCancellations extends ChannelOutboundHandlerAdapter {
   private static final int TYPE_OFFSET = 3;
 
   /// The bytes of the current frame that are still to be written.
@@ -26,7 +26,7 @@ final class NoCancellations extends ChannelOutboundHandlerAdapter {
 
   /// Leaves deadlines to the clients, which cancel their own calls. The server's timer would race
   /// with the client's, and end a call whose caller still waits.
-  static ServerStreamTracer.Factory withoutDeadlines(ServerStreamTracer.Factory tracers) {
+  public static ServerStreamTracer.Factory withoutDeadlines(ServerStreamTracer.Factory tracers) {
     return new ServerStreamTracer.Factory() {
       @Override
       public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {

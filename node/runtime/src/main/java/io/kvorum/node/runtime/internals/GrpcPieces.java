@@ -1,4 +1,4 @@
-package io.kvorum.node.runtime.port;
+package io.kvorum.node.runtime.internals;
 
 import io.grpc.Context;
 import io.grpc.Metadata;

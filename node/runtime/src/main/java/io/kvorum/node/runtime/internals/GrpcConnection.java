@@ -1,4 +1,4 @@
-package io.kvorum.node.runtime.port;
+package io.kvorum.node.runtime.internals;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// gRPC's side of a client's connection. It gets no input before [#start], so a port can first
 /// detect the protocol.
-final class GrpcConnection {
+public final class GrpcConnection {
   private final GrpcHttp2ConnectionHandler handler;
 
   private GrpcConnection(GrpcHttp2ConnectionHandler handler) {
@@ -33,7 +33,7 @@ final class GrpcConnection {
   /// Returns credentials that replace gRPC's protocol negotiation.
   ///
   /// @param firstHandler creates the handler that reads a new connection's first bytes
-  static ServerCredentials credentials(
+  public static ServerCredentials credentials(
       boolean secure, Function<GrpcConnection, ChannelHandler> firstHandler) {
     return InternalNettyServerCredentials.create(
         new InternalProtocolNegotiator.ProtocolNegotiator() {
@@ -56,7 +56,7 @@ final class GrpcConnection {
   /// sees them.
   ///
   /// @param pages null for a gRPC-only port
-  void interceptFrames(
+  public void interceptFrames(
       int maxMessageBytes,
       Http2Pages.@Nullable ExchangeFactory pages,
       Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
@@ -68,7 +68,7 @@ final class GrpcConnection {
   }
 
   /// The state of the connection and its streams.
-  Http2Connection http2() {
+  public Http2Connection http2() {
     return handler.connection();
   }
 
@@ -76,7 +76,7 @@ final class GrpcConnection {
   ///
   /// @param session null for plaintext
   /// @param drain sends GOAWAY on the connection
-  void start(ChannelHandlerContext ctx, @Nullable SSLSession session, Runnable drain) {
+  public void start(ChannelHandlerContext ctx, @Nullable SSLSession session, Runnable drain) {
     Attributes.Builder attributes =
         Attributes.newBuilder()
             .set(ConnectionMemory.OF_TRANSPORT, ConnectionMemory.of(ctx.channel()))
