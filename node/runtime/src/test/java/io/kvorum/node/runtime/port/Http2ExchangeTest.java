@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.internals.CurrentExecutor;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.testkit.Loopback;
-import io.netty.util.internal.ThreadExecutorMap;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
@@ -53,7 +53,7 @@ final class Http2ExchangeTest {
   }
 
   private CompletableFuture<HttpAnswer> costlyPage() {
-    var loop = ThreadExecutorMap.currentExecutor();
+    var loop = CurrentExecutor.orImmediate();
     most.accumulateAndGet(sinceTimer.incrementAndGet(), Math::max);
     var _ = loop.schedule(() -> sinceTimer.set(0), 0, TimeUnit.NANOSECONDS);
     LoopRounds.ofClients(loop).charge(LoopRounds.ROUND_NANOS);

@@ -2,10 +2,9 @@ package io.kvorum.node.server.api;
 
 import io.grpc.Context;
 import io.grpc.Status;
+import io.kvorum.node.runtime.internals.CurrentExecutor;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.ImmediateEventExecutor;
-import io.netty.util.internal.ThreadExecutorMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,10 +46,9 @@ public final class OpenStreams {
   }
 
   private Runnable add(Consumer<Status> end, @Nullable Object host) {
-    EventExecutor current = ThreadExecutorMap.currentExecutor();
     var stream =
         new Stream(
-            current == null ? ImmediateEventExecutor.INSTANCE : current,
+            CurrentExecutor.orImmediate(),
             end,
             PreconditionInterceptor.LEADER_REQUIRED.get(Context.current()),
             host);

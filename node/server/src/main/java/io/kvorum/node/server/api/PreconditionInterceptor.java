@@ -3,7 +3,6 @@ package io.kvorum.node.server.api;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Contexts;
-import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -11,6 +10,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.runtime.internals.RawMetadata;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
 import io.kvorum.node.runtime.rpc.StreamRefusal;
@@ -31,21 +31,8 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// Whether the client's API version header is valid UTF-8. This needs the raw bytes.
-  private static final Metadata.Key<Boolean> VERSION_IS_TEXT =
-      InternalMetadata.keyOf(
-          "client-api-version",
-          new InternalMetadata.TrustedAsciiMarshaller<Boolean>() {
-            @Override
-            public byte[] toAsciiString(Boolean value) {
-              throw new UnsupportedOperationException();
-            }
-
-            @Override
-            public Boolean parseAsciiString(byte[] serialized) {
-              return ByteString.copyFrom(serialized).isValidUtf8();
-            }
-          });
+  /// Only the raw bytes show whether this header is valid UTF-8.
+  private static final Metadata.Key<byte[]> API_VERSION = RawMetadata.key("client-api-version");
 
   private final Backend backend;
   private final OpenStreams streams;
@@ -93,7 +80,8 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   }
 
   static boolean hasTextVersion(Metadata headers) {
-    return !Boolean.FALSE.equals(headers.get(VERSION_IS_TEXT));
+    byte[] version = headers.get(API_VERSION);
+    return version == null || ByteString.copyFrom(version).isValidUtf8();
   }
 
   private static <Q, S> ServerCall.Listener<Q> refused(ServerCall<Q, S> call, ApiError error) {

@@ -11,12 +11,12 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.runtime.internals.CurrentExecutor;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.ResponsePieces;
 import io.netty.channel.EventLoop;
-import io.netty.util.internal.ThreadExecutorMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -121,7 +121,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   /// One piece of a connection's input can hold a thousand requests for a large value.
   private void serveInTurn() {
-    if (ThreadExecutorMap.currentExecutor() instanceof EventLoop loop) {
+    if (CurrentExecutor.orImmediate() instanceof EventLoop loop) {
       LoopRounds.ofClients(loop).take(share(), this::serve);
     } else {
       serve();

@@ -18,6 +18,7 @@ import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.http.HttpCall;
+import io.kvorum.node.runtime.internals.CurrentExecutor;
 import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -27,8 +28,6 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.stage.StateWaiters;
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.ImmediateEventExecutor;
-import io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -268,8 +267,7 @@ final class AuthInterceptor implements ServerInterceptor {
   private <Q> ServerCall.Listener<Q> awaited(
       ServerCall<Q, ?> call, long index, Supplier<ServerCall.Listener<Q>> start) {
     var listener = new Deferred<Q>();
-    EventExecutor current = ThreadExecutorMap.currentExecutor();
-    EventExecutor home = current == null ? ImmediateEventExecutor.INSTANCE : current;
+    EventExecutor home = CurrentExecutor.orImmediate();
     Runnable goOn =
         Context.current()
             .wrap(() -> {

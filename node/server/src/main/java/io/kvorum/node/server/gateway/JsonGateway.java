@@ -1,6 +1,5 @@
 package io.kvorum.node.server.gateway;
 
-import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -9,6 +8,7 @@ import io.grpc.Status;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.internals.RawMetadata;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -106,7 +106,7 @@ public final class JsonGateway {
             add(pairs, name.substring(METADATA_PREFIX.length()), value);
           }
         });
-    return InternalMetadata.newMetadata(pairs.toArray(byte[][]::new));
+    return RawMetadata.of(pairs);
   }
 
   private static void add(List<byte[]> pairs, String name, String value) {

@@ -26,6 +26,7 @@ import io.kvorum.node.proto.etcd.LeaseRevokeResponse;
 import io.kvorum.node.proto.etcd.LeaseStatus;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.node.runtime.internals.CurrentExecutor;
 import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -40,9 +41,6 @@ import io.kvorum.node.server.api.ViewRead;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
 import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.ImmediateEventExecutor;
-import io.netty.util.internal.ThreadExecutorMap;
 import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -153,7 +151,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     read.found(found);
                   }
                 },
-                home());
+                CurrentExecutor.orImmediate());
   }
 
   /// Returns a lease's remaining TTL and, if requested, its keys. The keys are read locally.
@@ -221,11 +219,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     try (ReadView view = backend.retainView()) {
       return credentials.caller().refusal(view.accounts(), access -> want.apply(access, view));
     }
-  }
-
-  private static EventExecutor home() {
-    EventExecutor current = ThreadExecutorMap.currentExecutor();
-    return current == null ? ImmediateEventExecutor.INSTANCE : current;
   }
 
   @Override
@@ -317,9 +310,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             (ServerCallStreamObserver<LeaseKeepAliveResponse>) client,
             id -> renew(id, credentials, context),
             share,
-            home() instanceof EventLoop loop
+            CurrentExecutor.orImmediate() instanceof EventLoop loop
                 ? turn -> loop.execute(() -> LoopRounds.ofResponses(loop).take(share, turn))
-                : home(),
+                : CurrentExecutor.orImmediate(),
             backlog,
             System::nanoTime);
     stream.start(streams);

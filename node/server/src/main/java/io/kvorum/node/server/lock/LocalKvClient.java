@@ -17,6 +17,7 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
+import io.kvorum.node.runtime.internals.CurrentExecutor;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -29,8 +30,6 @@ import io.kvorum.node.server.lease.LeaseService;
 import io.kvorum.node.server.watch.LocalWatch;
 import io.kvorum.node.server.watch.WatchHub;
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.ImmediateEventExecutor;
-import io.netty.util.internal.ThreadExecutorMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -57,8 +56,7 @@ final class LocalKvClient {
     this.connection = parts.backend().memory().current();
     this.context =
         Context.current().withValue(ClientIdentity.Credentials.KEY, lasting(parts.backend()));
-    EventExecutor current = ThreadExecutorMap.currentExecutor();
-    this.home = current == null ? ImmediateEventExecutor.INSTANCE : current;
+    this.home = CurrentExecutor.orImmediate();
   }
 
   /// A call may wait for longer than its token lasts. Like a watch, it then goes on as its login.

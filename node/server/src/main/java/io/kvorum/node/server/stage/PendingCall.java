@@ -6,10 +6,9 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Caller;
+import io.kvorum.node.runtime.internals.CurrentExecutor;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.ImmediateEventExecutor;
-import io.netty.util.internal.ThreadExecutorMap;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +32,7 @@ public abstract class PendingCall implements Caller {
   /// Binds the call to the current event loop. Without one, the answer arrives on a stage's thread,
   /// so [#answered] must be short.
   protected PendingCall() {
-    EventExecutor current = ThreadExecutorMap.currentExecutor();
-    this.home = current == null ? ImmediateEventExecutor.INSTANCE : current;
+    this.home = CurrentExecutor.orImmediate();
   }
 
   protected PendingCall(EventExecutor home) {

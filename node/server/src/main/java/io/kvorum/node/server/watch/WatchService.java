@@ -14,14 +14,12 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest.FilterType;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
+import io.kvorum.node.runtime.internals.CurrentExecutor;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.EncodedMarshaller;
 import io.kvorum.node.server.api.OpenStreams;
-import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.ImmediateEventExecutor;
-import io.netty.util.internal.ThreadExecutorMap;
 
 /// The gRPC Watch service. It reads the next request only when the stream has room for a response,
 /// so responses cannot pile up for a client that never reads.
@@ -79,8 +77,7 @@ public final class WatchService implements BindableService {
       this.backend = backend;
       this.credentials = ClientIdentity.Credentials.current();
       this.call = call;
-      EventExecutor current = ThreadExecutorMap.currentExecutor();
-      this.stream = hub.open(current == null ? ImmediateEventExecutor.INSTANCE : current, this);
+      this.stream = hub.open(CurrentExecutor.orImmediate(), this);
       call.setOnReadyThreshold(READY_BYTES);
       call.disableAutoRequest();
       call.setOnReadyHandler(this::onReady);

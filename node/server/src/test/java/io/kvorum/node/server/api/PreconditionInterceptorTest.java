@@ -2,17 +2,17 @@ package io.kvorum.node.server.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
+import io.kvorum.node.runtime.internals.RawMetadata;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /// What clients say of themselves. gRPC's own libraries don't send what is refused here.
 final class PreconditionInterceptorTest {
 
   private static Metadata version(byte[] bytes) {
-    return InternalMetadata.newMetadata(
-        "client-api-version".getBytes(StandardCharsets.US_ASCII), bytes);
+    return RawMetadata.of(List.of("client-api-version".getBytes(StandardCharsets.US_ASCII), bytes));
   }
 
   @Test
