@@ -10,8 +10,6 @@ import io.kvorum.node.net.tls.PresentedChain;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslProvider;
-import io.netty.util.internal.logging.InternalLoggerFactory;
-import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// Connects as ctl's flags say. All connections share one I/O thread.
 public final class CtlChannels {
 
-  /// Turns off Netty's buffer pools and JFR events. They pay off in a server, but with its logger
-  /// lookup they take a third of a command's run time. Netty reads these on first use.
+  /// Turns off Netty's buffer pools and JFR events. They pay off in a server, but they slow down a
+  /// command's start. Netty reads these on first use.
   private static final Map<String, String> LIGHT_START =
       Map.of(
           "io.grpc.netty.useCustomAllocator", "false",
@@ -38,7 +36,6 @@ public final class CtlChannels {
         System.setProperty(name, value);
       }
     });
-    InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
   }
 
   private final CtlConfig settings;
