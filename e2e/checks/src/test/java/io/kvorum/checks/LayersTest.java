@@ -37,6 +37,17 @@ final class LayersTest {
               ".*\\.(StoreStates#write|SavedStatus#(write|expire)|Jobs#(create|delete))",
               ".*\\.(Destination|ClusterFolder)#(delete|abortUploads)"));
 
+  /// The classes of gRPC and Netty that any release may change, and those that intercept frames.
+  private static final String INTERNALS =
+      String.join(
+          "|",
+          "io\\.(grpc|netty)\\.(.*\\.)?(internal\\.|Internal).*",
+          // gRPC annotates these as internal. Its jars are not on this test's class path.
+          "io\\.grpc\\.netty\\.(GrpcHttp2ConnectionHandler|ProtocolNegotiationEvent|.*Provider)",
+          "io\\.grpc\\.((Server|ManagedChannel)(Provider|Registry)|.*Metric.*|Uri|QueryParams)",
+          "io\\.grpc\\.(util\\..*(LoadBalancer|HealthProducer).*|.*BinaryLogProvider)",
+          "io\\.netty\\.handler\\.codec\\.http2\\.Http2Frame(Listener.*|Adapter|Types)");
+
   /// Before you add one, add what it deletes or overwrites to `docs/run/deletions.md`.
   private static final List<String> WRITERS =
       List.of(
@@ -93,6 +104,20 @@ final class LayersTest {
         .dependOnClassesThat()
         .resideInAPackage("com.sun.net.httpserver..")
         .check(ALL);
+  }
+
+  @Test
+  void internalsOfGrpcAndNetty_areUsedByOnePackage() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.kvorum.node.runtime.internals")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(INTERNALS)
+        .check(ALL);
+    // That package depends on these two classes, so they cannot use it.
+    assertThat(callers("\\w+", Pattern.compile("io\\.netty\\..*#unsafe")))
+        .containsExactlyInAnyOrder("ConnectionLimit", "ConnectionMemory");
   }
 
   /// Every package is a slice of its own, root packages and subpackages included.
