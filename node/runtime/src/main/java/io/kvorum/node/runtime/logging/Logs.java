@@ -37,7 +37,7 @@ public final class Logs {
 
   /// These loggers warn with a stack trace about things that any client can repeat at will:
   /// disconnecting during a response, or sending an oversized or unknown-compressed message.
-  private static final List<String> NOISY =
+  static final List<String> NOISY =
       List.of(
           "io.grpc.netty.NettyServerHandler",
           "io.grpc.netty.NettyServerStream",
@@ -46,7 +46,7 @@ public final class Logs {
           "io.grpc.internal.ManagedChannelImpl");
 
   /// Netty and gRPC catch what their tasks and handlers throw, and tell only these loggers.
-  private static final List<String> TASK_FAILURES =
+  static final List<String> TASK_FAILURES =
       List.of(
           "io.grpc.internal.SerializeReentrantCallsDirectExecutor",
           "io.netty.util.concurrent.AbstractEventExecutor",

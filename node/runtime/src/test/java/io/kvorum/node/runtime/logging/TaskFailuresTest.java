@@ -79,6 +79,13 @@ final class TaskFailuresTest {
     assertThat(reported.take()).isSameAs(bug);
   }
 
+  /// An upgrade that renames one of these classes would silently undo its logger's settings.
+  @Test
+  void loggersOfLibraries_nameExistingClasses() {
+    assertThat(Logs.TASK_FAILURES).allSatisfy(name -> Class.forName(name));
+    assertThat(Logs.NOISY).allSatisfy(name -> Class.forName(name));
+  }
+
   private void throwBug() {
     throw bug;
   }
