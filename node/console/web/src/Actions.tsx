@@ -1,6 +1,5 @@
 // Asking the operator for something. Its own planner shows the steps first.
-import { call, useLoad } from "./api";
-import type { StoreCluster } from "./Cluster";
+import { call, type StoreCluster, useLoad } from "./api";
 import { Await, Dialog, Field, Head } from "./parts";
 import { t } from "./text";
 

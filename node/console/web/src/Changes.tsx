@@ -2,8 +2,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { call, mayWriteSome, type Store, useLoad } from "./api";
 import { endOfPrefix, show } from "./bytes";
-import { Path } from "./Keys";
-import { Await, clock, Head, number, useTimes, When } from "./parts";
+import { Await, clock, Head, number, Path, useTimes, When } from "./parts";
 import { Rework, type Work } from "./Rework";
 import { go, link, route } from "./route";
 import { t } from "./text";

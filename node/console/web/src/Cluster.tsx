@@ -2,37 +2,12 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { Actions, type Action } from "./Actions";
-import { call, settings, useLoad } from "./api";
+import { type Answer, call, type MemberStatus, settings, type StoreCluster, type Survey, useLoad } from "./api";
 import { Backups, type Backup, type Schedule } from "./Backups";
 import { Await, Head, Icon, number, Problem, Relative, size } from "./parts";
 import { Plots } from "./Plots";
 import { link } from "./route";
 import { t } from "./text";
-
-interface MemberStatus {
-  name: string;
-  memberID?: string;
-  role: string;
-  healthy: boolean;
-  message?: string;
-  nodeName?: string;
-  replacementTime?: string;
-}
-
-export interface StoreCluster {
-  metadata: { name: string; namespace: string; generation: number };
-  spec: { replicas: number };
-  status?: {
-    health?: string;
-    members?: MemberStatus[];
-    readyReplicas?: number;
-    votingReplicas?: number;
-    failuresTolerated?: number;
-    leader?: string;
-    version?: string;
-    change?: { type: string; member: string; cause: string; message: string };
-  };
-}
 
 interface Described {
   cluster: StoreCluster;
@@ -47,23 +22,6 @@ interface Described {
   }[];
   schedules: Schedule[];
   backups: Backup[];
-}
-
-interface Answer {
-  id: string;
-  name: string;
-  learner: boolean;
-  answers: boolean;
-  leader: string;
-  version: string;
-  applied: number;
-  bytes: number;
-  quota: number;
-  errors: string[];
-}
-export interface Survey {
-  members: Answer[];
-  counters: Record<string, Record<string, number>>;
 }
 
 function Health({ health = "Unknown" }: { health?: string }) {

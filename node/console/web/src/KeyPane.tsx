@@ -2,12 +2,12 @@
 import { useEffect, useState } from "preact/hooks";
 import { call, Failure, type Lease, mayWrite, mayWriteSome, settings, type Store, useLoad, type Version } from "./api";
 import { decode, encode, fromHex, isJson, parse, show, toArray } from "./bytes";
-import { Path } from "./Keys";
-import { Await, Dialog, Field, Head, number, size, useShortcut, useTimes, When } from "./parts";
+import type { Format } from "./editor";
+import { Await, Dialog, Field, Head, number, Path, size, useShortcut, useTimes, When } from "./parts";
 import { Rework, type Work } from "./Rework";
 import { go, link, pastRevision, route } from "./route";
 import { t } from "./text";
-import { Cut, Difference, Editor, type Format, guessFormat, Hidden, toShown, toText } from "./Value";
+import { Cut, Difference, Editor, guessFormat, Hidden, toShown, toText } from "./Value";
 
 /** `base` is the version that the edit began with. */
 interface Draft {

@@ -3,7 +3,7 @@ import { useRef, useState } from "preact/hooks";
 import { call, mayWrite, mayWriteSome, type Page, type Store, useLoad } from "./api";
 import { endOfPrefix, foldersOf, parse, show } from "./bytes";
 import { KeyPane, NewKey } from "./KeyPane";
-import { Await, Head, Icon, number, useShortcut } from "./parts";
+import { Await, Head, Icon, number, Path, useShortcut } from "./parts";
 import { Rework, type Work } from "./Rework";
 import { go, link, pastRevision, route, separator } from "./route";
 import { t } from "./text";
@@ -95,22 +95,6 @@ function Jump() {
         ))}
       </datalist>
     </>
-  );
-}
-
-/** A key or folder whose parents are links. */
-export function Path({ name, view }: { name: string; view: "keys" | "usage" | "changes" }) {
-  const folders = foldersOf(name, separator()).slice(0, 30);
-  if (folders.at(-1) === name) folders.pop();
-  return (
-    <h1 class="path">
-      {folders.map((folder, at) => (
-        <a class={at ? "" : "root"} href={link({ view, folder, at: route.value.at })}>
-          {at ? show(folder.slice(folders[at - 1].length)) : t().allKeys}
-        </a>
-      ))}
-      {name ? show(name.slice(folders.at(-1)!.length)) : <span class="root">{t().allKeys}</span>}
-    </h1>
   );
 }
 

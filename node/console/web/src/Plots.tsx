@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import type uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
-import type { Survey } from "./Cluster";
+import type { Survey } from "./api";
 import { number, size } from "./parts";
 import { t } from "./text";
 

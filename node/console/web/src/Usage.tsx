@@ -2,8 +2,7 @@
 import { useState } from "preact/hooks";
 import { call, type Page, useLoad } from "./api";
 import { show } from "./bytes";
-import { Path } from "./Keys";
-import { Await, Head, Icon, number, size } from "./parts";
+import { Await, Head, Icon, number, Path, size } from "./parts";
 import { link, route, separator } from "./route";
 import { t } from "./text";
 

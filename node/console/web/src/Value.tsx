@@ -2,11 +2,9 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { call, type Version, useLoad } from "./api";
 import { decode, indentJson, isJson, toHex } from "./bytes";
-import type { Side } from "./editor";
+import type { Format, Side } from "./editor";
 import { Await, number, size } from "./parts";
 import { t } from "./text";
-
-export type Format = "text" | "json" | "yaml" | "hex";
 
 const MAX_SHOWN_BYTES = 256 << 10;
 

@@ -44,6 +44,45 @@ export interface Lease {
   count: number;
   keys: string[];
 }
+export interface MemberStatus {
+  name: string;
+  memberID?: string;
+  role: string;
+  healthy: boolean;
+  message?: string;
+  nodeName?: string;
+  replacementTime?: string;
+}
+export interface StoreCluster {
+  metadata: { name: string; namespace: string; generation: number };
+  spec: { replicas: number };
+  status?: {
+    health?: string;
+    members?: MemberStatus[];
+    readyReplicas?: number;
+    votingReplicas?: number;
+    failuresTolerated?: number;
+    leader?: string;
+    version?: string;
+    change?: { type: string; member: string; cause: string; message: string };
+  };
+}
+export interface Answer {
+  id: string;
+  name: string;
+  learner: boolean;
+  answers: boolean;
+  leader: string;
+  version: string;
+  applied: number;
+  bytes: number;
+  quota: number;
+  errors: string[];
+}
+export interface Survey {
+  members: Answer[];
+  counters: Record<string, Record<string, number>>;
+}
 
 /** A failed call. `kind` is a Refusal.Kind, or OFFLINE if the console itself did not answer. */
 export class Failure extends Error {

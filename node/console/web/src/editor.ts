@@ -8,7 +8,8 @@ import { EditorState } from "@codemirror/state";
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from "@codemirror/view";
 import { classHighlighter } from "@lezer/highlight";
 import { t } from "./text";
-import type { Format } from "./Value";
+
+export type Format = "text" | "json" | "yaml" | "hex";
 
 export interface Side {
   text: string;

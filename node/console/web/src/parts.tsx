@@ -3,7 +3,8 @@ import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { call, changesMade, Failure, type Loaded, type Store, useLoad } from "./api";
-import { link, route } from "./route";
+import { foldersOf, show } from "./bytes";
+import { link, route, separator } from "./route";
 import { language, t } from "./text";
 
 export const number = (value: number) => value.toLocaleString(language.value);
@@ -198,4 +199,20 @@ export function useShortcut(key: string, act: () => void) {
     addEventListener("keydown", listen);
     return () => removeEventListener("keydown", listen);
   });
+}
+
+/** A key or folder whose parents are links. */
+export function Path({ name, view }: { name: string; view: "keys" | "usage" | "changes" }) {
+  const folders = foldersOf(name, separator()).slice(0, 30);
+  if (folders.at(-1) === name) folders.pop();
+  return (
+    <h1 class="path">
+      {folders.map((folder, at) => (
+        <a class={at ? "" : "root"} href={link({ view, folder, at: route.value.at })}>
+          {at ? show(folder.slice(folders[at - 1].length)) : t().allKeys}
+        </a>
+      ))}
+      {name ? show(name.slice(folders.at(-1)!.length)) : <span class="root">{t().allKeys}</span>}
+    </h1>
+  );
 }
