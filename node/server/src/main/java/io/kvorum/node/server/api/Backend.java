@@ -77,8 +77,6 @@ public interface Backend {
   /// Whether the disk has no room for new data.
   boolean isDiskFull();
 
-  boolean isStandby();
-
   /// Whether history is compacted when space gets short.
   boolean compactsUnderPressure();
 

@@ -119,9 +119,13 @@ public final class WriteAdmission implements StateObserver {
     new Write(call).identify(command, credentials);
   }
 
-  /// Proposes a command that needs no identity.
+  /// Proposes a command that needs no identity. A standby takes logins and its source's changes.
   public void admit(Command command, UnaryCall<?> call) {
-    new Write(call).check(command);
+    if (command instanceof V2Command && standby.getAsBoolean()) {
+      call.fail(ApiError.STANDBY);
+    } else {
+      new Write(call).check(command);
+    }
   }
 
   /// Called every [WriteScheduler#TICK_MILLIS].

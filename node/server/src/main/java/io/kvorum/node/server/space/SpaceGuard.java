@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Quota;
+import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
@@ -93,6 +94,9 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   @Override
   public @Nullable ApiError refusal(Command command) {
+    if (command instanceof V2Command change && !hasSpaceFor(change)) {
+      return ApiError.NO_SPACE;
+    }
     return parts.disk().hasRoomForDeletions(command)
         ? refusal(Quota.cost(command))
         : ApiError.DELETION_TOO_LARGE;
@@ -111,6 +115,14 @@ public final class SpaceGuard implements WriteAdmission.Space {
       return ApiError.NO_SPACE;
     }
     return null;
+  }
+
+  /// The quota does not count the v2 tree, but the tree must not fill the disk. Files keep
+  /// overwritten rows for a while, so they may use twice the quota.
+  private boolean hasSpaceFor(V2Command command) {
+    return command instanceof V2Command.Delete
+        || command instanceof V2Command.CompareAndDelete
+        || (!backend.isDiskFull() && backend.bytesOnDisk() / 2 <= backend.quotaBytes());
   }
 
   /// Whether a NOSPACE is raised for a real lack of space. That of a person hides this member's

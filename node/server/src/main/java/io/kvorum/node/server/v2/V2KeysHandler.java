@@ -2,7 +2,6 @@ package io.kvorum.node.server.v2;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
@@ -120,7 +119,8 @@ final class V2KeysHandler extends BufferedBody {
 
   private void perform(KeysRequest request) {
     switch (request) {
-      case KeysRequest.Change change -> change(change);
+      case KeysRequest.Change change ->
+          parts.admission().admit(change.command(), new Changing(change));
       case KeysRequest.Get get when get.quorum() ->
           parts.backend().submit(new Request.Read(new Quorum(get)));
       case KeysRequest.Get get -> get(get);
@@ -132,27 +132,6 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   // ---- Changes
-
-  /// The quota does not count the v2 tree, but the tree must not fill the disk. Files keep
-  /// overwritten rows for a while, so they may use twice the quota.
-  private boolean hasSpaceFor(V2Command command) {
-    return command instanceof V2Command.Delete
-        || command instanceof V2Command.CompareAndDelete
-        || (!parts.backend().isDiskFull()
-            && parts.backend().bytesOnDisk() / 2 <= parts.backend().quotaBytes());
-  }
-
-  private void change(KeysRequest.Change change) {
-    if (parts.backend().isStandby()) {
-      internal(ApiError.STANDBY);
-      return;
-    }
-    if (!hasSpaceFor(change.command())) {
-      internal(ApiError.NO_SPACE);
-      return;
-    }
-    parts.admission().admit(change.command(), new Changing(change));
-  }
 
   private final class Changing extends UnaryCall<Void> {
     private final KeysRequest.Change change;
