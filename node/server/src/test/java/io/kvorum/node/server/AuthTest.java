@@ -134,7 +134,7 @@ class AuthTest {
     try (var cluster = LocalCluster.started(folder, 1)) {
       enable(cluster.node(1));
       var backend = (Backend) cluster.node(1).status();
-      String own = Long.toHexString(backend.clusterId());
+      String own = Long.toHexString(LocalCluster.CLUSTER_ID);
 
       assertThat(isBelieved(backend, false, "root", own)).isTrue();
       assertThat(isBelieved(backend, false, "user", own)).isFalse();
@@ -147,7 +147,9 @@ class AuthTest {
   private static boolean isBelieved(
       Backend backend, boolean hasAdminPort, String user, String clusterId) {
     var believed = new AtomicBoolean();
-    var witness = new OperatorWitness(backend, hasAdminPort, () -> believed.set(true));
+    var witness =
+        new OperatorWitness(
+            LocalCluster.CLUSTER_ID, backend::accounts, hasAdminPort, () -> believed.set(true));
     var headers = new Metadata();
     headers.put(Metadata.Key.of("kvorum-witness", Metadata.ASCII_STRING_MARSHALLER), clusterId);
     var caller = new ClientIdentity.Known(new Identity(user, backend.accounts().revision(), true));

@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.log.Log;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
@@ -225,7 +226,7 @@ final class MemberAnyLogTest {
       Await.until(
           "the end of the log is applied",
           LocalCluster.BOUND,
-          () -> backend.accounts().enabled() && backend.alarms().containsAll(ALARMS));
+          () -> backend.accounts().enabled() && alarms(backend).containsAll(ALARMS));
     }
   }
 
@@ -236,7 +237,7 @@ final class MemberAnyLogTest {
         LocalCluster.BOUND,
         () -> {
           var backend = (MemberBackend) cluster.leader().status();
-          for (Alarm alarm : backend.alarms()) {
+          for (Alarm alarm : alarms(backend)) {
             propose(
                 backend,
                 new Command.AlarmRequest(Alarm.Action.DEACTIVATE, alarm.memberId(), alarm.type()));
@@ -244,8 +245,14 @@ final class MemberAnyLogTest {
           if (backend.accounts().enabled()) {
             propose(backend, new AuthCommand.Disable());
           }
-          return backend.alarms().isEmpty() && !backend.accounts().enabled();
+          return alarms(backend).isEmpty() && !backend.accounts().enabled();
         });
+  }
+
+  private static List<Alarm> alarms(MemberBackend backend) {
+    try (ReadView view = backend.retainView()) {
+      return view.alarms();
+    }
   }
 
   private static void propose(MemberBackend backend, Command command) {

@@ -24,6 +24,7 @@ import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.proto.etcd.MemberUpdateResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -35,6 +36,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private static final long NO_REVISION = 0;
 
   private final Backend backend;
+  private final RaftStatus raft;
   private final RequestIds ids;
   private final PromotionCalls promotions;
   private final Departures departures;
@@ -42,11 +44,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   public ClusterService(
       Backend backend,
+      RaftStatus raft,
       RequestIds ids,
       PromotionCalls promotions,
       Departures departures,
       LongSupplier unixSeconds) {
     this.backend = backend;
+    this.raft = raft;
     this.ids = ids;
     this.promotions = promotions;
     this.departures = departures;
@@ -65,8 +69,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             urls.get(),
             unixSeconds.getAsLong(),
             taken ->
-                backend.cluster().isRemoved(taken)
-                    || backend.cluster().maybeMember(taken).isPresent());
+                raft.cluster().isRemoved(taken) || raft.cluster().maybeMember(taken).isPresent());
     change(
         new MembershipRequest.Add(id, urls.get(), request.getIsLearner()),
         client,
@@ -127,11 +130,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         new Change<>(backend, client, response) {
           @Override
           protected void answered(Answer answer) {
-            long leader = backend.leader().memberId();
+            long leader = raft.leaderId();
             boolean elsewhere =
                 answer instanceof Answer.MembershipRefused(MembershipRefusal reason)
                     && reason == MembershipRefusal.NOT_LEADER;
-            if (elsewhere && leader != 0 && leader != backend.memberId()) {
+            if (elsewhere && leader != 0 && leader != raft.memberId()) {
               askLeader(leader, request.getID(), this);
             } else {
               super.answered(answer);
@@ -162,7 +165,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             respond(
                 MemberListResponse.newBuilder()
                     .setHeader(header(NO_REVISION))
-                    .addAllMembers(members(backend.cluster()))
+                    .addAllMembers(members(raft.cluster()))
                     .build());
           }
         };

@@ -33,6 +33,7 @@ import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +43,11 @@ import org.jspecify.annotations.Nullable;
 /// Handlers run on the event loop. They validate the request, submit it and return.
 public final class KvService implements BindableService {
   private final Backend backend;
+  private final RaftStatus raft;
   private final WriteAdmission admission;
   private final Listings listings;
   private final int maxTxnOperations;
+  private final boolean compactsUnderPressure;
   private final Removals removals;
 
   /// Reports when a compaction has physically removed the compacted revisions.
@@ -55,14 +58,18 @@ public final class KvService implements BindableService {
 
   public KvService(
       Backend backend,
+      RaftStatus raft,
       WriteAdmission admission,
       Listings listings,
       int maxTxnOperations,
+      boolean compactsUnderPressure,
       Removals removals) {
     this.backend = backend;
+    this.raft = raft;
     this.admission = admission;
     this.listings = listings;
     this.maxTxnOperations = maxTxnOperations;
+    this.compactsUnderPressure = compactsUnderPressure;
     this.removals = removals;
   }
 
@@ -120,7 +127,7 @@ public final class KvService implements BindableService {
       client.onError(ApiErrors.of(refusal.get()).exception());
       return Optional.empty();
     }
-    if (!request.getSerializable() && backend.isLearner()) {
+    if (!request.getSerializable() && raft.isLearner()) {
       client.onError(ApiError.LEARNER_CANNOT_SERVE.exception());
       return Optional.empty();
     }
@@ -251,7 +258,7 @@ public final class KvService implements BindableService {
           // A client cannot know how far pressure has compacted, and what it asks for is done.
           @Override
           protected void answered(Answer answer) {
-            if (backend.compactsUnderPressure()
+            if (compactsUnderPressure
                 && answer instanceof Answer.Applied(Outcome.RevisionCompacted _)) {
               succeeded(answer);
             } else {
@@ -269,8 +276,7 @@ public final class KvService implements BindableService {
           }
 
           private void done() {
-            respond(
-                CompactionResponse.newBuilder().setHeader(ResponseHeaders.now(backend)).build());
+            respond(CompactionResponse.newBuilder().setHeader(header(backend.revision())).build());
           }
         });
   }

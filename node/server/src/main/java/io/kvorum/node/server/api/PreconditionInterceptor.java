@@ -11,9 +11,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
 import io.kvorum.node.runtime.rpc.StreamRefusal;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -47,14 +49,20 @@ public final class PreconditionInterceptor implements ServerInterceptor {
             }
           });
 
-  private final Backend backend;
+  private final RaftStatus raft;
+  private final ClientMemory memory;
   private final OpenStreams streams;
   private final LongSupplier leaderForLeases;
   private final BooleanSupplier isStuck;
 
   public PreconditionInterceptor(
-      Backend backend, OpenStreams streams, LongSupplier leaderForLeases, BooleanSupplier isStuck) {
-    this.backend = backend;
+      RaftStatus raft,
+      ClientMemory memory,
+      OpenStreams streams,
+      LongSupplier leaderForLeases,
+      BooleanSupplier isStuck) {
+    this.raft = raft;
+    this.memory = memory;
     this.streams = streams;
     this.leaderForLeases = leaderForLeases;
     this.isStuck = isStuck;
@@ -64,7 +72,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     var method = call.getMethodDescriptor();
-    if (backend.isLearner() && !Methods.named(method.getFullMethodName()).servedByLearner()) {
+    if (raft.isLearner() && !Methods.named(method.getFullMethodName()).servedByLearner()) {
       return refused(call, ApiError.LEARNER_CANNOT_SERVE);
     }
     if (!hasTextVersion(headers)) {
@@ -72,7 +80,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     }
     boolean renews = method.getFullMethodName().equals(KEEP_ALIVE);
     if (renews) {
-      streams.cameBack(backend.memory().current().host());
+      streams.cameBack(memory.current().host());
       if (isStuck.getAsBoolean() && StreamRefusal.maybeRefuse(call, headers)) {
         return new ServerCall.Listener<>() {};
       }
@@ -83,7 +91,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     }
     // etcd's Go client logs in before each stream, with the headers of that stream.
     boolean isForwarded = renews || method.getFullMethodName().equals(LOGIN);
-    if ((isForwarded ? leaderForLeases.getAsLong() : backend.leader().memberId()) == 0) {
+    if ((isForwarded ? leaderForLeases.getAsLong() : raft.leaderId()) == 0) {
       return refused(call, ApiError.NO_LEADER);
     }
     return method.getType() == MethodDescriptor.MethodType.UNARY

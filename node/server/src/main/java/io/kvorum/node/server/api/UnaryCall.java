@@ -157,6 +157,6 @@ public abstract class UnaryCall<T> extends PendingCall {
   }
 
   public ResponseHeader header(long revision) {
-    return ResponseHeaders.of(backend, revision);
+    return backend.header(revision);
   }
 }

@@ -30,6 +30,7 @@ import io.kvorum.node.server.scheduling.WriteCost;
 import io.kvorum.node.server.scheduling.WriteScheduler;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -57,6 +58,7 @@ public final class WriteAdmission implements StateObserver {
   private static final long LONE_WINDOW_BYTES = Math.min(16 << 20, HEAP_BYTES / 16);
 
   private final Backend backend;
+  private final RaftStatus raft;
   private final RequestIds ids;
   private final int maxRequestBytes;
   private final Space space;
@@ -99,8 +101,14 @@ public final class WriteAdmission implements StateObserver {
   }
 
   public WriteAdmission(
-      Backend backend, RequestIds ids, int maxRequestBytes, Space space, BooleanSupplier standby) {
+      Backend backend,
+      RaftStatus raft,
+      RequestIds ids,
+      int maxRequestBytes,
+      Space space,
+      BooleanSupplier standby) {
     this.backend = backend;
+    this.raft = raft;
     this.ids = ids;
     this.maxRequestBytes = maxRequestBytes;
     this.space = space;
@@ -137,7 +145,7 @@ public final class WriteAdmission implements StateObserver {
         .removeIf(
             ticket -> !ticket.write.call.isOpen() || (isFull && ticket.cost.storedBytes() > 0))
         .forEach(write -> write.fail(ApiError.NO_SPACE));
-    boolean isServing = backend.leader().memberId() != 0 && !isDraining;
+    boolean isServing = raft.leaderId() != 0 && !isDraining;
     proposeAll(scheduler.tick(allowance, writtenBytes, isServing));
   }
 
@@ -241,7 +249,7 @@ public final class WriteAdmission implements StateObserver {
     /// Makes the entry, or returns the limit that the command exceeds.
     private @Nullable ApiError encode(Command command) {
       Command inner = inner(command);
-      long fitting = RequestLimit.OF_PROCESS.bytesAmong(backend.cluster().members().size());
+      long fitting = RequestLimit.OF_PROCESS.bytesAmong(raft.cluster().members().size());
       // Encoding makes two more copies, and every member parses the entry.
       if ((inner instanceof Command.Txn txn && TxnWork.of(txn).bytes() > fitting)
           || (inner instanceof Command.Put put && put.value().length() > fitting)) {

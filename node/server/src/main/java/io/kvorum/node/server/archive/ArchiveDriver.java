@@ -10,9 +10,11 @@ import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.Proposer;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.server.status.RaftStatus;
 import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.Optional;
@@ -30,14 +32,18 @@ public final class ArchiveDriver {
 
   private static final int LOOKS_PER_NOTE_WITHOUT_HOLD = 10;
 
-  private final Backend backend;
+  private final RaftStatus raft;
+  private final LatestView views;
+  private final Proposer proposer;
   private final PeerClocks clocks;
   private final SteadyClock ownClock = new SteadyClock(System::currentTimeMillis, System::nanoTime);
   private int looksUntilNote;
   private boolean underWay;
 
-  public ArchiveDriver(Backend backend, PeerClocks clocks) {
-    this.backend = backend;
+  public ArchiveDriver(RaftStatus raft, LatestView views, Proposer proposer, PeerClocks clocks) {
+    this.raft = raft;
+    this.views = views;
+    this.proposer = proposer;
     this.clocks = clocks;
   }
 
@@ -58,10 +64,10 @@ public final class ArchiveDriver {
 
   private void look() {
     looksUntilNote = Math.max(0, looksUntilNote - 1);
-    if (underWay || backend.leader().memberId() != backend.memberId()) {
+    if (underWay || !raft.isLeader()) {
       return;
     }
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = views.retain()) {
       ArchiveView archive = view.archive();
       List<Hold> intact = archive.intactHolds();
       Optional<Hold> broken =
@@ -80,10 +86,10 @@ public final class ArchiveDriver {
   private void note(long revision) {
     underWay = true;
     looksUntilNote = LOOKS_PER_NOTE_WITHOUT_HOLD;
-    Membership membership = backend.cluster().membership();
+    Membership membership = raft.cluster().membership();
     var poll = new ClockPoll(membership);
     for (MemberId voter : membership.voters()) {
-      if (voter.value() == backend.memberId()) {
+      if (voter.value() == raft.memberId()) {
         poll.add(ownClock.unixMillis());
       } else {
         var _ = clocks.unixMillisOf(voter).whenComplete((millis, _) -> poll.add(millis));
@@ -101,7 +107,7 @@ public final class ArchiveDriver {
   /// A command that fails is due again at a later look.
   private void propose(ArchiveCommand command) {
     underWay = true;
-    backend.propose(
+    proposer.propose(
         command,
         new PendingCall() {
           @Override

@@ -18,13 +18,14 @@ import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.http.HttpCall;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.runtime.rpc.Methods;
 import io.kvorum.node.runtime.rpc.StreamRefusal;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.StateWaiters;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -55,19 +56,22 @@ final class AuthInterceptor implements ServerInterceptor {
   /// It needs no token, but clients send their last one.
   private static final String LOGIN = AuthGrpc.getAuthenticateMethod().getFullMethodName();
 
-  private final Backend backend;
+  private final LatestView views;
+  private final ClientMemory memory;
   private final TokenProvider tokens;
   private final AuthSettings settings;
   private final StateWaiters waits;
   private final BooleanSupplier sendsAway;
 
   AuthInterceptor(
-      Backend backend,
+      LatestView views,
+      ClientMemory memory,
       TokenProvider tokens,
       AuthSettings settings,
       StateWaiters waits,
       BooleanSupplier sendsAway) {
-    this.backend = backend;
+    this.views = views;
+    this.memory = memory;
     this.tokens = tokens;
     this.settings = settings;
     this.waits = waits;
@@ -78,16 +82,16 @@ final class AuthInterceptor implements ServerInterceptor {
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     if (AdminPort.ADMITTED.get()) {
-      GrpcMetrics.calledBy(backend.memory().current().calledWithoutAuth());
+      GrpcMetrics.calledBy(memory.current().calledWithoutAuth());
       return known(call, headers, next, () -> new ClientIdentity.Known(Identity.CLUSTER));
     }
     if (isClosed()) {
       call.close(ApiError.AWAITING_AUTH.status(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    boolean enabled = backend.accounts().enabled();
+    boolean enabled = views.accounts().enabled();
     if (!enabled) {
-      GrpcMetrics.calledBy(backend.memory().current().calledWithoutAuth());
+      GrpcMetrics.calledBy(memory.current().calledWithoutAuth());
     }
     if (!enabled && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
       // Auth may be enabled before the call is served. A certificate then still names its user.
@@ -108,7 +112,7 @@ final class AuthInterceptor implements ServerInterceptor {
           ? new ServerCall.Listener<>() {}
           : admitted(call, headers, next, credentials, caller);
     }
-    TokenProvider.Resolution resolved = tokens.resolve(token, backend.accounts());
+    TokenProvider.Resolution resolved = tokens.resolve(token, views.accounts());
     if (awaitedIndex(resolved) > 0 && needsFreshAccounts(call)) {
       return awaited(
           call,
@@ -143,7 +147,7 @@ final class AuthInterceptor implements ServerInterceptor {
 
   /// Whether the token's login has seen newer accounts than this member.
   private boolean isAhead(String token) {
-    return awaitedIndex(tokens.resolve(token, backend.accounts())) > 0;
+    return awaitedIndex(tokens.resolve(token, views.accounts())) > 0;
   }
 
   private static long awaitedIndex(TokenProvider.Resolution token) {
@@ -158,7 +162,7 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   boolean isClosed() {
-    Accounts accounts = backend.accounts();
+    Accounts accounts = views.accounts();
     return !accounts.isDecided()
         && (settings.awaited() || (settings.hasAdminPort() && accounts.enabled()));
   }
@@ -187,7 +191,7 @@ final class AuthInterceptor implements ServerInterceptor {
 
   /// A revoked certificate is refused like that of a deleted user: no user has its role's name.
   private ClientIdentity named(String name, String role) {
-    Accounts accounts = backend.accounts();
+    Accounts accounts = views.accounts();
     boolean isRevoked = !role.isEmpty() && accounts.role(role).isEmpty();
     return name.isEmpty()
         ? ClientIdentity.Known.NOBODY
@@ -207,7 +211,7 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   private ClientIdentity caller(String token) {
-    return caller(tokens.resolve(token, backend.accounts()));
+    return caller(tokens.resolve(token, views.accounts()));
   }
 
   private static ClientIdentity caller(TokenProvider.Resolution token) {
@@ -241,9 +245,8 @@ final class AuthInterceptor implements ServerInterceptor {
   private Share shareOf(ClientIdentity caller) {
     Identity identity =
         caller instanceof ClientIdentity.Known known ? known.identity() : Identity.NOBODY;
-    Tenant tenant = Access.of(backend.accounts(), identity).tenant();
-    return backend
-        .memory()
+    Tenant tenant = Access.of(views.accounts(), identity).tenant();
+    return memory
         .current()
         .calledBy(identity.user(), tenant == null ? "" : tenant.prefix().toString());
   }
@@ -260,8 +263,8 @@ final class AuthInterceptor implements ServerInterceptor {
   private @Nullable ApiError refusal(String method, ClientIdentity caller) {
     return switch (Methods.named(method).callers()) {
       case ANYONE, HANDLER -> null;
-      case USER -> caller.refusal(backend.accounts(), Access::anyUser);
-      case ROOT -> caller.refusal(backend.accounts(), Access::root);
+      case USER -> caller.refusal(views.accounts(), Access::anyUser);
+      case ROOT -> caller.refusal(views.accounts(), Access::root);
     };
   }
 

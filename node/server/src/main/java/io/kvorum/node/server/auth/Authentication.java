@@ -6,17 +6,20 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.runtime.http.HttpCall;
+import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.stage.StateWaiters;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /// Wires passwords, tokens, the interceptor and the Auth service together.
 public final class Authentication implements AutoCloseable {
-  private final Backend backend;
+  private final LatestView views;
   private final Passwords passwords;
   private final SimpleTokens simple;
   private final TokenProvider tokens;
@@ -27,12 +30,13 @@ public final class Authentication implements AutoCloseable {
   /// @param appliedIndex the applied index at start
   /// @param sendsAway whether the member is sick and sends its clients away
   public Authentication(
-      Backend backend,
+      LatestView views,
+      ClientMemory memory,
       AuthSettings settings,
       long timeoutMillis,
       long appliedIndex,
       BooleanSupplier sendsAway) {
-    this.backend = backend;
+    this.views = views;
     this.passwords = new Passwords(settings.bcryptCost());
     simple = new SimpleTokens(settings.tokenTtl(), System::nanoTime, appliedIndex);
     tokens =
@@ -43,7 +47,7 @@ public final class Authentication implements AutoCloseable {
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries = new StateWaiters(timeoutNanos, System::nanoTime, simple::processedIndex);
-    interceptor = new AuthInterceptor(backend, tokens, settings, entries, sendsAway);
+    interceptor = new AuthInterceptor(views, memory, tokens, settings, entries, sendsAway);
   }
 
   /// The interceptor for all calls.
@@ -54,7 +58,7 @@ public final class Authentication implements AutoCloseable {
   /// Whether an HTTP request may do what only root may.
   public boolean isRoot(HttpCall call) {
     return !interceptor.isClosed()
-        && interceptor.caller(call).refusal(backend.accounts(), Access::root) == null;
+        && interceptor.caller(call).refusal(views.accounts(), Access::root) == null;
   }
 
   /// The order matters: a token must be stored before the calls that wait for it resume.
@@ -62,8 +66,9 @@ public final class Authentication implements AutoCloseable {
     return List.of(simple, entries);
   }
 
-  public BindableService service(WriteAdmission admission, LoginForwarding forwarding) {
-    var logins = new Logins(backend, admission, passwords, tokens, forwarding);
+  public BindableService service(
+      Backend backend, RaftStatus raft, WriteAdmission admission, LoginForwarding forwarding) {
+    var logins = new Logins(backend, raft, admission, passwords, tokens, forwarding);
     return new AuthService(backend, admission, passwords, logins);
   }
 

@@ -20,6 +20,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -37,6 +38,7 @@ final class Logins {
   private static final User NOBODY = new User("", "", false, List.of(), 0);
 
   private final Backend backend;
+  private final RaftStatus raft;
   private final WriteAdmission admission;
   private final Passwords passwords;
   private final RecentPasswords recent;
@@ -45,11 +47,13 @@ final class Logins {
 
   Logins(
       Backend backend,
+      RaftStatus raft,
       WriteAdmission admission,
       Passwords passwords,
       TokenProvider tokens,
       LoginForwarding forwarding) {
     this.backend = backend;
+    this.raft = raft;
     this.admission = admission;
     this.passwords = passwords;
     this.recent = new RecentPasswords(passwords::matches, System::nanoTime);
@@ -195,7 +199,7 @@ final class Logins {
     }
 
     private void retry() {
-      if (attempt == FORWARDED && backend.leader().memberId() == 0) {
+      if (attempt == FORWARDED && raft.leaderId() == 0) {
         fail(ApiError.NO_LEADER);
       } else {
         context.run(() -> new Attempt(request, client, attempt + 1).start());

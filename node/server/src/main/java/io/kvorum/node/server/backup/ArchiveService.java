@@ -21,7 +21,6 @@ import io.kvorum.node.proto.archive.HoldsRequest;
 import io.kvorum.node.proto.archive.HoldsResponse;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import java.util.concurrent.Semaphore;
@@ -106,7 +105,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
   public void holds(HoldsRequest request, StreamObserver<HoldsResponse> client) {
     var response = HoldsResponse.newBuilder();
     try (ReadView view = backend.retainView()) {
-      response.setHeader(ResponseHeaders.of(backend, view.revision()));
+      response.setHeader(backend.header(view.revision()));
       for (Hold hold : view.archive().intactHolds()) {
         response.addHolds(
             HoldRequest.newBuilder()

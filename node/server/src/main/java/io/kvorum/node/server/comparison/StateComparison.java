@@ -12,8 +12,10 @@ import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.Proposer;
+import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -48,7 +50,9 @@ public final class StateComparison {
 
   private static final long MIN_HASHED_BYTES_PER_SECOND = 5_000_000;
 
-  private final Backend backend;
+  private final RaftStatus raft;
+  private final LatestView views;
+  private final Proposer proposer;
   private final MemberId self;
   private final StateHashes hashes;
   private final PeerHashes peers;
@@ -66,14 +70,18 @@ public final class StateComparison {
 
   /// @param onDifferent called when this member must stop
   public StateComparison(
-      Backend backend,
+      RaftStatus raft,
+      LatestView views,
+      Proposer proposer,
       StateHashes hashes,
       PeerHashes peers,
       NodeConfig.Comparisons when,
       EventExecutor loop,
       Consumer<Throwable> onDifferent) {
-    this.backend = backend;
-    this.self = new MemberId(backend.memberId());
+    this.raft = raft;
+    this.views = views;
+    this.proposer = proposer;
+    this.self = new MemberId(raft.memberId());
     this.hashes = hashes;
     this.peers = peers;
     this.when = when;
@@ -88,7 +96,7 @@ public final class StateComparison {
 
   /// Whether this member must compare before it serves clients.
   public boolean runsBeforeServing() {
-    return when.beforeServing() || hasCorruptAlarm(backend.alarms());
+    return when.beforeServing() || hasCorruptAlarm(views.alarms());
   }
 
   /// Runs `serve`, after a comparison if one is required.
@@ -105,7 +113,7 @@ public final class StateComparison {
     if (findsCorrupt(verdict, self)) {
       return;
     }
-    if (verdict instanceof HashVerdict.Agreed || !hasCorruptAlarm(backend.alarms())) {
+    if (verdict instanceof HashVerdict.Agreed || !hasCorruptAlarm(views.alarms())) {
       serve.run();
     } else {
       Timers.after(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, () -> beforeServing(serve));
@@ -126,16 +134,16 @@ public final class StateComparison {
   }
 
   private void look() {
-    List<Alarm> alarms = backend.alarms();
+    List<Alarm> alarms = views.alarms();
     withdrawOfRemoved(alarms);
     cleared &= hasCorruptAlarm(alarms);
     boolean accused = hasCorruptAlarm(alarms) && !cleared;
-    if (isAlone(backend.cluster()) || !hasState() || !latest.isDone()) {
+    if (isAlone(raft.cluster()) || !hasState() || !latest.isDone()) {
       return;
     }
     long now = System.nanoTime();
     long compacted = compactRevision();
-    if (schedule.isDue(now, accused, compacted, backend.bytesInUse())) {
+    if (schedule.isDue(now, accused, compacted, views.figures().bytesInUse())) {
       BackgroundFailures.watch(compare());
     } else {
       schedule
@@ -163,7 +171,7 @@ public final class StateComparison {
   }
 
   private long writtenBytes() {
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = views.retain()) {
       return view.liveBytes() + view.obsoleteBytes();
     }
   }
@@ -171,20 +179,20 @@ public final class StateComparison {
   /// A joining member is empty until it has its snapshot. A comparison would seem cheap, and then
   /// make all members read everything just when this one catches up.
   private boolean hasState() {
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = views.retain()) {
       return view.appliedIndex() > 0;
     }
   }
 
   /// On the leader, clears the alarms of removed members that only they could have ended.
   private void withdrawOfRemoved(List<Alarm> alarms) {
-    if (backend.leader().memberId() != self.value()) {
+    if (!raft.isLeader()) {
       return;
     }
     for (Alarm alarm : alarms) {
       if ((alarm.type() == Alarm.Type.CORRUPT_MEMBER
               || alarm.type() == Alarm.Type.NO_SPACE_MEASURED)
-          && backend.cluster().isRemoved(new MemberId(alarm.memberId()))) {
+          && raft.cluster().isRemoved(new MemberId(alarm.memberId()))) {
         propose(Alarm.Action.DEACTIVATE, alarm, () -> {});
       }
     }
@@ -201,7 +209,7 @@ public final class StateComparison {
   }
 
   private long compactRevision() {
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = views.retain()) {
       return view.compactRevision();
     }
   }
@@ -218,9 +226,10 @@ public final class StateComparison {
 
   /// The others are asked at once, so that their own comparisons can join this one's revision.
   private CompletableFuture<HashVerdict> find(HashScope scope) {
-    Cluster cluster = backend.cluster();
+    Cluster cluster = raft.cluster();
     long written = writtenBytes();
-    Duration timeout = HASH_TIMEOUT.plusSeconds(backend.bytesInUse() / MIN_HASHED_BYTES_PER_SECOND);
+    Duration timeout =
+        HASH_TIMEOUT.plusSeconds(views.figures().bytesInUse() / MIN_HASHED_BYTES_PER_SECOND);
     return hashes
         .begin(0, scope, self)
         .thenCompose(own -> {
@@ -266,7 +275,7 @@ public final class StateComparison {
       case HashVerdict.Agreed(SortedSet<MemberId> wrong) when wrong.contains(self) ->
           raiseCorruptAlarm(self, this::end);
       case HashVerdict.Agreed(SortedSet<MemberId> wrong) -> {
-        cleared = hasCorruptAlarm(backend.alarms());
+        cleared = hasCorruptAlarm(views.alarms());
         wrong.forEach(member -> raiseCorruptAlarm(member, () -> {}));
       }
       case HashVerdict.Torn _ ->
@@ -282,7 +291,7 @@ public final class StateComparison {
     LOG.error(
         "the data of member {} differs from the majority's; remove that member and add a new one",
         member);
-    if (backend.alarms().contains(corruptAlarm(member))) {
+    if (views.alarms().contains(corruptAlarm(member))) {
       then.run();
     } else {
       propose(Alarm.Action.ACTIVATE, corruptAlarm(member), then);
@@ -290,7 +299,7 @@ public final class StateComparison {
   }
 
   private void propose(Alarm.Action action, Alarm alarm, Runnable then) {
-    backend.propose(
+    proposer.propose(
         new Command.AlarmRequest(action, alarm.memberId(), alarm.type()),
         new PendingCall() {
           @Override

@@ -8,9 +8,10 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.storage.rocksdb.ThreadPriority;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +30,8 @@ public final class StateHashes implements AutoCloseable {
   /// The hash of such a state takes seconds, so it leaves the CPU to clients.
   private static final long LARGE_STATE_BYTES = 256 << 20;
 
-  private final Backend backend;
+  private final RaftStage raftStage;
+  private final LatestView views;
   private final ThreadPoolExecutor reader =
       new ThreadPoolExecutor(
           1,
@@ -41,8 +43,9 @@ public final class StateHashes implements AutoCloseable {
 
   private @Nullable SharedHash latest;
 
-  public StateHashes(Backend backend) {
-    this.backend = backend;
+  public StateHashes(RaftStage raftStage, LatestView views) {
+    this.raftStage = raftStage;
+    this.views = views;
     reader.allowCoreThreadTimeOut(true);
   }
 
@@ -56,7 +59,7 @@ public final class StateHashes implements AutoCloseable {
   /// @param revision 0 for the current one, or that of the recent hash
   CompletableFuture<SharedHash> begin(long revision, HashScope scope, MemberId asker) {
     var begun = new CompletableFuture<SharedHash>();
-    backend.submit(
+    raftStage.submit(
         new Request.Read(
             new PendingCall() {
               @Override
@@ -72,7 +75,7 @@ public final class StateHashes implements AutoCloseable {
   }
 
   private synchronized SharedHash joinOrStart(long revision, HashScope scope, MemberId asker) {
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = views.retain()) {
       long compacted = view.compactRevision();
       boolean isFull = scope.equals(HashScope.ALL);
       if (isFull
@@ -82,7 +85,7 @@ public final class StateHashes implements AutoCloseable {
       }
       var hash = new SharedHash(revision > 0 ? revision : view.revision(), compacted, asker);
       latest = isFull ? hash : latest;
-      offer(hash, scope, backend.retainView());
+      offer(hash, scope, views.retain());
       return hash;
     }
   }

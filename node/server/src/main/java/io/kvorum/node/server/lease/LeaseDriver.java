@@ -9,9 +9,10 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.status.MemberCounters;
 import java.util.concurrent.TimeUnit;
 
 /// Ticks the lessor on the Raft loop and proposes what is due.
@@ -22,13 +23,20 @@ public final class LeaseDriver {
   private final RaftStage raftStage;
   private final Lessor lessor;
   private final RequestIds ids;
-  private final Backend backend;
+  private final LatestView views;
+  private final MemberCounters counters;
 
-  public LeaseDriver(RaftStage raftStage, Lessor lessor, RequestIds ids, Backend backend) {
+  public LeaseDriver(
+      RaftStage raftStage,
+      Lessor lessor,
+      RequestIds ids,
+      LatestView views,
+      MemberCounters counters) {
     this.raftStage = raftStage;
     this.lessor = lessor;
     this.ids = ids;
-    this.backend = backend;
+    this.views = views;
+    this.counters = counters;
   }
 
   public void start() {
@@ -65,7 +73,7 @@ public final class LeaseDriver {
   /// Proposes revocations as the cluster, because anonymous ones are rejected while auth is
   /// enabled.
   private Command proposed(Command command) {
-    return command instanceof Command.LeaseRevoke && backend.accounts().enabled()
+    return command instanceof Command.LeaseRevoke && views.accounts().enabled()
         ? new Command.OnBehalf(Identity.CLUSTER, command)
         : command;
   }
@@ -75,7 +83,7 @@ public final class LeaseDriver {
     @Override
     protected void answered(Answer answer) {
       if (answer instanceof Answer.Applied(Outcome.LeaseRevoked _)) {
-        backend.counters().leasesExpired.increment();
+        counters.leasesExpired.increment();
       }
     }
   }

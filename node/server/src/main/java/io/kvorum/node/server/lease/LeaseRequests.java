@@ -9,11 +9,12 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.Proposer;
 import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.status.MemberCounters;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +32,9 @@ public final class LeaseRequests {
   /// The delay between attempts to reach a leader.
   private static final long RETRY_MILLIS = 50;
 
-  private final Backend backend;
+  private final long memberId;
+  private final Proposer proposer;
+  private final MemberCounters counters;
   private final Lessor lessor;
   private final RaftStage raftStage;
   private final LeaderCalls leaderCalls;
@@ -41,13 +44,17 @@ public final class LeaseRequests {
   private volatile boolean isRenewing = true;
 
   public LeaseRequests(
-      Backend backend,
+      long memberId,
+      Proposer proposer,
+      MemberCounters counters,
       Lessor lessor,
       RaftStage raftStage,
       LeaderCalls leaderCalls,
       LongSupplier leaderId,
       long timeoutMillis) {
-    this.backend = backend;
+    this.memberId = memberId;
+    this.proposer = proposer;
+    this.counters = counters;
     this.lessor = lessor;
     this.raftStage = raftStage;
     this.leaderCalls = leaderCalls;
@@ -98,7 +105,7 @@ public final class LeaseRequests {
       CompletableFuture<T> result) {
     long leader = leaderId.getAsLong();
     CompletableFuture<T> attempt;
-    if (leader == backend.memberId()) {
+    if (leader == memberId) {
       attempt = here.get();
     } else if (leader != 0) {
       attempt = there.apply(leader);
@@ -149,7 +156,7 @@ public final class LeaseRequests {
   private long renewWithoutWaiting(long id) {
     if (lessor.renewConfirmed(id, System.nanoTime()) instanceof Lessor.Renewed.Running running
         && !running.isCheckpointed()) {
-      backend.counters().leasesRenewed.increment();
+      counters.leasesRenewed.increment();
       return running.ttlSeconds();
     }
     return 0;
@@ -163,7 +170,7 @@ public final class LeaseRequests {
   private CompletableFuture<Long> settle(long id, Lessor.Renewed renewed) {
     return switch (renewed) {
       case Lessor.Renewed.Running(long ttlSeconds, boolean isCheckpointed, long term) -> {
-        backend.counters().leasesRenewed.increment();
+        counters.leasesRenewed.increment();
         yield isCheckpointed
             ? resetCheckpoint(id, term).thenApply(_ -> ttlSeconds)
             : CompletableFuture.completedFuture(ttlSeconds);
@@ -199,7 +206,7 @@ public final class LeaseRequests {
     raftStage
         .loop()
         .execute(() ->
-            backend.propose(
+            proposer.propose(
                 new Command.LeaseCheckpoint(List.of(new Remaining(id, 0))), term, call));
     return done;
   }
@@ -227,7 +234,7 @@ public final class LeaseRequests {
   /// Completes when a quorum has confirmed that this member leads, and its state is fresh.
   private CompletableFuture<Boolean> confirmed() {
     var confirmed = new CompletableFuture<Boolean>();
-    backend.submit(
+    raftStage.submit(
         new Request.Read(
             new PendingCall() {
               @Override

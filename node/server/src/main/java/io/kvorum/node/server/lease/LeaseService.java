@@ -33,7 +33,6 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.OpenStreams;
-import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.ViewRead;
@@ -201,7 +200,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private LeaseTimeToLiveResponse response(List<Bytes> keys) {
       var response =
           LeaseTimeToLiveResponse.newBuilder()
-              .setHeader(ResponseHeaders.now(backend))
+              .setHeader(backend.header(backend.revision()))
               .setID(request.getID())
               .setTTL(found.leftSeconds())
               .setGrantedTTL(found.grantedSeconds());
@@ -334,7 +333,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       return CompletableFuture.failedFuture(new CallFailedException(refusal));
     }
     var response =
-        LeaseKeepAliveResponse.newBuilder().setHeader(ResponseHeaders.now(backend)).setID(id);
+        LeaseKeepAliveResponse.newBuilder().setHeader(backend.header(backend.revision())).setID(id);
     return leaseRequests.renew(id, context).thenApply(seconds -> response.setTTL(seconds).build());
   }
 }

@@ -37,20 +37,25 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.DowngradeJob;
-import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.backup.Backups;
+import io.kvorum.node.server.stage.Proposer;
 import io.kvorum.node.server.stage.TransferPace;
 import io.kvorum.node.server.standby.StandbyMessages;
 import io.kvorum.node.server.status.DurationHistogram;
 import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /// The Maintenance service: administration of a single member.
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   private final Backend backend;
+  private final RaftStatus raft;
+  private final Proposer proposer;
+  private final Supplier<LocalStatus.Summary> summaries;
   private final WriteAdmission admission;
   private final String apiVersion;
   private final Backups backups;
@@ -58,11 +63,17 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   public MaintenanceService(
       Backend backend,
+      RaftStatus raft,
+      Proposer proposer,
+      Supplier<LocalStatus.Summary> summaries,
       WriteAdmission admission,
       String apiVersion,
       TransferPace pace,
       Defragmentation defragmentation) {
     this.backend = backend;
+    this.raft = raft;
+    this.proposer = proposer;
+    this.summaries = summaries;
     this.admission = admission;
     this.apiVersion = apiVersion;
     this.defragmentation = defragmentation;
@@ -116,12 +127,12 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   private DowngradeJob.Decision decision(DowngradeRequest request) {
     try (ReadView view = backend.retainView()) {
-      return DowngradeJob.decide(request, backend.cluster().version(), DowngradeJob.target(view));
+      return DowngradeJob.decide(request, raft.cluster().version(), DowngradeJob.target(view));
     }
   }
 
   private void announce(RecordChange change, StreamObserver<DowngradeResponse> client) {
-    backend.propose(
+    proposer.propose(
         new Command.ChangeRecords(List.of(change)),
         new UnaryCall<>(backend, client) {
           @Override
@@ -134,7 +145,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private DowngradeResponse downgraded(UnaryCall<?> call) {
     return DowngradeResponse.newBuilder()
         .setHeader(call.header(backend.revision()))
-        .setVersion(backend.cluster().version())
+        .setVersion(raft.cluster().version())
         .build();
   }
 
@@ -150,10 +161,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /// Answered without a quorum.
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> client) {
-    LocalStatus.Summary summary = backend.currentStatus();
+    LocalStatus.Summary summary = summaries.get();
     var response =
         StatusResponse.newBuilder()
-            .setHeader(ResponseHeaders.of(backend, summary.revision()))
+            .setHeader(backend.header(summary.revision()))
             .setVersion(apiVersion)
             .setDbSize(summary.storeBytes())
             .setDbSizeInUse(summary.storeBytesInUse())
@@ -238,7 +249,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> client) {
-    if (backend.leader().memberId() != backend.memberId()) {
+    if (!raft.isLeader()) {
       client.onError(ApiError.NOT_LEADER.exception());
       return;
     }

@@ -5,10 +5,12 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.runtime.config.Retention;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.Proposer;
+import io.kvorum.node.server.status.RaftStatus;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,44 +18,51 @@ import org.slf4j.LoggerFactory;
 final class AutoCompactor {
   private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
 
-  private final MemberBackend backend;
+  private final RaftStatus raft;
+  private final LatestView views;
+  private final Proposer proposer;
   private final AutoCompaction compaction;
   private boolean underWay;
 
-  private AutoCompactor(MemberBackend backend, AutoCompaction compaction) {
-    this.backend = backend;
+  private AutoCompactor(
+      RaftStatus raft, LatestView views, Proposer proposer, AutoCompaction compaction) {
+    this.raft = raft;
+    this.views = views;
+    this.proposer = proposer;
     this.compaction = compaction;
   }
 
   /// Starts the compactor, unless history is retained for ever or until space is short.
-  static void start(Retention retention, MemberBackend backend, EventLoop loop) {
-    switch (retention) {
-      case Retention.Everything _, Retention.Pressure _ -> {}
-      case Retention.Revisions(long count) ->
-          start(now -> new AutoCompaction.Revisions(count, now), backend, loop);
-      case Retention.Period(var period) ->
-          start(now -> new AutoCompaction.Periodic(period, now), backend, loop);
+  static void start(
+      Retention retention, RaftStatus raft, LatestView views, Proposer proposer, EventLoop loop) {
+    AutoCompaction rule =
+        switch (retention) {
+          case Retention.Everything _, Retention.Pressure _ -> null;
+          case Retention.Revisions(long count) ->
+              new AutoCompaction.Revisions(count, System.nanoTime());
+          case Retention.Period(var period) ->
+              new AutoCompaction.Periodic(period, System.nanoTime());
+        };
+    if (rule != null) {
+      new AutoCompactor(raft, views, proposer, rule).schedule(loop);
     }
   }
 
-  private static void start(
-      Function<Long, AutoCompaction> rule, MemberBackend backend, EventLoop loop) {
-    var compactor = new AutoCompactor(backend, rule.apply(System.nanoTime()));
-    long pace = compactor.compaction.pace().toNanos();
-    Timers.after(loop, 0, TimeUnit.NANOSECONDS, compactor::look);
-    Timers.every(loop, pace, TimeUnit.NANOSECONDS, compactor::look);
+  private void schedule(EventLoop loop) {
+    long pace = compaction.pace().toNanos();
+    Timers.after(loop, 0, TimeUnit.NANOSECONDS, this::look);
+    Timers.every(loop, pace, TimeUnit.NANOSECONDS, this::look);
   }
 
   private void look() {
-    boolean leads = backend.leader().memberId() == backend.memberId();
     compaction
-        .step(System.nanoTime(), backend.revision(), leads && !underWay)
+        .step(System.nanoTime(), views.revision(), raft.isLeader() && !underWay)
         .ifPresent(this::compact);
   }
 
   private void compact(long revision) {
     underWay = true;
-    backend.propose(
+    proposer.propose(
         new Command.Compact(revision),
         new PendingCall() {
           @Override

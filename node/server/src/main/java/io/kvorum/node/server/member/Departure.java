@@ -81,9 +81,11 @@ final class Departure implements Departures {
   /// A deleted namespace stops all members and agents at once. The agents need this cluster's log
   /// to lift the source's fence.
   void awaitCutOver() {
-    if (StandbyService.holdsFence(parts.backend)) {
+    if (StandbyService.holdsFence(parts.raft.clusterId(), parts.views)) {
       LOG.info("waiting for the cut-over to end");
-      if (!await(deadlineAfter(CUT_OVER_MILLIS), () -> !StandbyService.holdsFence(parts.backend))) {
+      if (!await(
+          deadlineAfter(CUT_OVER_MILLIS),
+          () -> !StandbyService.holdsFence(parts.raft.clusterId(), parts.views))) {
         LOG.warn("the cut-over has not ended, so its source may still be fenced");
       }
     }
@@ -109,7 +111,7 @@ final class Departure implements Departures {
   }
 
   private boolean leads() {
-    return parts.backend.leader().memberId() == config.identity().memberId();
+    return parts.raft.isLeader();
   }
 
   private static long deadlineAfter(long millis) {

@@ -9,35 +9,32 @@ import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Leadership;
-import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.Readers;
-import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.space.MemberDisk;
+import io.kvorum.node.server.space.SpaceGuard;
 import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.Proposer;
 import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.stage.WaitingRequests;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.server.watch.WatchSource;
 import io.kvorum.node.storage.disk.DiskSpace;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -48,25 +45,21 @@ import java.util.function.Supplier;
 
 /// The member as services, health checks and metrics see it. The Raft stage publishes its state
 /// here, as plain values, after each run.
-public final class MemberBackend implements Backend, WatchSource, LocalStatus {
+public final class MemberBackend implements Backend, Proposer, WatchSource, LocalStatus {
   private static final Probe BUSY = new Probe.Unhealthy(ApiError.TOO_MANY_REQUESTS.text());
   private static final long BUSY_PROBE_SECONDS = 2;
 
   /// Far more than the kubelet and load balancers send at a time.
   private static final int MAX_HELD_PROBES = 100;
 
-  private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
-
   private final WaitingRequests waiting;
   private final MemberConfig config;
   private final Parts parts;
-  private final MemberId self;
+  private final RaftStatus raft;
   private final MemberCounters counters = new MemberCounters();
   private final PageCounts pageCounts = new PageCounts();
 
-  private volatile Leader leader = new Leader(0, 0);
   private volatile boolean readsAlone;
-  private volatile long committed;
   private volatile int pending;
   private volatile boolean draining;
   private volatile Verdict verdict = Verdict.HEALTHY;
@@ -74,39 +67,33 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   /// The parts behind the backend.
   ///
-  /// @param cluster the members as of the last batch
   /// @param appliedIndex the index of the last batch
   record Parts(
       RaftStage raftStage,
       LatestView views,
-      StateHolder stateHolder,
       MemberDisk disk,
       RequestIds ids,
       ClientMemory memory,
       Readers slowReaders,
       Readers diskReaders,
-      Supplier<Cluster> cluster,
       LongSupplier appliedIndex,
       MemberEvents events) {}
 
-  MemberBackend(MemberConfig config, Parts parts) {
+  MemberBackend(MemberConfig config, RaftStatus raft, Parts parts) {
     this.config = config;
+    this.raft = raft;
     this.parts = parts;
     waiting = new WaitingRequests(parts.memory().capacity());
-    this.self = new MemberId(config.identity().memberId());
   }
 
   /// Publishes the replica's state. Runs on the Raft loop.
   void publish(Replica replica) {
     Leadership now = replica.leadership();
-    if (now.term() != leader.term() || now.leader().value() != leader.memberId()) {
-      leader = new Leader(now.term(), now.leader().value());
-    }
+    raft.publish(now.term(), now.leader(), replica.committed());
     boolean alone = replica.readsAlone();
     if (alone != readsAlone) {
       readsAlone = alone;
     }
-    committed = replica.committed();
     pending = replica.pendingRequests();
   }
 
@@ -136,33 +123,8 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public long clusterId() {
-    return config.identity().clusterId();
-  }
-
-  @Override
-  public long memberId() {
-    return config.identity().memberId();
-  }
-
-  @Override
-  public Leader leader() {
-    return leader;
-  }
-
-  @Override
-  public boolean isLearner() {
-    return cluster().isLearner(self);
-  }
-
-  @Override
   public boolean readsAlone() {
     return readsAlone;
-  }
-
-  @Override
-  public Cluster cluster() {
-    return parts.cluster().get();
   }
 
   @Override
@@ -178,11 +140,6 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   @Override
   public long compactRevision() {
     return parts.views().compactRevision();
-  }
-
-  @Override
-  public long bytesInUse() {
-    return parts.views().figures().bytesInUse();
   }
 
   @Override
@@ -210,11 +167,6 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public void propose(Command command, PendingCall call) {
-    propose(command, 0, call);
-  }
-
-  @Override
   public void propose(Command command, long onlyInTerm, PendingCall call) {
     long id = parts.ids().next();
     Command own = accounts().enabled() ? new Command.OnBehalf(Identity.CLUSTER, command) : command;
@@ -232,65 +184,40 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public long quotaBytes() {
-    long configured = config.limits().quotaBytes();
-    if (configured == 0) {
-      return DEFAULT_QUOTA_BYTES;
-    }
-    return configured < 0 ? Long.MAX_VALUE : configured;
-  }
-
-  @Override
-  public long bytesOnDisk() {
-    return parts.stateHolder().current().store().bytesOnDisk();
-  }
-
-  @Override
-  public boolean isDiskFull() {
-    return parts.disk().latest().spareBytes() < 0;
-  }
-
-  @Override
-  public boolean compactsUnderPressure() {
-    return config.limits().retention() instanceof Retention.Pressure;
-  }
-
-  @Override
-  public List<Alarm> alarms() {
-    try (ReadView view = retainView()) {
-      return view.alarms();
-    }
-  }
-
-  @Override
   public MemberCounters counters() {
     return counters;
   }
 
   @Override
   public ResponseHeader header(long revision) {
-    return ResponseHeaders.of(this, revision);
+    return ResponseHeader.newBuilder()
+        .setClusterId(raft.clusterId())
+        .setMemberId(raft.memberId())
+        .setRaftTerm(raft.term())
+        .setRevision(revision)
+        .build();
   }
 
   @Override
   public Summary currentStatus() {
     DiskSpace disk = parts.disk().latest();
+    long quotaBytes = SpaceGuard.quotaBytesOf(config.limits());
     try (ReadView view = retainView()) {
       return new Summary(
-          clusterId(),
-          memberId(),
-          leader.memberId(),
-          isLearner(),
-          leader.term(),
-          committed,
+          raft.clusterId(),
+          raft.memberId(),
+          raft.leaderId(),
+          raft.isLearner(),
+          raft.term(),
+          raft.committedIndex(),
           parts.appliedIndex().getAsLong(),
           view.revision(),
           view.compactRevision(),
           // Data is compressed on disk, but clients expect dbSize to be at least dbSizeInUse.
           Math.max(bytesOnDisk(), view.bytesInUse()),
           view.bytesInUse(),
-          quotaBytes() == Long.MAX_VALUE ? 0 : quotaBytes(),
-          Optional.of(cluster().version()).filter(version -> !version.isEmpty()),
+          quotaBytes == Long.MAX_VALUE ? 0 : quotaBytes,
+          Optional.of(raft.cluster().version()).filter(version -> !version.isEmpty()),
           view.alarms().stream().map(MemberBackend::raised).toList(),
           pending,
           draining,
@@ -303,6 +230,10 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
           disk.freeBytes(),
           disk.totalBytes());
     }
+  }
+
+  public long bytesOnDisk() {
+    return parts.disk().storeBytes();
   }
 
   private static AlarmRaised raised(Alarm alarm) {

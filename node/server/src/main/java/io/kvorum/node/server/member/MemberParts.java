@@ -24,6 +24,7 @@ import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.core.replica.SnapshotOffer;
 import io.kvorum.node.core.replica.Stages;
 import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.HeapGrowth;
@@ -71,6 +72,7 @@ import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.stage.TransferPace;
 import io.kvorum.node.server.standby.StandbyService;
+import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.server.v2.V2Api;
 import io.kvorum.node.server.watch.WatchHub;
 import io.kvorum.node.server.watch.WatchService;
@@ -132,7 +134,8 @@ final class MemberParts {
   final RaftStage raftStage;
   final StateHolder stateHolder;
   final MemberRecovery.Recovered recovered;
-  private final LatestView views;
+  final LatestView views;
+  final RaftStatus raft;
   private final MemberDisk disk;
   final MemberBackend backend;
   private final Readers slowReaders;
@@ -191,19 +194,19 @@ final class MemberParts {
     watchReader =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("watch-reader").daemon().factory());
+    raft = new RaftStatus(config.identity().clusterId(), self, this::cluster);
     backend =
         new MemberBackend(
             config,
+            raft,
             new MemberBackend.Parts(
                 raftStage,
                 views,
-                stateHolder,
                 disk,
                 ids,
                 memory,
                 slowReaders,
                 diskReaders,
-                this::cluster,
                 this::appliedIndex,
                 events));
     long fragmentBytes = config.limits().maxRequestBytes() + (long) FRAGMENT_OVERHEAD_BYTES;
@@ -217,7 +220,8 @@ final class MemberParts {
     try (ReadView view = views.retain()) {
       authentication =
           new Authentication(
-              backend,
+              views,
+              memory,
               config.auth(),
               timing.requestTimeoutMillis(),
               view.appliedIndex(),
@@ -238,7 +242,8 @@ final class MemberParts {
             config,
             raftStage,
             port,
-            backend,
+            raft,
+            backend.counters(),
             new PeerNetwork.Hooks(
                 removed, () -> departure.drain(false), snapshotSender::isReading));
     snapshotFetch =
@@ -251,9 +256,11 @@ final class MemberParts {
             backend.counters(),
             failed);
     listings = new Listings(backend.pageCounts(), memory);
-    hashes = new StateHashes(backend);
+    hashes = new StateHashes(raftStage, views);
     comparison =
         new StateComparison(
+            raft,
+            views,
             backend,
             hashes,
             network.leaderClient(),
@@ -267,7 +274,9 @@ final class MemberParts {
             streams::endLeaderless);
     leases =
         new LeaseRequests(
+            self.value(),
             backend,
+            backend.counters(),
             lessor,
             raftStage,
             network.leaderClient(),
@@ -275,17 +284,20 @@ final class MemberParts {
             timing.requestTimeoutMillis());
     clusterService =
         new ClusterService(
-            backend, ids, network.leaderClient(), departure, MemberParts::unixSeconds);
+            backend, raft, ids, network.leaderClient(), departure, MemberParts::unixSeconds);
     space =
         new SpaceGuard(
+            raft,
             backend,
-            config.limits().retention(),
+            config.limits(),
             new SpaceGuard.Parts(views, disk, snapshotFetch::isFetching, this::freeSpace, failed));
     admission =
         new WriteAdmission(
-            backend, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
+            backend, raft, ids, config.limits().admittedRequestBytes(), space, lessor::isStandby);
     v2 =
         new V2Api(
+            raft,
+            views,
             backend,
             admission,
             clusterService,
@@ -368,7 +380,7 @@ final class MemberParts {
   Replica replica(ReplicaEvents events) {
     NodeConfig.Timing timing = config.timing();
     NodeConfig.Limits limits = config.limits();
-    var raft =
+    var consensus =
         new Raft(
             RaftConfig.standard(self, timing.electionTicks(), 1)
                 .within(Runtime.getRuntime().maxMemory()),
@@ -376,7 +388,7 @@ final class MemberParts {
             recovered.log().log(),
             new SplittableRandom(random.nextLong()));
     if (recovered.cluster().membership().voters().equals(List.of(self))) {
-      raft.campaign();
+      consensus.campaign();
     }
     var replicaConfig =
         new ReplicaConfig(
@@ -401,7 +413,7 @@ final class MemberParts {
             offeredFeatureLevel(limits.maxFeatureLevel()));
     return new Replica(
         replicaConfig,
-        raft,
+        consensus,
         ids,
         new Replica.Start(
             recovered.cluster(),
@@ -427,33 +439,43 @@ final class MemberParts {
     var accounting = new ResponseAccounting(backend.memory());
     var gate =
         new PreconditionInterceptor(
-            backend, streams, this::leaderForLeases, () -> backend.verdict().stuck());
+            raft,
+            backend.memory(),
+            streams,
+            this::leaderForLeases,
+            () -> backend.verdict().stuck());
     var keys =
         new KvService(
             backend,
+            raft,
             admission,
             listings,
             config.limits().maxTxnOperations(),
+            config.limits().retention() instanceof Retention.Pressure,
             compaction::whenFinished);
     var leaseService = new LeaseService(backend, admission, lessor, leases, streams);
     var concurrency = new ConcurrencyServices(backend, keys, leaseService, hub, streams);
     Stream<BindableService> own =
         Stream.of(
             keys,
-            new WatchService(hub, backend, streams),
+            new WatchService(hub, views, streams),
             leaseService,
             clusterService,
             () ->
                 ServerInterceptors.intercept(
                     new MaintenanceService(
                         backend,
+                        raft,
+                        backend,
+                        backend::currentStatus,
                         admission,
                         config.versions().api(),
                         pace,
                         new Defragmentation(
                             () -> stateHolder.current().store().defragment(), backend.counters())),
                     new OperatorWitness(
-                        backend,
+                        raft.clusterId(),
+                        views::accounts,
                         config.auth().hasAdminPort(),
                         () -> raftStage.post(Replica::witnessed)),
                     new StatusTrailers(
@@ -462,10 +484,10 @@ final class MemberParts {
                         snapshotSender::progress,
                         () -> stateHolder.current().id())),
             new ArchiveService(backend, admission),
-            new StandbyService(backend, admission),
+            new StandbyService(backend, raft.clusterId(), admission),
             new TenancyService(backend, admission),
-            authentication.service(admission, loginForwarding()),
-            new HealthService(backend.clusterId(), backend));
+            authentication.service(backend, raft, admission, loginForwarding()),
+            new HealthService(raft.clusterId(), backend));
     return Stream.concat(own, concurrency.services().stream())
         .map(service ->
             ServerInterceptors.intercept(service, accounting, authentication.interceptor(), gate))
@@ -474,7 +496,7 @@ final class MemberParts {
 
   private LoginForwarding loginForwarding() {
     return new LoginForwarding(
-        () -> backend.leader().memberId() == 0 ? leaderForLeases() != 0 : sendsAway(),
+        () -> raft.leaderId() == 0 ? leaderForLeases() != 0 : sendsAway(),
         (user, digest) -> network.leaderClient().proposeLogin(leaderForLeases(), user, digest));
   }
 
@@ -483,7 +505,7 @@ final class MemberParts {
   }
 
   private long leaderForLeases() {
-    long heard = backend.leader().memberId();
+    long heard = raft.leaderId();
     return heard != 0 ? heard : leaderSearch.found().value();
   }
 

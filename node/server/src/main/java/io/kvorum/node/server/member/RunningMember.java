@@ -94,7 +94,8 @@ public final class RunningMember implements Member {
       return;
     }
     events.opened();
-    parts.network.start(parts.backend, parts.leases, parts.ids, parts.snapshotSender, parts.hashes);
+    parts.network.start(
+        parts.views, parts.backend, parts.leases, parts.ids, parts.snapshotSender, parts.hashes);
     introducePeers();
     parts.log.start();
     parts.apply.start();
@@ -109,9 +110,11 @@ public final class RunningMember implements Member {
             parts.backend::publish,
             parts::flush,
             new LeaderWatch()::look));
-    var leaseDriver = new LeaseDriver(parts.raftStage, parts.lessor, parts.ids, parts.backend);
+    var leaseDriver =
+        new LeaseDriver(
+            parts.raftStage, parts.lessor, parts.ids, parts.views, parts.backend.counters());
     parts.raftStage.loop().execute(leaseDriver::start);
-    parts.v2.start(parts.raftStage.loop());
+    parts.v2.start(parts.raftStage.loop(), parts.backend);
     startTimers();
     LOG.info(
         "member {} started at applied index {}",
@@ -141,8 +144,9 @@ public final class RunningMember implements Member {
     Timers.every(loop, progressMillis, TimeUnit.MILLISECONDS, parts.hub::notifyProgress);
     Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.hub::sweep);
     Timers.every(loop, SWEEP_MILLIS, TimeUnit.MILLISECONDS, parts.authentication::sweep);
-    AutoCompactor.start(config.limits().retention(), parts.backend, loop);
-    new ArchiveDriver(parts.backend, parts.network.leaderClient()).start(loop);
+    AutoCompactor.start(config.limits().retention(), parts.raft, parts.views, parts.backend, loop);
+    new ArchiveDriver(parts.raft, parts.views, parts.backend, parts.network.leaderClient())
+        .start(loop);
     parts.comparison.start();
     parts.space.start(parts.admission);
     if (config.founding() instanceof Founding.Resume && !parts.comparison.runsBeforeServing()) {
@@ -162,22 +166,22 @@ public final class RunningMember implements Member {
     void look() {
       long now = System.nanoTime();
       if (now - lastNanos > TimeUnit.MILLISECONDS.toNanos(2L * config.timing().tickMillis())
-          && parts.backend.leader().memberId() == self.value()) {
+          && parts.raft.isLeader()) {
         parts
             .backend
             .counters()
             .heartbeatsFailed
-            .add(Math.max(0, parts.backend.cluster().members().size() - 1));
+            .add(Math.max(0, parts.raft.cluster().members().size() - 1));
       }
       lastNanos = now;
-      leaderlessTicks = parts.backend.leader().memberId() == 0 ? leaderlessTicks + 1 : 0;
+      leaderlessTicks = parts.raft.leaderId() == 0 ? leaderlessTicks + 1 : 0;
       if (leaderlessTicks == 3 * config.timing().electionTicks()) {
         parts.streams.endLeaderless();
       }
       if (leaderlessTicks == 0 || !parts.backend.verdict().wantsWitness()) {
         parts.leaderSearch.end();
       } else if (leaderlessTicks % Math.ceilDiv(SEARCH_MILLIS, config.timing().tickMillis()) == 0) {
-        var voters = parts.backend.cluster().membership().voters();
+        var voters = parts.raft.cluster().membership().voters();
         parts.leaderSearch.ask(voters.stream().filter(voter -> !voter.equals(self)).toList());
       }
     }

@@ -7,12 +7,15 @@ import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.runtime.rpc.RequestDecoding;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.comparison.StateHashes;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.lease.LeaseRequests;
 import io.kvorum.node.server.peer.PeerTransport.Self;
+import io.kvorum.node.server.stage.LatestView;
+import io.kvorum.node.server.stage.Proposer;
 import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.server.status.RaftStatus;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -24,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 /// Wires up everything between this member and its peers: the peer service, the links and the calls
 /// to the leader. All of it runs on the Raft loop.
 public final class PeerNetwork {
-  private final MemberConfig config;
   private final RaftStage raftStage;
   private final PeerPort port;
+  private final RaftStatus raft;
   private final PeerChannels channels;
   private final PeerTransport transport;
   private final LeaderClient leaderClient;
@@ -46,10 +49,15 @@ public final class PeerNetwork {
       Predicate<MemberId> snapshotReaders) {}
 
   public PeerNetwork(
-      MemberConfig config, RaftStage raftStage, PeerPort port, Backend backend, Hooks hooks) {
-    this.config = config;
+      MemberConfig config,
+      RaftStage raftStage,
+      PeerPort port,
+      RaftStatus raft,
+      MemberCounters counters,
+      Hooks hooks) {
     this.raftStage = raftStage;
     this.port = port;
+    this.raft = raft;
     this.hooks = hooks;
     MemberConfig.Identity identity = config.identity();
     List<String> urls = config.peers().advertiseUrls().stream().map(URI::toString).toList();
@@ -57,15 +65,10 @@ public final class PeerNetwork {
     channels = new PeerChannels(port.loops(), raftStage.loop(), config.peers().tls());
     var toClientPorts = new PeerChannels(port.loops(), raftStage.loop(), config.witnessTls());
     newSearch =
-        () -> new WitnessSearch(toClientPorts, backend, () -> raftStage.post(Replica::witnessed));
+        () -> new WitnessSearch(toClientPorts, raft, () -> raftStage.post(Replica::witnessed));
     transport =
         new PeerTransport(
-            self,
-            raftStage,
-            channels,
-            backend.counters(),
-            hooks.onRemoved(),
-            hooks.snapshotReaders());
+            self, raftStage, channels, counters, hooks.onRemoved(), hooks.snapshotReaders());
     leaderClient =
         new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }
@@ -90,20 +93,29 @@ public final class PeerNetwork {
 
   /// Starts the peer service and connects to the known members.
   public void start(
-      Backend backend,
+      LatestView views,
+      Proposer proposer,
       LeaseRequests leases,
       RequestIds ids,
       SnapshotCalls snapshots,
       StateHashes hashes) {
     var peers =
         new PeerService(
-            backend, raftStage, transport, leases, ids, snapshots, hashes, hooks.drain());
+            raft,
+            views,
+            proposer,
+            raftStage,
+            transport,
+            leases,
+            ids,
+            snapshots,
+            hashes,
+            hooks.drain());
     service = peers;
-    long clusterId = config.identity().clusterId();
-    var self = new MemberId(config.identity().memberId());
+    var self = new MemberId(raft.memberId());
     var gate =
         new PeerInterceptor(
-            clusterId, self, id -> backend.cluster().isRemoved(id), transport::admits);
+            raft.clusterId(), self, id -> raft.cluster().isRemoved(id), transport::admits);
     port.serve(ServerInterceptors.intercept(RequestDecoding.of(peers.bindService()), gate));
     raftStage.loop().execute(transport::start);
   }

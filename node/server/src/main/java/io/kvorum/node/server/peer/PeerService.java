@@ -38,14 +38,16 @@ import io.kvorum.node.proto.peer.TimeToLiveRequest;
 import io.kvorum.node.proto.peer.Welcome;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.comparison.StateHashes;
 import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
 import io.kvorum.node.server.lease.LeaseRequests;
 import io.kvorum.node.server.peer.PeerHeaders.Sender;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.Proposer;
 import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -58,7 +60,9 @@ import java.util.function.Supplier;
 
 /// Serves the calls of other members, on the Raft loop.
 final class PeerService extends PeerGrpc.PeerImplBase {
-  private final Backend backend;
+  private final RaftStatus raft;
+  private final LatestView views;
+  private final Proposer proposer;
   private final RaftStage raftStage;
   private final PeerTransport transport;
   private final LeaseRequests leases;
@@ -69,7 +73,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final Map<MemberId, Set<Inbound>> inbound = new LinkedHashMap<>();
 
   PeerService(
-      Backend backend,
+      RaftStatus raft,
+      LatestView views,
+      Proposer proposer,
       RaftStage raftStage,
       PeerTransport transport,
       LeaseRequests leases,
@@ -77,7 +83,9 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       SnapshotCalls snapshots,
       StateHashes hashes,
       Supplier<CompletableFuture<?>> drain) {
-    this.backend = backend;
+    this.raft = raft;
+    this.views = views;
+    this.proposer = proposer;
     this.raftStage = raftStage;
     this.transport = transport;
     this.leases = leases;
@@ -194,7 +202,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void describe(DescribeRequest request, StreamObserver<ClusterDescription> client) {
-    client.onNext(ClusterDescriptionCodec.write(backend.clusterId(), backend.cluster()));
+    client.onNext(ClusterDescriptionCodec.write(raft.clusterId(), raft.cluster()));
     client.onCompleted();
   }
 
@@ -228,7 +236,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   @Override
   public void promote(PromoteRequest request, StreamObserver<ClusterDescription> client) {
     var promoted = new CompletableFuture<Cluster>();
-    backend.submit(
+    raftStage.submit(
         new Request.ChangeMembership(
             ids.next(),
             new MembershipRequest.Promote(new MemberId(request.getId())),
@@ -245,13 +253,12 @@ final class PeerService extends PeerGrpc.PeerImplBase {
                 }
               }
             }));
-    finish(
-        promoted, client, cluster -> ClusterDescriptionCodec.write(backend.clusterId(), cluster));
+    finish(promoted, client, cluster -> ClusterDescriptionCodec.write(raft.clusterId(), cluster));
   }
 
   @Override
   public void proposeLogin(ProposeLoginRequest request, StreamObserver<ProposeLoginReply> client) {
-    Accounts accounts = backend.accounts();
+    Accounts accounts = views.accounts();
     String hash = accounts.user(request.getUser()).map(User::passwordHash).orElse("");
 
     if (!accounts.enabled() || hash.isEmpty() || !hash.equals(request.getPasswordHash())) {
@@ -260,7 +267,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       return;
     }
     var applied = new CompletableFuture<Outcome.Authenticated>();
-    backend.propose(
+    proposer.propose(
         new AuthCommand.Authenticate(
             request.getUser(),
             Bytes.wrap(request.getTokenDigest().toByteArray()),

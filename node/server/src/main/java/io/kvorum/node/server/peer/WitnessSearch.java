@@ -4,7 +4,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
-import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.status.RaftStatus;
 import java.net.URI;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -26,12 +26,12 @@ final class WitnessSearch implements AutoCloseable {
   private final Runnable witnessed;
   private volatile boolean closed;
 
-  WitnessSearch(PeerChannels channels, Backend backend, Runnable witnessed) {
+  WitnessSearch(PeerChannels channels, RaftStatus raft, Runnable witnessed) {
     this.channels = channels;
-    this.clusterId = backend.clusterId();
+    this.clusterId = raft.clusterId();
     this.witnessed = witnessed;
-    backend.cluster().voters().stream()
-        .filter(voter -> voter.id().value() != backend.memberId())
+    raft.cluster().voters().stream()
+        .filter(voter -> voter.id().value() != raft.memberId())
         .flatMap(voter -> voter.attributes().clientUrls().stream())
         .filter(url -> url.startsWith("http"))
         .distinct()

@@ -65,6 +65,16 @@ public final class MemberDisk {
     return latest.usable();
   }
 
+  /// Whether the disk has no room for new data.
+  boolean isFull() {
+    return latest().spareBytes() < 0;
+  }
+
+  /// The size of the store's files.
+  public long storeBytes() {
+    return stateHolder.current().store().bytesOnDisk();
+  }
+
   /// Which entries of the log exceed its share of the disk.
   ///
   /// @param stateBytes the size of the state, before compression

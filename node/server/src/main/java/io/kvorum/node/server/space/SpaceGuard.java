@@ -8,14 +8,16 @@ import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.scheduling.Allowance;
 import io.kvorum.node.server.scheduling.WriteScheduler;
 import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.Proposer;
+import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.storage.disk.DiskSpace;
 import java.time.Duration;
 import java.util.concurrent.Executors;
@@ -33,6 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class SpaceGuard implements WriteAdmission.Space {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceGuard.class);
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
+  private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
   /// A write reaches the disk several times: in the log, as a value, as history and in merges.
   private static final int WRITE_AMPLIFICATION = 4;
@@ -43,8 +46,10 @@ public final class SpaceGuard implements WriteAdmission.Space {
   /// An idle member measures only once in this many ticks.
   private static final int TICKS_PER_IDLE_LOOK = 20;
 
-  private final Backend backend;
+  private final RaftStatus raft;
+  private final Proposer proposer;
   private final Parts parts;
+  private final long quotaBytes;
   private final Alarm own;
   private final SpaceAlarm alarm;
   private final @Nullable HistoryPressure pressure;
@@ -73,15 +78,26 @@ public final class SpaceGuard implements WriteAdmission.Space {
       Runnable freeSpace,
       Consumer<Throwable> onFailure) {}
 
-  public SpaceGuard(Backend backend, Retention retention, Parts parts) {
-    this.backend = backend;
+  public SpaceGuard(RaftStatus raft, Proposer proposer, NodeConfig.Limits limits, Parts parts) {
+    this.raft = raft;
+    this.proposer = proposer;
     this.parts = parts;
-    own = new Alarm(backend.memberId(), Alarm.Type.NO_SPACE_MEASURED);
-    alarm = new SpaceAlarm(backend.quotaBytes(), System.nanoTime());
+    quotaBytes = quotaBytesOf(limits);
+    own = new Alarm(raft.memberId(), Alarm.Type.NO_SPACE_MEASURED);
+    alarm = new SpaceAlarm(quotaBytes, System.nanoTime());
     pressure =
-        retention instanceof Retention.Pressure(Duration window)
-            ? new HistoryPressure(window, backend.quotaBytes())
+        limits.retention() instanceof Retention.Pressure(Duration window)
+            ? new HistoryPressure(window, quotaBytes)
             : null;
+  }
+
+  /// The effective quota; [Long#MAX_VALUE] if there is none.
+  public static long quotaBytesOf(NodeConfig.Limits limits) {
+    long configured = limits.quotaBytes();
+    if (configured == 0) {
+      return DEFAULT_QUOTA_BYTES;
+    }
+    return configured < 0 ? Long.MAX_VALUE : configured;
   }
 
   /// Starts measuring, and tells the admission each time what may be stored.
@@ -109,7 +125,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
       // The state machine would refuse it too, but only after it has taken space in the log.
       return ApiError.NO_SPACE;
     }
-    if (cost > 0 && usedBytes(figures) > backend.quotaBytes() - cost) {
+    if (cost > 0 && usedBytes(figures) > quotaBytes - cost) {
       alarm.refused(cost, System.nanoTime());
       changeAlarm(Alarm.Action.ACTIVATE, "the store has reached its quota");
       return ApiError.NO_SPACE;
@@ -122,7 +138,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private boolean hasSpaceFor(V2Command command) {
     return command instanceof V2Command.Delete
         || command instanceof V2Command.CompareAndDelete
-        || (!backend.isDiskFull() && backend.bytesOnDisk() / 2 <= backend.quotaBytes());
+        || (!parts.disk().isFull() && parts.disk().storeBytes() / 2 <= quotaBytes);
   }
 
   /// Whether a NOSPACE is raised for a real lack of space. That of a person hides this member's
@@ -130,7 +146,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private boolean isAlarmed(ReadView view) {
     for (Alarm raised : view.alarms()) {
       if (raised.type() == own.type()
-          || (raised.type() == Alarm.Type.NO_SPACE && backend.isDiskFull())) {
+          || (raised.type() == Alarm.Type.NO_SPACE && parts.disk().isFull())) {
         return true;
       }
     }
@@ -159,7 +175,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     }
     long nowNanos = System.nanoTime();
     long nowMillis = System.currentTimeMillis();
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = parts.views().retain()) {
       long first = Math.max(0, view.compactRevision());
       double bytesEach =
           (double) (view.bytesInUse() - view.liveBytes()) / Math.max(1, view.revision() - first);
@@ -197,14 +213,14 @@ public final class SpaceGuard implements WriteAdmission.Space {
   }
 
   private void look(WriteAdmission writes) {
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = parts.views().retain()) {
       long nowNanos = System.nanoTime();
       MemberDisk.Measurement disk = parts.disk().measure(view.liveBytes());
       if (parts.isFetching().getAsBoolean()) {
         lastFetchNanos = nowNanos;
       }
       if (nowNanos - lastFetchNanos >= INSTALLATION_NANOS) {
-        parts.disk().maybeGrowReserve(backend.bytesOnDisk());
+        parts.disk().maybeGrowReserve(parts.disk().storeBytes());
         followAlarm(nowNanos, view, disk);
       }
       if (disk.usable().spareBytes() < disk.usable().marginBytes() / 2) {
@@ -220,7 +236,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     boolean isWanted = alarm.step(nowNanos, isRaised, usedBytes(view), disk);
     if (isRaised && !isWanted) {
       changeAlarm(Alarm.Action.DEACTIVATE, "there is room again");
-    } else if (isWanted && !isRaised && !backend.isLearner()) {
+    } else if (isWanted && !isRaised && !raft.isLearner()) {
       changeAlarm(
           Alarm.Action.ACTIVATE,
           "the disk has only %d of %d bytes free for new data"
@@ -230,7 +246,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   private void changeAlarm(Alarm.Action action, String cause) {
     boolean isRaisedByHand =
-        backend.alarms().contains(new Alarm(own.memberId(), Alarm.Type.NO_SPACE));
+        parts.views().alarms().contains(new Alarm(own.memberId(), Alarm.Type.NO_SPACE));
     if (!isRaisedByHand) {
       proposeOneAtATime(
           changingAlarm,
@@ -254,7 +270,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
             view.liveBytes(),
             view.bytesInUse() - view.liveBytes(),
             view.obsoleteBytes(),
-            backend.bytesOnDisk(),
+            parts.disk().storeBytes(),
             disk);
     HistoryPressure.Relief relief = pressure.step(nowNanos, usage, isAlarmed(view));
     // The sizes show the gain of a compaction only when it has finished.
@@ -271,7 +287,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   /// A proposal that fails is made again by a later look.
   private void proposeOneAtATime(AtomicBoolean underWay, Command command, Runnable onSuccess) {
     if (underWay.compareAndSet(false, true)) {
-      backend.propose(
+      proposer.propose(
           command,
           new PendingCall() {
             @Override
@@ -292,7 +308,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
     lastWrittenBytes = written;
     double seconds = (nowNanos - lastLookNanos) / 1e9;
     lastLookNanos = nowNanos;
-    int members = Math.max(1, backend.cluster().membership().voters().size());
+    int members = Math.max(1, raft.cluster().membership().voters().size());
     var allowance =
         new Allowance(
             // Writes wait only below the margin, where the alarm ends their wait.

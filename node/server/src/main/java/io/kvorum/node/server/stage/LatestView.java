@@ -1,8 +1,10 @@
 package io.kvorum.node.server.stage;
 
 import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.net.background.BackgroundFailures;
+import java.util.List;
 
 /// The newest view of the state, for any number of readers on any thread.
 public final class LatestView {
@@ -53,6 +55,12 @@ public final class LatestView {
   /// The users and roles of the newest view. They can be read without retaining it.
   public Accounts accounts() {
     return current.accounts();
+  }
+
+  public List<Alarm> alarms() {
+    try (ReadView view = retain()) {
+      return view.alarms();
+    }
   }
 
   /// The newest view, not retained. Only the figures that it has in memory may be read.

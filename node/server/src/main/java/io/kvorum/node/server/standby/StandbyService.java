@@ -17,16 +17,19 @@ import io.kvorum.node.proto.standby.UpdateStandbyResponse;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.standby.Phases;
 import java.util.Optional;
 
 /// The Standby service. Its callers have the role root, or have come through the admin port.
 public final class StandbyService extends StandbyGrpc.StandbyImplBase {
   private final Backend backend;
+  private final long clusterId;
   private final WriteAdmission admission;
 
-  public StandbyService(Backend backend, WriteAdmission admission) {
+  public StandbyService(Backend backend, long clusterId, WriteAdmission admission) {
     this.backend = backend;
+    this.clusterId = clusterId;
     this.admission = admission;
   }
 
@@ -75,16 +78,16 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
   }
 
   /// Whether the source is fenced or about to be, and the standby has not opened.
-  public static boolean holdsFence(Backend backend) {
-    try (ReadView view = backend.retainView()) {
-      StandbyRecord record = StandbyMessages.state(backend.clusterId(), view, false).getRecord();
+  public static boolean holdsFence(long clusterId, LatestView views) {
+    try (ReadView view = views.retain()) {
+      StandbyRecord record = StandbyMessages.state(clusterId, view, false).getRecord();
       return record.getPhase() == StandbyRecord.Phase.PREPARED || Phases.mayBeFenced(record);
     }
   }
 
   private StandbyState state(boolean withLeases) {
     try (ReadView view = backend.retainView()) {
-      return StandbyMessages.state(backend.clusterId(), view, withLeases);
+      return StandbyMessages.state(clusterId, view, withLeases);
     }
   }
 }

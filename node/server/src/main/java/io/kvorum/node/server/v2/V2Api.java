@@ -9,7 +9,10 @@ import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.stage.LatestView;
+import io.kvorum.node.server.stage.Proposer;
 import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.status.RaftStatus;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Collection;
 import java.util.List;
@@ -46,35 +49,38 @@ public final class V2Api implements HttpPages {
   /// Enough for the most and longest peer URLs. Parsed JSON can take forty times its length.
   private static final int MAX_MEMBER_BYTES = 32 << 10;
 
-  private final Backend backend;
+  private final RaftStatus raft;
+  private final LatestView views;
   private final ClusterService members;
   private final V2Watches watches;
   private final V2Counters counts = new V2Counters();
   private final V2KeysHandler.Parts keys;
   private final V2Stats stats;
-  private final V2Expiry expiry;
 
   /// @param name this member's name
   /// @param nanosNow nanoseconds since the epoch
   public V2Api(
+      RaftStatus raft,
+      LatestView views,
       Backend backend,
       WriteAdmission admission,
       ClusterService members,
       String name,
       int maxRequestBytes,
       LongSupplier nanosNow) {
-    this.backend = backend;
+    this.raft = raft;
+    this.views = views;
     this.members = members;
-    watches = new V2Watches(backend, counts);
+    watches = new V2Watches(views, counts);
     int maxBodyBytes =
         (int)
             Math.min(
                 (long) FORM_FACTOR * maxRequestBytes + FORM_OVERHEAD,
                 Math.min(MAX_FORM_BYTES, RequestLimit.OF_PROCESS.aloneBytes()));
 
-    keys = new V2KeysHandler.Parts(backend, admission, watches, counts, nanosNow, maxBodyBytes);
-    stats = new V2Stats(backend, name, nanosNow);
-    expiry = new V2Expiry(backend, nanosNow);
+    keys =
+        new V2KeysHandler.Parts(backend, raft, admission, watches, counts, nanosNow, maxBodyBytes);
+    stats = new V2Stats(raft, backend.counters(), name, nanosNow);
   }
 
   /// The observer that feeds v2 watches.
@@ -84,8 +90,8 @@ public final class V2Api implements HttpPages {
 
   /// Starts key expiry on the Raft loop. It runs even if the v2 API is disabled here, because any
   /// leader must expire the keys that other members wrote.
-  public void start(EventExecutor loop) {
-    expiry.start(loop);
+  public void start(EventExecutor loop, Proposer proposer) {
+    new V2Expiry(raft, views, proposer, keys.nanosNow()).start(loop);
     Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, stats::look);
   }
 
@@ -111,11 +117,11 @@ public final class V2Api implements HttpPages {
         return talk;
       };
     }
-    if (!isAt(path, MEMBERS) || !changes || backend.accounts().enabled()) {
+    if (!isAt(path, MEMBERS) || !changes || views.accounts().enabled()) {
       return null;
     }
     return reply -> {
-      var talk = new V2MembersHandler(backend, members, call, idIn(path), reply, MAX_MEMBER_BYTES);
+      var talk = new V2MembersHandler(raft, members, call, idIn(path), reply, MAX_MEMBER_BYTES);
       talk.read();
       return talk;
     };
@@ -144,7 +150,7 @@ public final class V2Api implements HttpPages {
     if (isAt(path, KEYS)) {
       return HttpAnswer.methodNotAllowed(KEY_METHODS);
     }
-    if ((isAt(path, MEMBERS) || path.equals(MACHINES)) && backend.accounts().enabled()) {
+    if ((isAt(path, MEMBERS) || path.equals(MACHINES)) && views.accounts().enabled()) {
       return V2MembersHandler.message(401, V2Error.NO_USERS);
     }
     if (isAt(path, MEMBERS)) {
@@ -179,7 +185,7 @@ public final class V2Api implements HttpPages {
     if (!call.method().equals("GET")) {
       return HttpAnswer.methodNotAllowed(MEMBER_METHODS);
     }
-    Collection<MemberRecord> all = backend.cluster().members().values();
+    Collection<MemberRecord> all = raft.cluster().members().values();
     String which = path.substring(MEMBERS.length());
     HttpAnswer answer =
         switch (which) {
@@ -191,13 +197,13 @@ public final class V2Api implements HttpPages {
                       .collect(Collectors.joining(",", "{\"members\":[", "]}\n")));
           case "/leader" ->
               all.stream()
-                  .filter(member -> member.id().value() == backend.leader().memberId())
+                  .filter(member -> member.id().value() == raft.leaderId())
                   .findFirst()
                   .map(leader -> json(200, json(leader) + "\n"))
                   .orElseGet(() -> V2MembersHandler.message(503, "During election"));
           default -> V2MembersHandler.message(404, "Not found");
         };
-    return answer.with(List.of(clusterId(backend)));
+    return answer.with(List.of(clusterId(raft)));
   }
 
   private static String json(MemberRecord member) {
@@ -209,13 +215,13 @@ public final class V2Api implements HttpPages {
   }
 
   private String machines() {
-    return backend.cluster().members().values().stream()
+    return raft.cluster().members().values().stream()
         .flatMap(member -> member.attributes().clientUrls().stream())
         .sorted()
         .collect(Collectors.joining(", "));
   }
 
-  static Map.Entry<String, String> clusterId(Backend backend) {
-    return Map.entry("x-etcd-cluster-id", V2Stats.id(backend.clusterId()));
+  static Map.Entry<String, String> clusterId(RaftStatus raft) {
+    return Map.entry("x-etcd-cluster-id", V2Stats.id(raft.clusterId()));
   }
 }

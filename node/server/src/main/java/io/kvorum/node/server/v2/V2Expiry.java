@@ -4,8 +4,10 @@ import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.Proposer;
+import io.kvorum.node.server.status.RaftStatus;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -16,13 +18,17 @@ final class V2Expiry {
 
   private static final long LOOK_MILLIS = 500;
 
-  private final Backend backend;
+  private final RaftStatus raft;
+  private final LatestView views;
+  private final Proposer proposer;
   private final LongSupplier nanosNow;
   private boolean proposed;
 
   /// @param nanosNow nanoseconds since the epoch
-  V2Expiry(Backend backend, LongSupplier nanosNow) {
-    this.backend = backend;
+  V2Expiry(RaftStatus raft, LatestView views, Proposer proposer, LongSupplier nanosNow) {
+    this.raft = raft;
+    this.views = views;
+    this.proposer = proposer;
     this.nanosNow = nanosNow;
   }
 
@@ -31,11 +37,11 @@ final class V2Expiry {
   }
 
   private void look() {
-    if (proposed || backend.leader().memberId() != backend.memberId()) {
+    if (proposed || !raft.isLeader()) {
       return;
     }
     OptionalLong next;
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = views.retain()) {
       next = view.v2().nextExpiration();
     }
     long now = nanosNow.getAsLong();
@@ -43,7 +49,7 @@ final class V2Expiry {
       return;
     }
     proposed = true;
-    backend.propose(
+    proposer.propose(
         new V2Command.Expire(now),
         new PendingCall() {
           @Override

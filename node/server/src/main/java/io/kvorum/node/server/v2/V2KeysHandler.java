@@ -20,7 +20,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.stage.PendingCall;
-import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.server.status.RaftStatus;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -61,6 +61,7 @@ final class V2KeysHandler extends BufferedBody {
   /// @param nanosNow nanoseconds since the epoch
   record Parts(
       Backend backend,
+      RaftStatus raft,
       WriteAdmission admission,
       V2Watches watches,
       V2Counters counts,
@@ -428,16 +429,15 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   private Map.Entry<String, String> cluster() {
-    return V2Api.clusterId(parts.backend());
+    return V2Api.clusterId(parts.raft());
   }
 
   private List<Map.Entry<String, String>> headers(long index) {
-    LocalStatus.Summary summary = parts.backend().currentStatus();
     var headers = new ArrayList<Map.Entry<String, String>>();
     headers.add(cluster());
     headers.add(Map.entry("x-etcd-index", Long.toString(index)));
-    headers.add(Map.entry("x-raft-index", Long.toString(summary.committedIndex())));
-    headers.add(Map.entry("x-raft-term", Long.toString(summary.term())));
+    headers.add(Map.entry("x-raft-index", Long.toString(parts.raft().committedIndex())));
+    headers.add(Map.entry("x-raft-term", Long.toString(parts.raft().term())));
     return headers;
   }
 }

@@ -17,8 +17,8 @@ import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
+import io.kvorum.node.server.status.RaftStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// Handles a membership change under `/v2/members`.
 final class V2MembersHandler extends BufferedBody {
 
-  private final Backend backend;
+  private final RaftStatus raft;
   private final ClusterService members;
   private final HttpCall call;
   private final String id;
@@ -38,14 +38,14 @@ final class V2MembersHandler extends BufferedBody {
 
   /// @param id the part of the path after `/v2/members/`
   V2MembersHandler(
-      Backend backend,
+      RaftStatus raft,
       ClusterService members,
       HttpCall call,
       String id,
       HttpReply reply,
       int maxBodyBytes) {
     super(reply, call.maxBodyBytes(maxBodyBytes));
-    this.backend = backend;
+    this.raft = raft;
     this.members = members;
     this.call = call;
     this.id = id;
@@ -107,7 +107,7 @@ final class V2MembersHandler extends BufferedBody {
 
   private HttpAnswer unknown() {
     Long member = parsedId();
-    return member != null && backend.cluster().isRemoved(new MemberId(member))
+    return member != null && raft.cluster().isRemoved(new MemberId(member))
         ? message(410, "Member permanently removed: " + id)
         : message(404, "No such member: " + id);
   }
@@ -179,7 +179,7 @@ final class V2MembersHandler extends BufferedBody {
   private void respond(HttpAnswer answer) {
     if (!closed) {
       closed = true;
-      reply.answer(answer.with(List.of(V2Api.clusterId(backend))));
+      reply.answer(answer.with(List.of(V2Api.clusterId(raft))));
     }
   }
 

@@ -1,9 +1,10 @@
 package io.kvorum.node.server.v2;
 
 import io.kvorum.node.core.json.JsonText;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.status.DurationHistogram;
+import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.status.PeerCounters;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.Arrays;
 import java.util.StringJoiner;
 import java.util.function.LongSupplier;
@@ -14,15 +15,17 @@ final class V2Stats {
   private static final long NANOS = 1_000_000_000;
   private static final double MILLIS = 1_000;
 
-  private final Backend backend;
+  private final RaftStatus raft;
+  private final MemberCounters counters;
   private final String name;
   private final LongSupplier nanosNow;
   private final long started;
   private long leader;
   private long leadingSince;
 
-  V2Stats(Backend backend, String name, LongSupplier nanosNow) {
-    this.backend = backend;
+  V2Stats(RaftStatus raft, MemberCounters counters, String name, LongSupplier nanosNow) {
+    this.raft = raft;
+    this.counters = counters;
     this.name = name;
     this.nanosNow = nanosNow;
     started = nanosNow.getAsLong();
@@ -35,7 +38,7 @@ final class V2Stats {
 
   /// Records the current leader, and when this member first saw it.
   synchronized void look() {
-    long now = backend.leader().memberId();
+    long now = raft.leaderId();
     if (now != leader) {
       leader = now;
       leadingSince = nanosNow.getAsLong();
@@ -44,11 +47,11 @@ final class V2Stats {
 
   synchronized String self() {
     look();
-    boolean leads = leader == backend.memberId();
+    boolean leads = leader == raft.memberId();
     return "{\"name\":%s,\"id\":\"%s\",\"state\":\"%s\",\"startTime\":\"%s\",\"leaderInfo\":{\"leader\":\"%s\",\"uptime\":\"%s\",\"startTime\":\"%s\"}}"
         .formatted(
             JsonText.quote(name),
-            id(backend.memberId()),
+            id(raft.memberId()),
             leads ? "StateLeader" : "StateFollower",
             V2EventJson.time(started),
             leader == 0 ? "" : id(leader),
@@ -69,18 +72,18 @@ final class V2Stats {
   }
 
   boolean leads() {
-    return backend.leader().memberId() == backend.memberId();
+    return raft.isLeader();
   }
 
   /// Returns the followers' heartbeat statistics, with times in milliseconds.
   String followers() {
     var followers = new StringJoiner(",", "{", "}");
-    for (long id : backend.cluster().members().keySet().stream().map(m -> m.value()).toList()) {
-      if (id != backend.memberId()) {
-        followers.add("\"" + id(id) + "\":" + follower(backend.counters().peer(id)));
+    for (long id : raft.cluster().members().keySet().stream().map(m -> m.value()).toList()) {
+      if (id != raft.memberId()) {
+        followers.add("\"" + id(id) + "\":" + follower(counters.peer(id)));
       }
     }
-    return "{\"leader\":\"%s\",\"followers\":%s}".formatted(id(backend.memberId()), followers);
+    return "{\"leader\":\"%s\",\"followers\":%s}".formatted(id(raft.memberId()), followers);
   }
 
   private static String follower(PeerCounters counters) {

@@ -5,7 +5,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.v2.V2View;
-import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.StateObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 /// lock is held only to look up the watched paths.
 final class V2Watches implements StateObserver {
 
-  private final Backend backend;
+  private final LatestView views;
   private final V2Counters counts;
   private final Map<String, List<Watch>> byPath = new HashMap<>();
 
-  V2Watches(Backend backend, V2Counters counts) {
-    this.backend = backend;
+  V2Watches(LatestView views, V2Counters counts) {
+    this.views = views;
     this.counts = counts;
   }
 
@@ -62,7 +62,7 @@ final class V2Watches implements StateObserver {
   /// The view is taken under the lock. It includes every event that was already dispatched, so no
   /// event falls between the history and later notifications.
   synchronized Begun begin(Watch watch) {
-    try (ReadView view = backend.retainView()) {
+    try (ReadView view = views.retain()) {
       return begin(watch, view);
     }
   }

@@ -15,10 +15,10 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest.FilterType;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.EncodedMarshaller;
 import io.kvorum.node.server.api.OpenStreams;
+import io.kvorum.node.server.stage.LatestView;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
@@ -36,12 +36,12 @@ public final class WatchService implements BindableService {
   private static final int REQUEST_BYTES = 1 << 10;
 
   private final WatchHub hub;
-  private final Backend backend;
+  private final LatestView views;
   private final OpenStreams streams;
 
-  public WatchService(WatchHub hub, Backend backend, OpenStreams streams) {
+  public WatchService(WatchHub hub, LatestView views, OpenStreams streams) {
     this.hub = hub;
-    this.backend = backend;
+    this.views = views;
     this.streams = streams;
   }
 
@@ -56,7 +56,7 @@ public final class WatchService implements BindableService {
 
   private StreamObserver<WatchRequest> watch(StreamObserver<WatchMessage> responses) {
     var call = (ServerCallStreamObserver<WatchMessage>) responses;
-    var connection = new Connection(hub, backend, call);
+    var connection = new Connection(hub, views, call);
     connection.unregister = streams.registerResumable(connection::end);
     return connection;
   }
@@ -65,7 +65,7 @@ public final class WatchService implements BindableService {
   private static final class Connection
       implements StreamObserver<WatchRequest>, WatchStream.Client {
     private final WatchHub hub;
-    private final Backend backend;
+    private final LatestView views;
     private final ClientIdentity.Credentials credentials;
     private final ServerCallStreamObserver<WatchMessage> call;
     private final WatchStream stream;
@@ -74,9 +74,9 @@ public final class WatchService implements BindableService {
     private boolean requestHeldBack;
     private long aheadBytes;
 
-    Connection(WatchHub hub, Backend backend, ServerCallStreamObserver<WatchMessage> call) {
+    Connection(WatchHub hub, LatestView views, ServerCallStreamObserver<WatchMessage> call) {
       this.hub = hub;
-      this.backend = backend;
+      this.views = views;
       this.credentials = ClientIdentity.Credentials.current();
       this.call = call;
       EventExecutor current = ThreadExecutorMap.currentExecutor();
@@ -137,7 +137,7 @@ public final class WatchService implements BindableService {
     private void create(WatchCreateRequest request) {
       KeyRange range = range(request);
       ClientIdentity caller = credentials.caller();
-      ApiError refusal = caller.refusal(backend.accounts(), access -> access.read(range));
+      ApiError refusal = caller.refusal(views.accounts(), access -> access.read(range));
       if (refusal != null) {
         hub.refuse(stream, CancelReason.denied(refusal));
         return;

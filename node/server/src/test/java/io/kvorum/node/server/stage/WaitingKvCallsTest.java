@@ -16,13 +16,13 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
+import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.runtime.limits.Reservation;
 import io.kvorum.node.server.api.Backend;
@@ -65,9 +65,8 @@ final class WaitingKvCallsTest {
                       views.add(kv.view());
                       yield views.getLast();
                     }
-                    case "cluster" -> Cluster.UNKNOWN;
-                    case "clusterId", "memberId" -> 1L;
-                    case "leader" -> new Backend.Leader(1, 1);
+                    case "header" ->
+                        ResponseHeader.newBuilder().setRevision((long) arguments[0]).build();
                     case "counters" -> new MemberCounters();
                     case "pageCounts" -> new PageCounts();
                     case "slowReaders" -> readers;
@@ -78,10 +77,17 @@ final class WaitingKvCallsTest {
   private final KvService service =
       new KvService(
           member,
+          WriteAdmissionTest.leader(),
           new WriteAdmission(
-              member, new RequestIds(1), 1 << 20, new WriteAdmissionTest.AmpleSpace(), () -> false),
+              member,
+              WriteAdmissionTest.leader(),
+              new RequestIds(1),
+              1 << 20,
+              new WriteAdmissionTest.AmpleSpace(),
+              () -> false),
           new Listings(new PageCounts(), memory),
           128,
+          false,
           (_, _) -> {});
 
   @BeforeEach

@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
@@ -22,6 +23,7 @@ import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.scheduling.Allowance;
 import io.kvorum.node.server.scheduling.WriteCost;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.server.status.RaftStatus;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,15 +46,14 @@ final class WriteAdmissionTest {
                   switch (method.getName()) {
                     case "accounts" -> Accounts.read(store.latest());
                     case "retainView" -> KvStateMachine.open(store).view();
-                    case "cluster" -> Cluster.UNKNOWN;
-                    case "leader" -> new Backend.Leader(1, 1);
                     case "counters" -> new MemberCounters();
                     case "memory" -> new ClientMemory(1 << 20);
                     case "submit" -> proposed.add((Request.Proposal) arguments[0]);
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
   private final WriteAdmission admission =
-      new WriteAdmission(member, new RequestIds(1), 1 << 20, new AmpleSpace(), () -> false);
+      new WriteAdmission(
+          member, leader(), new RequestIds(1), 1 << 20, new AmpleSpace(), () -> false);
 
   private boolean hasClientLeft;
 
@@ -66,6 +67,12 @@ final class WriteAdmissionTest {
     public @Nullable ApiError refusal(long cost) {
       return null;
     }
+  }
+
+  static RaftStatus leader() {
+    var raft = new RaftStatus(1, new MemberId(1), () -> Cluster.UNKNOWN);
+    raft.publish(1, new MemberId(1), 0);
+    return raft;
   }
 
   private void propose(Command command) {
