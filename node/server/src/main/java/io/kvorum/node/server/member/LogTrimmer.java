@@ -2,10 +2,8 @@ package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.replica.LogRetention;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.runtime.limits.HeapGrowth;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.stage.RaftStage;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -14,7 +12,7 @@ import java.util.function.Supplier;
 
 /// Keeps the log short. It tells Raft up to which entry the state is durable, and flushes the state
 /// when the log has grown long, or dead rows slow the reads. It also gives memory back: it flushes
-/// a small store that is written slowly, and drives [HeapGrowth].
+/// a small store that is written slowly.
 final class LogTrimmer {
   private static final long INTERVAL_MILLIS = 1_000;
 
@@ -30,10 +28,6 @@ final class LogTrimmer {
   private final Supplier<LogRetention.Excess> excessIndex;
   private final LongSupplier appliedIndex;
   private final Consumer<Throwable> onFailure;
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().name("housekeeping").daemon().factory());
-  private final HeapGrowth heap;
   private long lastPersisted;
   private long lastApplied;
   private long intervalsSinceFlush;
@@ -44,23 +38,20 @@ final class LogTrimmer {
       RaftStage raftStage,
       LongSupplier appliedIndex,
       Supplier<LogRetention.Excess> excessIndex,
-      HeapGrowth heap,
       Consumer<Throwable> onFailure) {
     this.stateHolder = stateHolder;
     this.raftStage = raftStage;
     this.appliedIndex = appliedIndex;
-    this.heap = heap;
     this.excessIndex = excessIndex;
     this.onFailure = onFailure;
   }
 
-  void start() {
+  void start(ScheduledExecutorService timer) {
     Timers.every(timer, INTERVAL_MILLIS, TimeUnit.MILLISECONDS, this::look);
   }
 
   private void look() {
     try {
-      heap.look();
       long persisted = stateHolder.persistedIndex();
       long applied = appliedIndex.getAsLong();
       intervalsSinceFlush = persisted > lastPersisted ? 0 : intervalsSinceFlush + 1;
@@ -80,9 +71,5 @@ final class LogTrimmer {
     } catch (RuntimeException failure) {
       onFailure.accept(failure);
     }
-  }
-
-  void close() {
-    timer.shutdownNow();
   }
 }

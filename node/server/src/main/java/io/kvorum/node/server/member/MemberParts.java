@@ -88,6 +88,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -95,8 +96,8 @@ import java.util.stream.Stream;
 /// them.
 ///
 /// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply stage
-/// and its readers, compaction, the watch hub and its reader, the slow and the disk readers, the
-/// log trimmer and the space guard. Client connections run on the event loops of the client ports.
+/// and its readers, compaction, the watch hub and its reader, the slow and the disk readers,
+/// housekeeping and the space guard. Client connections run on the event loops of the client ports.
 /// On a small machine, the Raft loop is one of those.
 final class MemberParts {
 
@@ -156,6 +157,10 @@ final class MemberParts {
   final LogStage log;
   final CompactionStage compaction;
   final LogTrimmer logTrimmer;
+  final HeapGrowth heap;
+  final ScheduledExecutorService housekeeping =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("housekeeping").daemon().factory());
   final SpaceGuard space;
   final WriteAdmission admission;
   final Authentication authentication;
@@ -338,8 +343,8 @@ final class MemberParts {
             raftStage,
             this::appliedIndex,
             () -> disk.excess(recovered.log().log(), views.figures().bytesInUse()),
-            HeapGrowth.ofProcess(() -> memory.usage().reserved()),
             failed);
+    heap = HeapGrowth.ofProcess(() -> memory.usage().reserved());
   }
 
   private static MemberRecovery.Recovered recover(
@@ -593,7 +598,7 @@ final class MemberParts {
   void close(boolean graceful) {
     raftStage.close();
     network.close();
-    logTrimmer.close();
+    housekeeping.shutdownNow();
     snapshotFetch.close();
     log.close();
     apply.close();

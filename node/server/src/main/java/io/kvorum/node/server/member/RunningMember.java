@@ -101,7 +101,8 @@ public final class RunningMember implements Member {
     parts.apply.start();
     parts.compaction.start();
     parts.hub.start();
-    parts.logTrimmer.start();
+    Timers.every(parts.housekeeping, 1, TimeUnit.SECONDS, parts.heap::look);
+    parts.logTrimmer.start(parts.housekeeping);
     parts.raftStage.start(
         new RaftStage.Running(
             parts.replica(new ReplicaListener()),
