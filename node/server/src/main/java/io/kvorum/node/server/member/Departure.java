@@ -3,9 +3,14 @@ package io.kvorum.node.server.member;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.server.api.Departures;
+import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.front.ClientFront;
+import io.kvorum.node.server.peer.LeaderClient;
+import io.kvorum.node.server.stage.LatestView;
+import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.standby.StandbyService;
+import io.kvorum.node.server.status.RaftStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -29,10 +34,18 @@ final class Departure implements Departures {
   private static final long POLL_MILLIS = 5;
 
   private final MemberConfig config;
-  private final MemberParts parts;
+  private final Parts parts;
   private final ClientFront front;
 
-  Departure(MemberConfig config, MemberParts parts, ClientFront front) {
+  /// The parts that a departure works with.
+  record Parts(
+      RaftStage raftStage,
+      RaftStatus raft,
+      LatestView views,
+      LeaderClient peers,
+      OpenStreams streams) {}
+
+  Departure(MemberConfig config, Parts parts, ClientFront front) {
     this.config = config;
     this.parts = parts;
     this.front = front;
@@ -40,19 +53,21 @@ final class Departure implements Departures {
 
   @Override
   public void before(MemberId member, Runnable removal) {
-    parts.raftStage.post(replica -> {
-      if (replica.mayRemoveRunning(member)) {
-        var _ = drain(member).whenComplete((_, _) -> removal.run());
-      } else {
-        removal.run();
-      }
-    });
+    parts
+        .raftStage()
+        .post(replica -> {
+          if (replica.mayRemoveRunning(member)) {
+            var _ = drain(member).whenComplete((_, _) -> removal.run());
+          } else {
+            removal.run();
+          }
+        });
   }
 
   private CompletableFuture<?> drain(MemberId member) {
     return member.value() == config.identity().memberId()
         ? drain(true)
-        : parts.network.leaderClient().drain(member, DRAIN_MILLIS + ANSWER_MILLIS);
+        : parts.peers().drain(member, DRAIN_MILLIS + ANSWER_MILLIS);
   }
 
   /// Gives up leadership and sends this member's clients to the others. If no removal follows, the
@@ -68,7 +83,7 @@ final class Departure implements Departures {
           handOver();
           BooleanSupplier drained =
               () -> {
-                parts.streams.endAll();
+                parts.streams().endAll();
                 return front.isDrained(byOwnClient);
               };
           if (!await(deadline, drained)) {
@@ -81,11 +96,9 @@ final class Departure implements Departures {
   /// A deleted namespace stops all members and agents at once. The agents need this cluster's log
   /// to lift the source's fence.
   void awaitCutOver() {
-    if (StandbyService.holdsFence(parts.raft.clusterId(), parts.views)) {
+    if (holdsFence()) {
       LOG.info("waiting for the cut-over to end");
-      if (!await(
-          deadlineAfter(CUT_OVER_MILLIS),
-          () -> !StandbyService.holdsFence(parts.raft.clusterId(), parts.views))) {
+      if (!await(deadlineAfter(CUT_OVER_MILLIS), () -> !holdsFence())) {
         LOG.warn("the cut-over has not ended, so its source may still be fenced");
       }
     }
@@ -93,25 +106,25 @@ final class Departure implements Departures {
 
   /// Transfers leadership, so that clients hardly notice when this member is gone.
   void handOver() {
-    if (!leads()) {
+    if (!parts.raft().isLeader()) {
       return;
     }
-    if (parts.cluster().membership().voters().size() == 1) {
+    if (parts.raft().cluster().membership().voters().size() == 1) {
       LOG.info("skipped leadership transfer for single voting member cluster");
       return;
     }
     LOG.info("leadership transfer starting");
-    parts.raftStage.post(Replica::maybeHandOver);
+    parts.raftStage().post(Replica::maybeHandOver);
     long electionMillis = (long) config.timing().electionTicks() * config.timing().tickMillis();
-    if (await(deadlineAfter(electionMillis), () -> !leads())) {
+    if (await(deadlineAfter(electionMillis), () -> !parts.raft().isLeader())) {
       LOG.info("leadership transfer finished");
     } else {
       LOG.warn("leadership transfer failed");
     }
   }
 
-  private boolean leads() {
-    return parts.raft.isLeader();
+  private boolean holdsFence() {
+    return StandbyService.holdsFence(parts.raft().clusterId(), parts.views());
   }
 
   private static long deadlineAfter(long millis) {

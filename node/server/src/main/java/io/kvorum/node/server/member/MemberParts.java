@@ -241,7 +241,6 @@ final class MemberParts {
     snapshotSender =
         new SnapshotSender(
             stateHolder, config.folders().received(), raftStage, pace, backend.counters());
-    departure = new Departure(config, this, front);
     network =
         new PeerNetwork(
             config,
@@ -249,8 +248,12 @@ final class MemberParts {
             port,
             raft,
             backend.counters(),
-            new PeerNetwork.Hooks(
-                removed, () -> departure.drain(false), snapshotSender::isReading));
+            new PeerNetwork.Hooks(removed, this::drainForPeer, snapshotSender::isReading));
+    departure =
+        new Departure(
+            config,
+            new Departure.Parts(raftStage, raft, views, network.leaderClient(), streams),
+            front);
     snapshotFetch =
         new SnapshotFetch(
             stateHolder,
@@ -362,6 +365,10 @@ final class MemberParts {
         stateHolder.current().store(),
         () -> Math.max(0, disk.latest().spareBytes()),
         hold -> ArchiveDriver.reportBroken(hold, backend.counters()));
+  }
+
+  private CompletableFuture<?> drainForPeer() {
+    return departure.drain(false);
   }
 
   private void freeSpace() {
@@ -586,7 +593,7 @@ final class MemberParts {
     apply.flush();
   }
 
-  Cluster cluster() {
+  private Cluster cluster() {
     return apply.cluster();
   }
 
