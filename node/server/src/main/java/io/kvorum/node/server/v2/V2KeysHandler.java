@@ -2,7 +2,6 @@ package io.kvorum.node.server.v2;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
@@ -21,7 +20,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.stage.PendingCall;
-import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.server.status.RaftStatus;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -62,6 +61,7 @@ final class V2KeysHandler extends BufferedBody {
   /// @param nanosNow nanoseconds since the epoch
   record Parts(
       Backend backend,
+      RaftStatus raft,
       WriteAdmission admission,
       V2Watches watches,
       V2Counters counts,
@@ -120,7 +120,8 @@ final class V2KeysHandler extends BufferedBody {
 
   private void perform(KeysRequest request) {
     switch (request) {
-      case KeysRequest.Change change -> change(change);
+      case KeysRequest.Change change ->
+          parts.admission().admit(change.command(), new Changing(change));
       case KeysRequest.Get get when get.quorum() ->
           parts.backend().submit(new Request.Read(new Quorum(get)));
       case KeysRequest.Get get -> get(get);
@@ -132,27 +133,6 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   // ---- Changes
-
-  /// The quota does not count the v2 tree, but the tree must not fill the disk. Files keep
-  /// overwritten rows for a while, so they may use twice the quota.
-  private boolean hasSpaceFor(V2Command command) {
-    return command instanceof V2Command.Delete
-        || command instanceof V2Command.CompareAndDelete
-        || (!parts.backend().isDiskFull()
-            && parts.backend().bytesOnDisk() / 2 <= parts.backend().quotaBytes());
-  }
-
-  private void change(KeysRequest.Change change) {
-    if (parts.backend().isStandby()) {
-      internal(ApiError.STANDBY);
-      return;
-    }
-    if (!hasSpaceFor(change.command())) {
-      internal(ApiError.NO_SPACE);
-      return;
-    }
-    parts.admission().admit(change.command(), new Changing(change));
-  }
 
   private final class Changing extends UnaryCall<Void> {
     private final KeysRequest.Change change;
@@ -449,16 +429,15 @@ final class V2KeysHandler extends BufferedBody {
   }
 
   private Map.Entry<String, String> cluster() {
-    return V2Api.clusterId(parts.backend());
+    return V2Api.clusterId(parts.raft());
   }
 
   private List<Map.Entry<String, String>> headers(long index) {
-    LocalStatus.Summary summary = parts.backend().currentStatus();
     var headers = new ArrayList<Map.Entry<String, String>>();
     headers.add(cluster());
     headers.add(Map.entry("x-etcd-index", Long.toString(index)));
-    headers.add(Map.entry("x-raft-index", Long.toString(summary.committedIndex())));
-    headers.add(Map.entry("x-raft-term", Long.toString(summary.term())));
+    headers.add(Map.entry("x-raft-index", Long.toString(parts.raft().committedIndex())));
+    headers.add(Map.entry("x-raft-term", Long.toString(parts.raft().term())));
     return headers;
   }
 }
