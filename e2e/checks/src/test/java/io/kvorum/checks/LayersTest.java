@@ -202,6 +202,12 @@ final class LayersTest {
         .check(ALL);
   }
 
+  /// Gson is on the class path only because gRPC needs it.
+  @Test
+  void json_isLeftToJackson() {
+    noClasses().should().dependOnClassesThat().resideInAPackage("com.google.gson..").check(ALL);
+  }
+
   /// Any other timer would hide its task's failure.
   @Test
   void programs_scheduleOnlyThroughTimers() {

@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.ArchiveFixture.Restored;
 import io.kvorum.node.archive.ArchiveFixture.Run;
@@ -20,6 +19,7 @@ import io.kvorum.node.archive.retention.RetentionPolicy;
 import io.kvorum.node.archive.save.BackupOutcome;
 import io.kvorum.node.archive.save.BackupRequest;
 import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -304,6 +304,10 @@ final class ArchiveTest {
     "stateRevision, other, $.contents.stateRevision is missing",
     "'\"members\":[', '\"members\":[null],\"other\":[', $.store.members[] is missing",
     "'\"sizeBytes\"', '\"sizeBytes\":{},\"other\"', $.sizeBytes is missing or invalid",
+    "'\"sizeBytes\"', '\"sizeBytes\":\"\",\"other\"', $.sizeBytes is missing or invalid",
+    "'\"sizeBytes\"', '\"sizeBytes\":null,\"other\"', $.sizeBytes is missing or invalid",
+    "'\"sizeBytes\"', '\"sizeBytes\":1.5,\"other\"', $.sizeBytes is missing or invalid",
+    "'\"sizeBytes\"', '\"sizeBytes\":9223372036854775808,\"other\"', out of range",
     "'\"format\":1', '\"format\":2,\"proof\":[]', has format 2"
   })
   void intactManifestThatCannotBeRead_isAnError_andNothingIsDeleted(
@@ -322,11 +326,11 @@ final class ArchiveTest {
 
   /// Edits a manifest's compact JSON, and corrects its checksum.
   private static byte[] edited(byte[] manifest, String from, String to) {
-    String compact = JsonParser.parseString(new String(manifest, UTF_8)).toString();
-    JsonObject fields = JsonParser.parseString(compact.replace(from, to)).getAsJsonObject();
+    String compact = JsonTrees.parse(new String(manifest, UTF_8)).toString();
+    ObjectNode fields = JsonTrees.parseObject(compact.replace(from, to));
     fields.remove("checksum");
     byte[] hash = BackupFile.sha256().digest(fields.toString().getBytes(UTF_8));
-    fields.addProperty("checksum", HexFormat.of().formatHex(hash));
+    fields.put("checksum", HexFormat.of().formatHex(hash));
     return fields.toString().getBytes(UTF_8);
   }
 

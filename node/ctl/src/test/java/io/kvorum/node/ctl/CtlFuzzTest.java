@@ -4,11 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.Gson;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.catalog.Ancestor;
@@ -23,6 +22,7 @@ import io.kvorum.node.ctl.command.CommandParser;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.flags.ShellWords;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import io.kvorum.node.proto.auth.User;
 import io.kvorum.node.proto.mvcc.KeyValue;
@@ -44,7 +44,7 @@ final class CtlFuzzTest extends FuzzTarget {
       "00000002-delta-5-9-20260101T000000.000Z-c1-s100-00000000-0123abcd";
 
   private final Method checksum =
-      method("node.archive.catalog.BackupManifest", "checksum", JsonObject.class);
+      method("node.archive.catalog.BackupManifest", "checksum", ObjectNode.class);
   private final Method manifest =
       method("node.archive.catalog.BackupManifest", "parse", String.class, String.class);
   private final Path file = temporaryFile();
@@ -96,34 +96,37 @@ final class CtlFuzzTest extends FuzzTarget {
   }
 
   private static String manifest() {
-    return new Gson()
-        .toJson(
-            new BackupManifest(
-                1,
-                NAME,
-                "delta",
-                "2026-01-01T00:00:00Z",
-                100,
-                "ab",
-                new BackupManifest.Contents(5, 9, 0, 9, "ab", 1, "ab", List.of("ab")),
-                new BackupManifest.Origin("1", "3.6.0", "0.1.0", 1, List.of("a"), null),
-                new BackupManifest.Labels("owner", "id"),
-                List.of(new Ancestor("2", 1, 2, 3, Ancestor.Basis.COPIED, 4)),
-                new BackupManifest.Predecessor(NAME, "ab"),
-                new BackupManifest.Proof(9, "2026-01-01T00:00:00Z", 1.5, 7)));
+    var sample =
+        new BackupManifest(
+            1,
+            NAME,
+            "delta",
+            "2026-01-01T00:00:00Z",
+            100,
+            "ab",
+            new BackupManifest.Contents(5, 9, 0, 9, "ab", 1, "ab", List.of("ab")),
+            new BackupManifest.Origin("1", "3.6.0", "0.1.0", 1, List.of("a"), null),
+            new BackupManifest.Labels("owner", "id"),
+            List.of(new Ancestor("2", 1, 2, 3, Ancestor.Basis.COPIED, 4)),
+            new BackupManifest.Predecessor(NAME, "ab"),
+            new BackupManifest.Proof(9, "2026-01-01T00:00:00Z", 1.5, 7));
+    return new ObjectMapper()
+        .configure(JsonNodeFeature.READ_NULL_PROPERTIES, false)
+        .valueToTree(sample)
+        .toString();
   }
 
   /// Reads the text as it is, and with a correct checksum.
   private void readManifest(String text) {
     call(manifest, text, NAME);
-    JsonElement json;
+    JsonNode json;
     try {
-      json = JsonParser.parseString(text);
-    } catch (JsonParseException _) {
+      json = JsonTrees.parse(text);
+    } catch (IllegalArgumentException _) {
       return;
     }
-    if (json instanceof JsonObject fields) {
-      fields.add("checksum", (JsonElement) call(checksum, fields));
+    if (json instanceof ObjectNode fields) {
+      fields.put("checksum", (String) call(checksum, fields));
       call(manifest, fields.toString(), NAME);
     }
   }

@@ -1,16 +1,20 @@
 package io.kvorum.node.archive.catalog;
 
-import com.google.gson.Gson;
-import com.google.gson.GsonBuilder;
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
-import com.google.gson.JsonPrimitive;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.util.DefaultIndenter;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.net.json.JsonTrees;
+import java.io.UncheckedIOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -42,8 +46,18 @@ public record BackupManifest(
   static final int FORMAT = 1;
 
   private static final String CHECKSUM = "checksum";
-  private static final Gson JSON =
-      new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
+  private static final JsonMapper JSON =
+      JsonMapper.builder()
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          // A component that is null gets no field.
+          .disable(JsonNodeFeature.READ_NULL_PROPERTIES)
+          .defaultPrettyPrinter(
+              new DefaultPrettyPrinter(
+                      Separators.createDefaultInstance()
+                          .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                          .withArrayEmptySeparator(""))
+                  .withArrayIndenter(DefaultIndenter.SYSTEM_LINEFEED_INSTANCE))
+          .build();
 
   /// What is in the data object.
   ///
@@ -105,9 +119,13 @@ public record BackupManifest(
 
   /// The JSON text, with a checksum of its other fields.
   String toJson() {
-    JsonObject fields = JSON.toJsonTree(this).getAsJsonObject();
-    fields.add(CHECKSUM, checksum(fields));
-    return JSON.toJson(fields) + "\n";
+    ObjectNode fields = JSON.valueToTree(this);
+    fields.put(CHECKSUM, checksum(fields));
+    try {
+      return JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields) + "\n";
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /// Parses a manifest. Empty if it is damaged: it is no JSON, or its checksum is wrong.
@@ -118,31 +136,29 @@ public record BackupManifest(
     return intactFields(text).map(fields -> read(fields, uri));
   }
 
-  private static Optional<JsonObject> intactFields(String text) {
+  private static Optional<ObjectNode> intactFields(String text) {
     try {
-      if (JsonParser.parseString(text) instanceof JsonObject fields) {
-        JsonElement stated = fields.remove(CHECKSUM);
-        if (checksum(fields).equals(stated)) {
-          return Optional.of(fields);
-        }
-      }
-      return Optional.empty();
-    } catch (JsonParseException _) {
+      ObjectNode fields = JsonTrees.parseObject(text);
+      String stated = JsonTrees.text(fields, CHECKSUM);
+      fields.remove(CHECKSUM);
+      return checksum(fields).equals(stated) ? Optional.of(fields) : Optional.empty();
+    } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
   }
 
-  private static BackupManifest read(JsonObject fields, String uri) {
+  private static BackupManifest read(ObjectNode fields, String uri) {
     try {
-      if (fields.get("format") instanceof JsonPrimitive format && format.getAsInt() > FORMAT) {
+      long format = JsonTrees.number(fields, "format");
+      if (format > FORMAT) {
         throw new ArchiveException(
             Reason.INVALID_ARGUMENT,
             "%s has format %s, and this ctl reads up to %d; use a newer ctl"
                 .formatted(uri, format, FORMAT));
       }
       requireComplete(fields, BackupManifest.class, "$");
-      return JSON.fromJson(fields, BackupManifest.class);
-    } catch (JsonParseException | NumberFormatException e) {
+      return JSON.treeToValue(fields, BackupManifest.class);
+    } catch (JsonProcessingException | IllegalArgumentException e) {
       throw new ArchiveException(
           Reason.INVALID_ARGUMENT,
           "cannot read %s: %s; put back the original if it was edited, or use a newer ctl"
@@ -151,24 +167,34 @@ public record BackupManifest(
     }
   }
 
-  /// Gson would take a missing field or an unknown constant as null or 0.
-  private static void requireComplete(@Nullable JsonElement json, Type type, String path) {
-    if (json instanceof JsonObject fields && type instanceof Class<?> record && record.isRecord()) {
+  /// Jackson would take a missing or mistyped field as null or 0.
+  private static void requireComplete(JsonNode json, Type type, String path) {
+    if (json instanceof ObjectNode fields && type instanceof Class<?> record && record.isRecord()) {
       for (RecordComponent part : record.getRecordComponents()) {
         String name = part.getName();
         if (fields.has(name) || !part.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
-          requireComplete(fields.get(name), part.getGenericType(), path + "." + name);
+          requireComplete(fields.path(name), part.getGenericType(), path + "." + name);
         }
       }
-    } else if (json instanceof JsonArray items && type instanceof ParameterizedType list) {
+    } else if (json instanceof ArrayNode items && type instanceof ParameterizedType list) {
       items.forEach(item -> requireComplete(item, list.getActualTypeArguments()[0], path + "[]"));
-    } else if (!(json instanceof JsonPrimitive) || JSON.fromJson(json, type) == null) {
-      throw new JsonParseException(path + " is missing or invalid");
+    } else if (!isScalarOf(json, type)) {
+      throw new IllegalArgumentException(path + " is missing or invalid");
     }
   }
 
-  private static JsonPrimitive checksum(JsonObject fields) {
-    byte[] compact = fields.toString().getBytes(StandardCharsets.UTF_8);
-    return new JsonPrimitive(HexFormat.of().formatHex(BackupFile.sha256().digest(compact)));
+  private static boolean isScalarOf(JsonNode json, Type type) {
+    if (json.isTextual()) {
+      return type.equals(String.class) || (type instanceof Class<?> named && named.isEnum());
+    }
+    if (type.equals(double.class)) {
+      return json.isNumber();
+    }
+    return json.isIntegralNumber() && (type.equals(long.class) || type.equals(int.class));
+  }
+
+  private static String checksum(ObjectNode fields) {
+    byte[] compact = JsonTrees.write(fields).getBytes(StandardCharsets.UTF_8);
+    return HexFormat.of().formatHex(BackupFile.sha256().digest(compact));
   }
 }

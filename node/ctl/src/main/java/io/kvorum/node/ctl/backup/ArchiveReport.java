@@ -1,8 +1,9 @@
 package io.kvorum.node.ctl.backup;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
 import io.kvorum.node.archive.catalog.BackupManifest;
+import io.kvorum.node.net.json.JsonTrees;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,19 +14,23 @@ final class ArchiveReport {
   /// A Pod's termination message has room for little more.
   static final int MAX_BYTES = 3_500;
 
-  private final JsonObject json = new JsonObject();
+  private final ObjectNode json = JsonTrees.newObject();
   private final StringBuilder text = new StringBuilder();
   private final List<String> warnings = new ArrayList<>();
 
   /// Sets a field, unless the value is empty.
   void put(String name, String value) {
     if (!value.isEmpty()) {
-      json.addProperty(name, value);
+      json.put(name, value);
     }
   }
 
-  void put(String name, Number value) {
-    json.addProperty(name, value);
+  void put(String name, long value) {
+    json.put(name, value);
+  }
+
+  void put(String name, double value) {
+    json.put(name, value);
   }
 
   /// Adds what the archive can restore.
@@ -41,11 +46,10 @@ final class ArchiveReport {
   }
 
   void put(BackupManifest.Proof proof) {
-    var verified = new JsonObject();
-    verified.addProperty("revision", proof.revision());
-    verified.addProperty("time", proof.time());
-    verified.addProperty("restoreSeconds", proof.restoreSeconds());
-    json.add("verified", verified);
+    json.putObject("verified")
+        .put("revision", proof.revision())
+        .put("time", proof.time())
+        .put("restoreSeconds", proof.restoreSeconds());
   }
 
   void say(String line) {
@@ -65,28 +69,28 @@ final class ArchiveReport {
     return warnings;
   }
 
-  JsonObject json() {
+  ObjectNode json() {
     return json;
   }
 
   /// The JSON as a line of at most [#MAX_BYTES]. It shortens the longest free text until that fits.
-  static String bounded(JsonObject result) {
-    JsonObject copy = result.deepCopy();
-    JsonObject texts = copy.has("error") ? copy.getAsJsonObject("error") : copy;
-    while (copy.toString().getBytes(StandardCharsets.UTF_8).length >= MAX_BYTES) {
+  static String bounded(ObjectNode result) {
+    ObjectNode copy = result.deepCopy();
+    ObjectNode texts = copy.get("error") instanceof ObjectNode error ? error : copy;
+    while (JsonTrees.write(copy).getBytes(StandardCharsets.UTF_8).length >= MAX_BYTES) {
       String name = "";
       String longest = "";
       for (String each : List.of("message", "warning", "gap", "fork", "uri")) {
-        if (texts.has(each) && texts.get(each).getAsString().length() > longest.length()) {
+        if (texts.has(each) && JsonTrees.text(texts, each).length() > longest.length()) {
           name = each;
-          longest = texts.get(each).getAsString();
+          longest = JsonTrees.text(texts, each);
         }
       }
       // The start names the object, and the end the next step.
       int part = longest.length() * 2 / 5;
-      texts.addProperty(
+      texts.put(
           name, longest.substring(0, part) + " ... " + longest.substring(longest.length() - part));
     }
-    return copy + "\n";
+    return JsonTrees.write(copy) + "\n";
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.backup;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.destination.DestinationException;
@@ -8,6 +8,7 @@ import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.migrate.SecondClusterFlags;
 import io.kvorum.node.ctl.snapshot.SnapshotCommands;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,7 +91,7 @@ final class ArchiveRestore {
   private static ArchiveReport restore(ArchiveRun run) throws IOException {
     var report = new ArchiveReport();
     try (RestoreSource source = RestoreSource.of(run)) {
-      JsonObject restored = alreadyRestored(run).orElse(null);
+      ObjectNode restored = alreadyRestored(run).orElse(null);
       if (restored == null) {
         if (run.flags().values().isSet("save-first")) {
           BackupCommands.saveFirst(run, run.flags().values().text("save-first").equals("delta"));
@@ -102,7 +103,7 @@ final class ArchiveRestore {
       } else {
         describeAgain(source, restored, report);
       }
-      long revision = restored.get("backupRevision").getAsLong();
+      long revision = JsonTrees.number(restored, "backupRevision");
       if (run.flags().values().isSet("for-etcd")) {
         if (restored.has("fenced")) {
           throw ArchiveFlags.invalid(
@@ -114,26 +115,28 @@ final class ArchiveRestore {
         // The source does not know by how much the revision was raised.
         report.put(
             "ancestor",
-            report.json().get("ancestor").getAsString() + "/" + restored.get("revision"));
+            JsonTrees.text(report.json(), "ancestor")
+                + "/"
+                + JsonTrees.number(restored, "revision"));
       }
       report.put("revision", revision);
-      report.put("clusterID", restored.get("clusterID").getAsString());
-      report.put("keys", restored.get("keys").getAsLong());
-      report.put("leases", restored.get("leases").getAsLong());
+      report.put("clusterID", JsonTrees.text(restored, "clusterID"));
+      report.put("keys", JsonTrees.number(restored, "keys"));
+      report.put("leases", JsonTrees.number(restored, "leases"));
       report.say(
           "Restored revision %d with %s keys and %s leases. The new cluster's ID is %s."
               .formatted(
                   revision,
-                  restored.get("keys"),
-                  restored.get("leases"),
-                  restored.get("clusterID").getAsString()));
+                  JsonTrees.number(restored, "keys"),
+                  JsonTrees.number(restored, "leases"),
+                  JsonTrees.text(restored, "clusterID")));
       return report;
     }
   }
 
   /// Restores a file that does not exist. That finds a finished restore, wrong flags and a
   /// directory that is in use, all before a long download.
-  private static Optional<JsonObject> alreadyRestored(ArchiveRun run) {
+  private static Optional<ObjectNode> alreadyRestored(ArchiveRun run) {
     String nothing = run.work().newPath("nothing.db").toString();
     try {
       return Optional.of(new MemberProgram(run).call(PASSED_ON, "restore-snapshot", nothing));
@@ -145,7 +148,7 @@ final class ArchiveRestore {
     }
   }
 
-  private static JsonObject restoreFile(ArchiveRun run, Path file, RestoreSource source) {
+  private static ObjectNode restoreFile(ArchiveRun run, Path file, RestoreSource source) {
     run.progress("restoring");
     try {
       return new MemberProgram(run)
@@ -159,10 +162,10 @@ final class ArchiveRestore {
 
   /// The data directory is what counts, so a source that is gone by now is no failure.
   private static void describeAgain(
-      RestoreSource source, JsonObject restored, ArchiveReport report) {
+      RestoreSource source, ObjectNode restored, ArchiveReport report) {
     report.say("The data directory holds this restore already.");
     try {
-      source.describe(restored.get("backupRevision").getAsLong(), report);
+      source.describe(JsonTrees.number(restored, "backupRevision"), report);
     } catch (ArchiveException | DestinationException e) {
       report.warn(List.of("the source cannot be read any more: " + e.getMessage()));
     }

@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.backup;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.WorkFolder;
@@ -14,6 +14,7 @@ import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.console.ShutdownSignals;
 import io.kvorum.node.ctl.snapshot.OfflineProcess;
 import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +62,10 @@ final class ArchiveRun implements AutoCloseable {
         invocation.printError("Warning: " + warning);
       }
       boolean asJson = invocation.settings().writeOut().equals("json");
-      invocation.console().output().text(asJson ? report.json() + "\n" : report.text());
+      invocation
+          .console()
+          .output()
+          .text(asJson ? JsonTrees.write(report.json()) + "\n" : report.text());
     };
   }
 
@@ -96,7 +100,7 @@ final class ArchiveRun implements AutoCloseable {
     return e.getStackTrace().length == 0 ? "an unknown place" : e.getStackTrace()[0].toString();
   }
 
-  private static void writeResult(Invocation invocation, JsonObject result) throws CtlFailure {
+  private static void writeResult(Invocation invocation, ObjectNode result) throws CtlFailure {
     String file = invocation.flags().text("result-file");
     try {
       if (!file.isEmpty()) {

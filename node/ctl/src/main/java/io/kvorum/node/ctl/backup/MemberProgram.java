@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.backup;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.WorkFolder;
@@ -9,6 +9,7 @@ import io.kvorum.node.archive.save.Replayer;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.snapshot.OfflineProcess;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,11 +42,11 @@ record MemberProgram(ArchiveRun run) implements Replayer {
   @Override
   public LiveStore.KvHash hash(Path dataDirectory) {
     run.progress("hashing the restored data");
-    JsonObject result =
+    ObjectNode result =
         call(List.of(), "inspect", "--data-dir=" + dataDirectory, "--hash", workDirectory());
     return new LiveStore.KvHash(
-        result.get("hash").getAsLong(),
-        result.has("compactRevision") ? result.get("compactRevision").getAsLong() : -1);
+        JsonTrees.number(result, "hash"),
+        result.has("compactRevision") ? JsonTrees.number(result, "compactRevision") : -1);
   }
 
   @Override
@@ -53,7 +54,7 @@ record MemberProgram(ArchiveRun run) implements Replayer {
     var _ = saveSnapshot(dataDirectory, backup);
   }
 
-  JsonObject saveSnapshot(Path dataDirectory, Path backup) {
+  ObjectNode saveSnapshot(Path dataDirectory, Path backup) {
     run.progress("saving a backup of " + dataDirectory);
     return call(
         List.of(),
@@ -63,7 +64,7 @@ record MemberProgram(ArchiveRun run) implements Replayer {
         workDirectory());
   }
 
-  JsonObject inspect(Path dataDirectory) {
+  ObjectNode inspect(Path dataDirectory) {
     return call(List.of(), "inspect", "--data-dir=" + dataDirectory, workDirectory());
   }
 
@@ -77,7 +78,7 @@ record MemberProgram(ArchiveRun run) implements Replayer {
   }
 
   /// Runs a command with those of `flags` that ctl was given, and returns its result.
-  JsonObject call(List<FlagSpec> flags, String... words) {
+  ObjectNode call(List<FlagSpec> flags, String... words) {
     try {
       return switch (OfflineProcess.run(run.forChild(), flags, words)) {
         case OfflineProcess.Ending.Done done -> done.result();

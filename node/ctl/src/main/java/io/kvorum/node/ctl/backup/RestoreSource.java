@@ -1,7 +1,7 @@
 package io.kvorum.node.ctl.backup;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.io.ByteStreams;
-import com.google.gson.JsonObject;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.ProgressStream;
@@ -23,6 +23,7 @@ import io.kvorum.node.backup.etcd.SyncingOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.migrate.ImportSource;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.standby.StoreFailure;
 import java.io.IOException;
 import java.io.InputStream;
@@ -299,11 +300,11 @@ sealed interface RestoreSource extends AutoCloseable {
     public Path fetch(ArchiveReport report) {
       String expected = run.flags().clusterId("expect-cluster-id");
       Path file = run.work().newPath("survivor.db");
-      JsonObject saved =
+      ObjectNode saved =
           isOfEtcd()
               ? copyOfEtcd(file, expected)
               : new MemberProgram(run).saveSnapshot(directory, file);
-      String clusterId = saved.get("clusterID").getAsString();
+      String clusterId = JsonTrees.text(saved, "clusterID");
       if (!expected.isEmpty() && !expected.equals(clusterId)) {
         throw ArchiveFlags.invalid(
             "%s belongs to cluster %s, not %s; choose a member of that cluster"
@@ -324,7 +325,7 @@ sealed interface RestoreSource extends AutoCloseable {
                   listing.open(own, own.ancestors()),
                   run.work(),
                   file,
-                  saved.get("sha256").getAsString(),
+                  JsonTrees.text(saved, "sha256"),
                   Instant.now(),
                   run::progress);
           report.put("uri", uri);
@@ -344,12 +345,12 @@ sealed interface RestoreSource extends AutoCloseable {
     }
 
     /// etcd's database does not tell its cluster's ID.
-    private JsonObject copyOfEtcd(Path file, String clusterId) {
+    private ObjectNode copyOfEtcd(Path file, String clusterId) {
       try {
         BackupFile.addHash(Files.copy(directory.resolve(ETCD_DATABASE), file));
-        var saved = new JsonObject();
-        saved.addProperty("clusterID", clusterId);
-        saved.addProperty(
+        ObjectNode saved = JsonTrees.newObject();
+        saved.put("clusterID", clusterId);
+        saved.put(
             "sha256", String.valueOf(Files.getLastModifiedTime(directory.resolve(ETCD_DATABASE))));
         return saved;
       } catch (IOException e) {
@@ -362,10 +363,10 @@ sealed interface RestoreSource extends AutoCloseable {
       return "--copy-of=" + (isOfEtcd() ? "" : directory);
     }
 
-    private void put(ArchiveReport report, JsonObject member) {
-      report.put("sourceClusterID", member.get("clusterID").getAsString());
+    private void put(ArchiveReport report, ObjectNode member) {
+      report.put("sourceClusterID", JsonTrees.text(member, "clusterID"));
       report.put("uri", uri());
-      report.put("time", member.has("time") ? member.get("time").getAsString() : "");
+      report.put("time", member.has("time") ? JsonTrees.text(member, "time") : "");
     }
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.node.ctl.discovery;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -28,9 +28,9 @@ record DiscoveryResponse(int status, String type, String text, long index) {
 
   /// An error without an API v2 code. Clients retry on a 5xx status.
   static DiscoveryResponse message(int status, String message) {
-    var json = new JsonObject();
-    json.addProperty("message", message);
-    return new DiscoveryResponse(status, JSON, json + "\n", 0);
+    ObjectNode json = JsonTrees.newObject();
+    json.put("message", message);
+    return new DiscoveryResponse(status, JSON, JsonTrees.write(json) + "\n", 0);
   }
 
   static DiscoveryResponse notFound(String key, long index) {
@@ -51,22 +51,22 @@ record DiscoveryResponse(int status, String type, String text, long index) {
 
   private static DiscoveryResponse error(
       int status, int code, String message, String cause, long index) {
-    var json = new JsonObject();
-    json.addProperty("errorCode", code);
-    json.addProperty("message", message);
-    json.addProperty("cause", cause);
-    json.addProperty("index", index);
-    return new DiscoveryResponse(status, JSON, json + "\n", index);
+    ObjectNode json = JsonTrees.newObject();
+    json.put("errorCode", code);
+    json.put("message", message);
+    json.put("cause", cause);
+    json.put("index", index);
+    return new DiscoveryResponse(status, JSON, JsonTrees.write(json) + "\n", index);
   }
 
   /// An API v2 event or read result.
   static DiscoveryResponse event(
-      int status, String action, JsonObject node, Optional<JsonObject> previous, long index) {
-    var json = new JsonObject();
-    json.addProperty("action", action);
-    json.add("node", node);
-    previous.ifPresent(before -> json.add("prevNode", before));
-    return new DiscoveryResponse(status, JSON, json + "\n", index);
+      int status, String action, ObjectNode node, Optional<ObjectNode> previous, long index) {
+    ObjectNode json = JsonTrees.newObject();
+    json.put("action", action);
+    json.set("node", node);
+    previous.ifPresent(before -> json.set("prevNode", before));
+    return new DiscoveryResponse(status, JSON, JsonTrees.write(json) + "\n", index);
   }
 
   /// The empty response to a long poll that timed out.
@@ -74,41 +74,39 @@ record DiscoveryResponse(int status, String type, String text, long index) {
     return new DiscoveryResponse(200, JSON, "", index);
   }
 
-  static JsonObject node(String key, KeyValue pair) {
+  static ObjectNode node(String key, KeyValue pair) {
     return node(
         key, pair.getValue().toStringUtf8(), pair.getModRevision(), pair.getCreateRevision());
   }
 
-  static JsonObject node(String key, String value, long modified, long created) {
-    var node = new JsonObject();
-    node.addProperty("key", key);
-    node.addProperty("value", value);
+  static ObjectNode node(String key, String value, long modified, long created) {
+    ObjectNode node = JsonTrees.newObject();
+    node.put("key", key);
+    node.put("value", value);
     return indexed(node, modified, created);
   }
 
   /// The directory of a token.
-  static JsonObject directory(String key, List<JsonObject> children, KeyValue size) {
-    var node = new JsonObject();
-    node.addProperty("key", key);
-    node.addProperty("dir", true);
+  static ObjectNode directory(String key, List<ObjectNode> children, KeyValue size) {
+    ObjectNode node = JsonTrees.newObject();
+    node.put("key", key);
+    node.put("dir", true);
     if (!children.isEmpty()) {
-      var nodes = new JsonArray();
-      children.forEach(nodes::add);
-      node.add("nodes", nodes);
+      node.putArray("nodes").addAll(children);
     }
     return indexed(node, size.getCreateRevision(), size.getCreateRevision());
   }
 
   /// A deleted key.
-  static JsonObject gone(String key, KeyValue before, long index) {
-    var node = new JsonObject();
-    node.addProperty("key", key);
+  static ObjectNode gone(String key, KeyValue before, long index) {
+    ObjectNode node = JsonTrees.newObject();
+    node.put("key", key);
     return indexed(node, index, before.getCreateRevision());
   }
 
-  private static JsonObject indexed(JsonObject node, long modified, long created) {
-    node.addProperty("modifiedIndex", modified);
-    node.addProperty("createdIndex", created);
+  private static ObjectNode indexed(ObjectNode node, long modified, long created) {
+    node.put("modifiedIndex", modified);
+    node.put("createdIndex", created);
     return node;
   }
 }

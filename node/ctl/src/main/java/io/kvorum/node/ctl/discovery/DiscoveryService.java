@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.discovery;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.mvcc.KeyValue;
@@ -141,7 +141,7 @@ final class DiscoveryService {
     if (now.size().isEmpty()) {
       return DiscoveryResponse.notFound(key(token), now.revision());
     }
-    List<JsonObject> children =
+    List<ObjectNode> children =
         now.members().stream()
             .map(member -> DiscoveryResponse.node(key(token) + "/" + id(token, member), member))
             .toList();
@@ -158,7 +158,7 @@ final class DiscoveryService {
         .orElseGet(() -> DiscoveryResponse.notFound(key, now.revision()));
   }
 
-  private static DiscoveryResponse got(JsonObject node, long index) {
+  private static DiscoveryResponse got(ObjectNode node, long index) {
     return DiscoveryResponse.event(200, "get", node, Optional.empty(), index);
   }
 

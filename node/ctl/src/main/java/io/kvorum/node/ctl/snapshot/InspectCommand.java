@@ -4,6 +4,7 @@ import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,10 +37,14 @@ final class InspectCommand {
     invocation.requireArguments(0, "inspect takes no arguments: use --data-dir");
     OfflineProcess.Ending ending = OfflineProcess.run(invocation, PASSED_ON, "inspect");
     if (invocation.flags().isSet("result-file")) {
-      Files.writeString(Path.of(invocation.flags().text("result-file")), ending.result() + "\n");
+      Files.writeString(
+          Path.of(invocation.flags().text("result-file")), JsonTrees.write(ending.result()) + "\n");
     }
     OfflineProcess.Ending.Done done = ending.orFail();
     boolean asJson = invocation.settings().writeOut().equals("json");
-    invocation.console().output().text(asJson ? done.result() + "\n" : done.output());
+    invocation
+        .console()
+        .output()
+        .text(asJson ? JsonTrees.write(done.result()) + "\n" : done.output());
   }
 }

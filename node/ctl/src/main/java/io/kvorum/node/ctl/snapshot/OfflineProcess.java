@@ -1,13 +1,14 @@
 package io.kvorum.node.ctl.snapshot;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.ChildProcess;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -38,26 +39,22 @@ public final class OfflineProcess {
     /// The command has succeeded.
     ///
     /// @param output the text for people
-    record Done(JsonObject result, String output) implements Ending {}
+    record Done(ObjectNode result, String output) implements Ending {}
 
     /// The command has failed. Nobody has printed the message yet.
     ///
     /// @param retry whether the same command may succeed later
     record Failed(String reason, String message, boolean retry) implements Ending {
       @Override
-      public JsonObject result() {
-        var error = new JsonObject();
-        error.addProperty("reason", reason);
-        error.addProperty("message", message);
-        error.addProperty("retry", retry);
-        var result = new JsonObject();
-        result.add("error", error);
+      public ObjectNode result() {
+        ObjectNode result = JsonTrees.newObject();
+        result.putObject("error").put("reason", reason).put("message", message).put("retry", retry);
         return result;
       }
     }
 
     /// What `--result-file` gets.
-    JsonObject result();
+    ObjectNode result();
 
     /// Returns the success, or ends ctl's command with the message.
     default Done orFail() throws CtlFailure {
@@ -115,14 +112,14 @@ public final class OfflineProcess {
               .formatted(name, exitCode),
           true);
     }
-    JsonObject result = JsonParser.parseString(output.substring(start)).getAsJsonObject();
-    JsonObject error = result.getAsJsonObject("error");
+    ObjectNode result = JsonTrees.parseObject(output.substring(start));
+    JsonNode error = result.get("error");
     return error == null
         ? new Ending.Done(result, output.substring(0, start))
         : new Ending.Failed(
-            error.get("reason").getAsString(),
-            error.get("message").getAsString(),
-            error.get("retry").getAsBoolean());
+            JsonTrees.text(error, "reason"),
+            JsonTrees.text(error, "message"),
+            JsonTrees.bool(error, "retry"));
   }
 
   /// The command that starts the server. An image has a JVM argument file instead of the launcher.

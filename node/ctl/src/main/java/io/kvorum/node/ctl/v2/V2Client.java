@@ -1,15 +1,13 @@
 package io.kvorum.node.ctl.v2;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.ctl.client.CtlChannels;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -121,11 +119,7 @@ final class V2Client implements AutoCloseable {
   /// Lists the members.
   List<V2Member> members() throws CtlFailure, ConsoleOutput.Closed {
     HttpResponse<String> response = send(Request.get("/v2/members"), true);
-    var members = new ArrayList<V2Member>();
-    for (JsonElement member : json(response).getAsJsonArray("members")) {
-      members.add(V2Member.of(member.getAsJsonObject()));
-    }
-    return members;
+    return JsonTrees.objects(json(response), "members").stream().map(V2Member::of).toList();
   }
 
   /// Sends a key request within the total timeout.
@@ -144,7 +138,7 @@ final class V2Client implements AutoCloseable {
   }
 
   private V2KeyResponse event(HttpResponse<String> response) throws CtlFailure {
-    JsonObject json = json(response);
+    ObjectNode json = json(response);
     if (response.statusCode() / 100 == 2) {
       return V2KeyResponse.of(json, response.headers().firstValueAsLong("X-Etcd-Index").orElse(0));
     }
@@ -153,24 +147,24 @@ final class V2Client implements AutoCloseable {
 
   /// The server's error: `100: Key not found (/a) [7]`, or its message.
   static String refusal(HttpResponse<String> response) throws CtlFailure {
-    JsonObject json = json(response);
+    ObjectNode json = json(response);
     if (json.has("errorCode")) {
       return "%d: %s (%s) [%d]"
           .formatted(
-              json.get("errorCode").getAsInt(),
-              json.get("message").getAsString(),
-              json.has("cause") ? json.get("cause").getAsString() : "",
-              json.get("index").getAsLong());
+              JsonTrees.number(json, "errorCode"),
+              JsonTrees.text(json, "message"),
+              json.has("cause") ? JsonTrees.text(json, "cause") : "",
+              JsonTrees.number(json, "index"));
     }
     return json.has("message")
-        ? json.get("message").getAsString()
+        ? JsonTrees.text(json, "message")
         : "unexpected status code " + response.statusCode();
   }
 
-  private static JsonObject json(HttpResponse<String> response) throws CtlFailure {
+  private static ObjectNode json(HttpResponse<String> response) throws CtlFailure {
     try {
-      return JsonParser.parseString(response.body()).getAsJsonObject();
-    } catch (JsonParseException | IllegalStateException e) {
+      return JsonTrees.parseObject(response.body());
+    } catch (IllegalArgumentException e) {
       throw CtlFailure.of(
           ExitStatus.BAD_FEATURE,
           "%s returned %d without JSON: API v2 is not enabled (start the member with --enable-v2)"

@@ -1,12 +1,10 @@
 package io.kvorum.node.ctl.v2;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -81,7 +79,7 @@ final class V2HealthCommand {
                     healthy ? "healthy" : "unhealthy",
                     url));
         return healthy;
-      } catch (IOException | JsonParseException | IllegalStateException e) {
+      } catch (IOException | IllegalArgumentException e) {
         output.line(
             "failed to check the health of member %s on %s: %s"
                 .formatted(member.id(), url, e.getMessage()));
@@ -97,7 +95,6 @@ final class V2HealthCommand {
 
   /// Accepts `{"health":"true"}`, and `{"health":true}` of old etcd releases.
   private static boolean reportsHealthy(String body) {
-    JsonElement health = JsonParser.parseString(body).getAsJsonObject().get("health");
-    return health != null && health.isJsonPrimitive() && health.getAsString().equals("true");
+    return JsonTrees.parseObject(body).path("health").asText().equals("true");
   }
 }

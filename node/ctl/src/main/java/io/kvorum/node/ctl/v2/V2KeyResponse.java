@@ -1,19 +1,20 @@
 package io.kvorum.node.ctl.v2;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.format.GoJsonWriter;
+import io.kvorum.node.net.json.JsonTrees;
 import org.jspecify.annotations.Nullable;
 
 /// The response to a key request: the action, the node before and after, and the store's index.
 record V2KeyResponse(
     String action, V2ResponseNode node, @Nullable V2ResponseNode previous, long index) {
 
-  static V2KeyResponse of(JsonObject json, long index) {
+  static V2KeyResponse of(JsonNode json, long index) {
     return new V2KeyResponse(
-        json.get("action").getAsString(),
-        V2ResponseNode.of(json.getAsJsonObject("node")),
-        json.has("prevNode") ? V2ResponseNode.of(json.getAsJsonObject("prevNode")) : null,
+        JsonTrees.text(json, "action"),
+        V2ResponseNode.of(JsonTrees.object(json, "node")),
+        json.has("prevNode") ? V2ResponseNode.of(JsonTrees.object(json, "prevNode")) : null,
         index);
   }
 

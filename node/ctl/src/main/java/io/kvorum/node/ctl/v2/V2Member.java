@@ -1,9 +1,7 @@
 package io.kvorum.node.ctl.v2;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import java.util.ArrayList;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.node.net.json.JsonTrees;
 import java.util.List;
 
 /// A member in API v2. Its ID is hexadecimal.
@@ -14,19 +12,11 @@ record V2Member(String id, String name, List<String> peerUrls, List<String> clie
     clientUrls = List.copyOf(clientUrls);
   }
 
-  static V2Member of(JsonObject json) {
+  static V2Member of(JsonNode json) {
     return new V2Member(
-        json.get("id").getAsString(),
-        json.get("name").getAsString(),
-        texts(json.getAsJsonArray("peerURLs")),
-        texts(json.getAsJsonArray("clientURLs")));
-  }
-
-  private static List<String> texts(JsonArray array) {
-    var texts = new ArrayList<String>();
-    for (JsonElement element : array) {
-      texts.add(element.getAsString());
-    }
-    return texts;
+        JsonTrees.text(json, "id"),
+        JsonTrees.text(json, "name"),
+        JsonTrees.texts(json, "peerURLs"),
+        JsonTrees.texts(json, "clientURLs"));
   }
 }

@@ -1,13 +1,12 @@
 package io.kvorum.node.ctl.v2;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.v2.V2Client.Request;
 import io.kvorum.node.ctl.v3.MemberCommands;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
@@ -57,7 +56,7 @@ final class V2MemberCommands {
     if (response.statusCode() != 200) {
       throw CtlFailure.error("Failed to get leader: " + V2Client.refusal(response));
     }
-    return V2Member.of(JsonParser.parseString(response.body()).getAsJsonObject()).id();
+    return V2Member.of(JsonTrees.parseObject(response.body())).id();
   }
 
   private static void add(V2Invocation invocation) throws CtlFailure, IOException {
@@ -70,7 +69,7 @@ final class V2MemberCommands {
           done(
               client.send(
                   Request.json("POST", "/v2/members", body(List.of(invocation.text(1)))), true));
-      String id = V2Member.of(JsonParser.parseString(response.body()).getAsJsonObject()).id();
+      String id = V2Member.of(JsonTrees.parseObject(response.body())).id();
       var cluster = new ArrayList<String>();
       for (V2Member member : client.members()) {
         String known = member.id().equals(id) ? name : member.name();
@@ -122,11 +121,9 @@ final class V2MemberCommands {
   }
 
   private static String body(List<String> peerUrls) {
-    var urls = new JsonArray();
-    peerUrls.forEach(urls::add);
-    var body = new JsonObject();
-    body.add("peerURLs", urls);
-    return body.toString();
+    ObjectNode body = JsonTrees.newObject();
+    peerUrls.forEach(body.putArray("peerURLs")::add);
+    return JsonTrees.write(body);
   }
 
   private static HttpResponse<String> done(HttpResponse<String> response) throws CtlFailure {

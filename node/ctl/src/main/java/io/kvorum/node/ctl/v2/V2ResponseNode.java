@@ -1,10 +1,9 @@
 package io.kvorum.node.ctl.v2;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.format.GoJsonWriter;
-import java.util.ArrayList;
+import io.kvorum.node.net.json.JsonTrees;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -23,17 +22,14 @@ record V2ResponseNode(
     nodes = nodes == null ? null : List.copyOf(nodes);
   }
 
-  static V2ResponseNode of(JsonObject json) {
-    List<V2ResponseNode> nodes = null;
-    if (json.has("nodes") && json.get("nodes").isJsonArray()) {
-      nodes = new ArrayList<>();
-      for (JsonElement node : json.getAsJsonArray("nodes")) {
-        nodes.add(of(node.getAsJsonObject()));
-      }
-    }
+  static V2ResponseNode of(JsonNode json) {
+    List<V2ResponseNode> nodes =
+        json.hasNonNull("nodes")
+            ? JsonTrees.objects(json, "nodes").stream().map(V2ResponseNode::of).toList()
+            : null;
     return new V2ResponseNode(
         text(json, "key"),
-        json.has("dir") && json.get("dir").getAsBoolean(),
+        json.has("dir") && JsonTrees.bool(json, "dir"),
         text(json, "value"),
         nodes,
         number(json, "createdIndex"),
@@ -42,12 +38,12 @@ record V2ResponseNode(
         number(json, "ttl"));
   }
 
-  private static String text(JsonObject json, String name) {
-    return json.has(name) ? json.get(name).getAsString() : "";
+  private static String text(JsonNode json, String name) {
+    return json.has(name) ? JsonTrees.text(json, name) : "";
   }
 
-  private static long number(JsonObject json, String name) {
-    return json.has(name) ? json.get(name).getAsLong() : 0;
+  private static long number(JsonNode json, String name) {
+    return json.has(name) ? JsonTrees.number(json, name) : 0;
   }
 
   List<V2ResponseNode> children() {

@@ -2,8 +2,7 @@ package io.kvorum.node.ctl.diff;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -13,6 +12,7 @@ import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.ctl.CommandRun;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.client.TxnBatch;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.mvcc.KeyValue;
@@ -124,9 +124,9 @@ final class DiffCommandIT {
                       .formatted(prefix, from, to, source))
                   .output();
           assertThat(read(prefix)).isEqualTo(expected);
-          JsonObject report = JsonParser.parseString(output).getAsJsonObject();
-          assertThat(report.getAsJsonArray("changes").size())
-              .isEqualTo(report.get("putBack").getAsInt() + report.get("skipped").getAsInt());
+          ObjectNode report = JsonTrees.parseObject(output);
+          assertThat((long) JsonTrees.objects(report, "changes").size())
+              .isEqualTo(JsonTrees.number(report, "putBack") + JsonTrees.number(report, "skipped"));
         });
   }
 

@@ -1,10 +1,6 @@
 package io.kvorum.node.proxy.grpc;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
-import com.google.gson.JsonPrimitive;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -13,6 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberListResponse;
@@ -128,33 +125,23 @@ final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
   /// Parses a proxy's registration. Returns empty if the value is something else.
   private static Optional<Member> member(ByteString value) {
     try {
-      JsonElement update = JsonParser.parseString(value.toStringUtf8());
-      String address = text(update, "Addr");
-      JsonElement about = JsonParser.parseString(text(update, "Metadata"));
+      JsonNode update = JsonTrees.parse(value.toStringUtf8());
+      String address = JsonTrees.text(update, "Addr");
+      JsonNode about = JsonTrees.parse(JsonTrees.text(update, "Metadata"));
       return Optional.of(
-          Member.newBuilder().setName(text(about, "name")).addClientURLs(address).build());
-    } catch (JsonParseException e) {
+          Member.newBuilder()
+              .setName(JsonTrees.text(about, "name"))
+              .addClientURLs(address)
+              .build());
+    } catch (IllegalArgumentException e) {
       return Optional.empty();
     }
   }
 
-  private static String text(JsonElement element, String name) {
-    if (element instanceof JsonObject object
-        && object.get(name) instanceof JsonPrimitive text
-        && text.isString()) {
-      return text.getAsString();
-    }
-    throw new JsonParseException("no text " + name);
-  }
-
   /// Returns a proxy's registration, in the format that etcd's clients read.
   static String value(String advertised) {
-    var about = new JsonObject();
-    about.addProperty("name", NAME);
-    var update = new JsonObject();
-    update.addProperty("Op", 0);
-    update.addProperty("Addr", advertised);
-    update.addProperty("Metadata", about.toString());
-    return update.toString();
+    String about = JsonTrees.write(JsonTrees.newObject().put("name", NAME));
+    return JsonTrees.write(
+        JsonTrees.newObject().put("Op", 0).put("Addr", advertised).put("Metadata", about));
   }
 }

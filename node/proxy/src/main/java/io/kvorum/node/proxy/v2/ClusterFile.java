@@ -1,10 +1,7 @@
 package io.kvorum.node.proxy.v2;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.runtime.config.StartFailure;
 import java.io.IOException;
 import java.net.URI;
@@ -12,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
-import java.util.stream.StreamSupport;
 
 /// The peer URLs of the cluster that a v2 proxy serves, kept for restarts in
 /// `<data-dir>/proxy/cluster` as etcd does.
@@ -38,16 +34,9 @@ public final class ClusterFile {
   /// Reads the peer URLs.
   public List<URI> read() {
     try {
-      JsonObject json = JsonParser.parseString(Files.readString(file)).getAsJsonObject();
-      return StreamSupport.stream(json.getAsJsonArray(PEER_URLS).spliterator(), false)
-          .map(JsonElement::getAsString)
-          .map(URI::create)
-          .toList();
-    } catch (IOException
-        | JsonParseException
-        | IllegalStateException
-        | IllegalArgumentException
-        | NullPointerException e) {
+      ObjectNode json = JsonTrees.parseObject(Files.readString(file));
+      return JsonTrees.texts(json, PEER_URLS).stream().map(URI::create).toList();
+    } catch (IOException | IllegalArgumentException e) {
       throw StartFailure.configuration(
           file
               + " is not a valid member list: delete it to discover the members again ("
@@ -57,14 +46,12 @@ public final class ClusterFile {
   }
 
   void write(List<URI> peerUrls) {
-    var urls = new JsonArray();
-    peerUrls.forEach(url -> urls.add(url.toString()));
-    var json = new JsonObject();
-    json.add(PEER_URLS, urls);
+    ObjectNode json = JsonTrees.newObject();
+    peerUrls.stream().map(URI::toString).forEach(json.putArray(PEER_URLS)::add);
     Path temporary = file.resolveSibling("cluster.bak");
     try {
       Files.createDirectories(file.resolveSibling(""));
-      Files.writeString(temporary, json.toString());
+      Files.writeString(temporary, JsonTrees.write(json));
       Files.move(
           temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {

@@ -1,10 +1,9 @@
 package io.kvorum.node.proxy.v2;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -66,25 +65,25 @@ public final class V2MemberLookup {
                   .GET()
                   .build(),
               HttpResponse.BodyHandlers.ofString());
-      if (response.statusCode() != 200) {
+      if (response.statusCode() != 200
+          || !(JsonTrees.parse(response.body()) instanceof ArrayNode members)) {
         return Optional.empty();
       }
       var peers = new ArrayList<URI>();
       var clients = new ArrayList<URI>();
-      for (JsonElement element : JsonParser.parseString(response.body()).getAsJsonArray()) {
-        JsonObject member = element.getAsJsonObject();
+      for (JsonNode member : members) {
         add(peers, member, "peerURLs");
         add(clients, member, "clientURLs");
       }
       return clients.isEmpty() ? Optional.empty() : Optional.of(new Urls(peers, clients));
-    } catch (IOException | JsonParseException | IllegalStateException e) {
+    } catch (IOException | IllegalArgumentException e) {
       return Optional.empty();
     }
   }
 
-  private static void add(List<URI> urls, JsonObject member, String name) {
+  private static void add(List<URI> urls, JsonNode member, String name) {
     if (member.has(name)) {
-      member.getAsJsonArray(name).forEach(url -> urls.add(URI.create(url.getAsString())));
+      JsonTrees.texts(member, name).forEach(url -> urls.add(URI.create(url)));
     }
   }
 }

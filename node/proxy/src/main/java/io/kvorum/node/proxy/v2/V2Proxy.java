@@ -1,8 +1,9 @@
 package io.kvorum.node.proxy.v2;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.runtime.config.V2ProxyConfig;
@@ -167,11 +168,10 @@ public final class V2Proxy implements HttpPages, AutoCloseable {
   }
 
   private String description() {
-    var urls = new JsonArray();
+    ObjectNode json = JsonTrees.newObject();
+    ArrayNode urls = json.putArray("endpoints");
     endpoints.usable(System.nanoTime()).forEach(url -> urls.add(url.toString()));
-    var json = new JsonObject();
-    json.add("endpoints", urls);
-    return json + "\n";
+    return JsonTrees.write(json) + "\n";
   }
 
   /// One request. A virtual thread talks to the members, and replies through the event loop.

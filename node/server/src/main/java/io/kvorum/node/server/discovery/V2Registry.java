@@ -2,11 +2,10 @@ package io.kvorum.node.server.discovery;
 
 import static io.kvorum.node.runtime.config.StartFailure.configuration;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.runtime.config.DiscoveryConfig;
 import java.io.IOException;
 import java.net.ProxySelector;
@@ -66,7 +65,7 @@ final class V2Registry implements DiscoveryBackend {
               + base
               + "/_config/size -d value=3");
     }
-    String text = answer.require("node").getAsJsonObject("node").get("value").getAsString();
+    String text = JsonTrees.text(answer.require("node"), "value");
     try {
       int size = Integer.parseInt(text);
       if (size > 0) {
@@ -89,17 +88,16 @@ final class V2Registry implements DiscoveryBackend {
     if (answer.errorCode() == KEY_NOT_FOUND) {
       throw configuration("discovery: token not found: " + base + " is gone");
     }
-    JsonObject node = answer.require("node").getAsJsonObject("node");
+    JsonNode node = answer.require("node");
     var members = new ArrayList<Registered>();
     if (node.has("nodes")) {
-      for (JsonElement child : node.getAsJsonArray("nodes")) {
-        JsonObject member = child.getAsJsonObject();
-        String key = member.get("key").getAsString();
+      for (JsonNode member : JsonTrees.objects(node, "nodes")) {
+        String key = JsonTrees.text(member, "key");
         String id = key.substring(key.lastIndexOf('/') + 1);
         if (!id.startsWith("_") && member.has("value")) {
           members.add(
               new Registered(
-                  id, member.get("value").getAsString(), member.get("createdIndex").getAsLong()));
+                  id, JsonTrees.text(member, "value"), JsonTrees.number(member, "createdIndex")));
         }
       }
     }
@@ -164,11 +162,8 @@ final class V2Registry implements DiscoveryBackend {
     HttpResponse<String> response = send(request);
     long index = response.headers().firstValueAsLong("X-Etcd-Index").orElse(0);
     try {
-      JsonElement json = JsonParser.parseString(response.body());
-      if (json.isJsonObject()) {
-        return new Answer(json.getAsJsonObject(), index);
-      }
-    } catch (JsonParseException _) {
+      return new Answer(JsonTrees.parseObject(response.body()), index);
+    } catch (IllegalArgumentException _) {
       // Reported below.
     }
     throw configuration(
@@ -186,21 +181,21 @@ final class V2Registry implements DiscoveryBackend {
     return line.length() <= 100 ? line : line.substring(0, 100) + "...";
   }
 
-  private record Answer(JsonObject json, long index) {
+  private record Answer(ObjectNode json, long index) {
 
-    int errorCode() {
-      return json.has("errorCode") ? json.get("errorCode").getAsInt() : 0;
+    long errorCode() {
+      return json.has("errorCode") ? JsonTrees.number(json, "errorCode") : 0;
     }
 
-    JsonObject require(String field) {
-      if (!json.has(field) || !json.get(field).isJsonObject()) {
+    JsonNode require(String field) {
+      if (!json.path(field).isObject()) {
         throw configuration(
             "discovery: bad discovery endpoint: no \""
                 + field
                 + "\" in "
-                + shortened(json.toString()));
+                + shortened(JsonTrees.write(json)));
       }
-      return json;
+      return json.get(field);
     }
   }
 }

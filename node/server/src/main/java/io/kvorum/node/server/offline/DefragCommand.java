@@ -1,6 +1,6 @@
 package io.kvorum.node.server.offline;
 
-import com.google.gson.JsonObject;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
 import io.kvorum.node.server.offline.OfflineCommand.Report;
@@ -48,6 +48,6 @@ final class DefragCommand {
         state.close();
       }
     }
-    return new Report(new JsonObject(), "", "defragmented " + data + "\n");
+    return new Report(JsonTrees.newObject(), "", "defragmented " + data + "\n");
   }
 }

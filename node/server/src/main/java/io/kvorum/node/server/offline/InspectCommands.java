@@ -1,11 +1,12 @@
 package io.kvorum.node.server.offline;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
 import io.kvorum.node.server.offline.OfflineCommand.Option;
 import io.kvorum.node.server.offline.OfflineCommand.Report;
@@ -78,16 +79,16 @@ final class InspectCommands {
   }
 
   private static Report inspect(OfflineArguments arguments, ProgressLines progress) {
-    JsonObject result = new InspectCommands(arguments, progress).inspect();
+    ObjectNode result = new InspectCommands(arguments, progress).inspect();
     return new Report(result, table(result), "");
   }
 
   private static Report save(OfflineArguments arguments, ProgressLines progress) {
-    JsonObject result = new InspectCommands(arguments, progress).save();
+    ObjectNode result = new InspectCommands(arguments, progress).save();
     return new Report(result, table(result), "saved the backup at " + arguments.file() + "\n");
   }
 
-  private JsonObject inspect() {
+  private ObjectNode inspect() {
     for (int attempt = 1; ; attempt++) {
       boolean running = directory.isInUse();
       try {
@@ -104,61 +105,61 @@ final class InspectCommands {
     }
   }
 
-  private JsonObject save() {
+  private ObjectNode save() {
     Path file = outside(arguments.file());
     try (ReadOnlyDirectory.Exclusion _ = directory.maybeExcludeMembers().orElseThrow(this::inUse)) {
       return ReplayedMember.read(
           new ReplayedMember.Source(directory, false, work),
           progress,
           member -> {
-            JsonObject result = describe(member);
+            ObjectNode result = describe(member);
             SavedBackup saved = SavedBackup.write(member.view(), file, progress);
-            result.addProperty("sizeBytes", saved.sizeBytes());
-            result.addProperty("sha256", saved.sha256());
+            result.put("sizeBytes", saved.sizeBytes());
+            result.put("sha256", saved.sha256());
             return result;
           });
     }
   }
 
-  private JsonObject describe(ReplayedMember member) {
+  private ObjectNode describe(ReplayedMember member) {
     ReadView view = member.view();
     if (view.appliedIndex() == 0) {
       throw empty(data);
     }
-    var result = new JsonObject();
-    result.addProperty("clusterID", Long.toHexString(directory.identity().clusterId()));
-    result.addProperty("memberID", Long.toHexString(directory.identity().memberId()));
+    ObjectNode result = JsonTrees.newObject();
+    result.put("clusterID", Long.toHexString(directory.identity().clusterId()));
+    result.put("memberID", Long.toHexString(directory.identity().memberId()));
     StateHolder.cluster(view)
         .maybeMember(new MemberId(directory.identity().memberId()))
         .filter(MemberRecord::started)
-        .ifPresent(self -> result.addProperty("name", self.attributes().name()));
+        .ifPresent(self -> result.put("name", self.attributes().name()));
     if (view.standby().closed()) {
-      result.addProperty("standby", true);
+      result.put("standby", true);
     }
     if (directory.isRemoved()) {
-      result.addProperty("removed", true);
+      result.put("removed", true);
     }
     if (view.alarms().stream().anyMatch(this::callsItCorrupt)) {
-      result.addProperty("corrupt", true);
+      result.put("corrupt", true);
     }
-    result.addProperty("term", Math.max(member.hardState().term(), view.appliedTerm()));
-    result.addProperty("lastTerm", view.appliedTerm());
-    result.addProperty("lastIndex", view.appliedIndex());
-    result.addProperty("commitIndex", Math.max(member.hardState().commit(), member.appliedIndex()));
-    result.addProperty("appliedIndex", member.appliedIndex());
-    result.addProperty("revision", view.revision());
+    result.put("term", Math.max(member.hardState().term(), view.appliedTerm()));
+    result.put("lastTerm", view.appliedTerm());
+    result.put("lastIndex", view.appliedIndex());
+    result.put("commitIndex", Math.max(member.hardState().commit(), member.appliedIndex()));
+    result.put("appliedIndex", member.appliedIndex());
+    result.put("revision", view.revision());
     if (view.compactRevision() >= 0) {
-      result.addProperty("compactRevision", view.compactRevision());
+      result.put("compactRevision", view.compactRevision());
     }
     member
         .completeUntil()
         .map(time -> time.truncatedTo(ChronoUnit.SECONDS).toString())
-        .ifPresent(time -> result.addProperty("time", time));
-    result.addProperty("keys", view.keys());
-    result.addProperty("sizeBytes", view.bytesInUse());
+        .ifPresent(time -> result.put("time", time));
+    result.put("keys", view.keys());
+    result.put("sizeBytes", view.bytesInUse());
     if (arguments.isOn(HASH)) {
       progress.begin("computing the hash");
-      result.addProperty("hash", Integer.toUnsignedLong(((Outcome.Hashed) view.hash(0)).hash()));
+      result.put("hash", Integer.toUnsignedLong(((Outcome.Hashed) view.hash(0)).hash()));
     }
     return result;
   }
@@ -171,14 +172,12 @@ final class InspectCommands {
   }
 
   /// One line for each field. Its label is the field's name in plain words.
-  private static String table(JsonObject result) {
+  private static String table(ObjectNode result) {
     var table = new StringBuilder();
-    result
-        .asMap()
-        .forEach((name, value) -> {
-          String label = name.replaceAll("(?<=[a-z])(?=[A-Z])", " ").toUpperCase(Locale.ROOT);
-          table.append("%-17s %s\n".formatted(label, value.getAsString()));
-        });
+    result.forEachEntry((name, value) -> {
+      String label = name.replaceAll("(?<=[a-z])(?=[A-Z])", " ").toUpperCase(Locale.ROOT);
+      table.append("%-17s %s\n".formatted(label, value.asText()));
+    });
     return table.toString();
   }
 

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.offline;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 
 /// A command that works on a data directory: its help, flags and action.
@@ -20,7 +20,7 @@ record OfflineCommand(
   ///
   /// @param output text for standard output
   /// @param notice text for standard error
-  record Report(JsonObject result, String output, String notice) {}
+  record Report(ObjectNode result, String output, String notice) {}
 
   /// The work of a command. It throws if it fails.
   @FunctionalInterface

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.offline;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.runtime.config.ExitCode;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -48,7 +49,7 @@ public final class OfflineCommands {
       OfflineCommand command, List<String> words, PrintStream out, PrintStream errors) {
     var arguments = new OfflineArguments(command, words);
     String resultFile = arguments.text(OfflineCommand.RESULT_FILE);
-    JsonObject result;
+    ObjectNode result;
     try (var progress = new ProgressLines(errors)) {
       arguments.requireValid();
       OfflineCommand.Report report = command.action().run(arguments, progress);
@@ -69,12 +70,12 @@ public final class OfflineCommands {
 
   /// Writes in place, because Kubernetes mounts the termination log as a single file.
   private static boolean maybeWrite(
-      JsonObject result, String file, PrintStream out, PrintStream errors) {
+      ObjectNode result, String file, PrintStream out, PrintStream errors) {
     try {
       if (file.equals(STANDARD_OUTPUT)) {
-        out.println(result);
+        out.println(JsonTrees.write(result));
       } else if (!file.isEmpty()) {
-        Files.writeString(Path.of(file), result + "\n");
+        Files.writeString(Path.of(file), JsonTrees.write(result) + "\n");
       }
       return true;
     } catch (IOException e) {

@@ -1,7 +1,8 @@
 package io.kvorum.node.server.offline;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.member.StopReasons;
@@ -95,18 +96,18 @@ final class OfflineFailure extends RuntimeException {
     return text;
   }
 
-  JsonObject result() {
-    var error = new JsonObject();
-    error.addProperty("reason", reason.text);
-    error.addProperty("message", shortened(text));
-    error.addProperty("retry", retry);
-    var result = new JsonObject();
-    result.add("error", error);
+  ObjectNode result() {
+    ObjectNode result = JsonTrees.newObject();
+    result
+        .putObject("error")
+        .put("reason", reason.text)
+        .put("message", shortened(text))
+        .put("retry", retry);
     return result;
   }
 
   private static String shortened(String text) {
-    int bytes = new JsonPrimitive(text).toString().getBytes(StandardCharsets.UTF_8).length;
+    int bytes = JsonTrees.write(TextNode.valueOf(text)).getBytes(StandardCharsets.UTF_8).length;
     return bytes <= MAX_MESSAGE_BYTES ? text : shortened(text.substring(0, text.length() / 2));
   }
 }

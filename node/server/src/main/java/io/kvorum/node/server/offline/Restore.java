@@ -1,6 +1,6 @@
 package io.kvorum.node.server.offline;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.bolt.DamagedBoltException;
 import io.kvorum.node.backup.etcd.BackupContents;
@@ -21,6 +21,7 @@ import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.bootstrap.RestoredMember;
 import io.kvorum.node.server.offline.OfflineFailure.Reason;
@@ -104,7 +105,7 @@ final class Restore {
   }
 
   /// Returns the result once the directory is durable.
-  JsonObject run() {
+  ObjectNode run() {
     try (BackupFile file = open()) {
       if (!options.skipHashCheck()) {
         progress.begin("checking the backup's hash");
@@ -127,11 +128,11 @@ final class Restore {
     }
   }
 
-  private JsonObject restore(BackupContents file) {
+  private ObjectNode restore(BackupContents file) {
     file.requireKeys();
     try (RestoreTarget target =
         RestoreTarget.begin(options.dataDirectory(), options.logDirectory(), member.identity())) {
-      JsonObject result = createState(file, target.folders().state());
+      ObjectNode result = createState(file, target.folders().state());
       var identity = new LogIdentity(member.identity().clusterId(), member.identity().memberId());
       DiskLog.create(
               new SegmentFolder(target.folders().log()),
@@ -139,17 +140,17 @@ final class Restore {
               identity,
               InitialState.FOUNDED)
           .close();
-      target.finish(result + "\n");
+      target.finish(JsonTrees.write(result) + "\n");
       return result;
     }
   }
 
-  private JsonObject createState(BackupContents file, Path folder) {
+  private ObjectNode createState(BackupContents file, Path folder) {
     var home =
         new StateHolder(folder, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
     try {
       RocksStore store = home.current().store();
-      JsonObject result = fill(file, store);
+      ObjectNode result = fill(file, store);
       if (options.compact() > 0) {
         removeCompacted(store);
       }
@@ -161,7 +162,7 @@ final class Restore {
     }
   }
 
-  private JsonObject fill(BackupContents file, KvStore store) {
+  private ObjectNode fill(BackupContents file, KvStore store) {
     var filling = new HistoryImport(store);
     long skippedTo = file.forEachChange(change -> filling.add(checked(change)));
     BackupContents.Compaction found = file.compaction();
@@ -177,20 +178,20 @@ final class Restore {
     long bumped = Math.addExact(Math.max(revision, seen), options.bumpRevision());
     long compactRevision = bumped > revision ? bumped : compacted;
 
-    var result = new JsonObject();
-    result.addProperty("clusterID", Long.toHexString(member.identity().clusterId()));
-    result.addProperty("memberID", Long.toHexString(member.identity().memberId()));
-    result.addProperty("revision", bumped);
-    result.addProperty("backupRevision", revision);
+    ObjectNode result = JsonTrees.newObject();
+    result.put("clusterID", Long.toHexString(member.identity().clusterId()));
+    result.put("memberID", Long.toHexString(member.identity().memberId()));
+    result.put("revision", bumped);
+    result.put("backupRevision", revision);
     if (compactRevision >= 0) {
-      result.addProperty("compactRevision", compactRevision);
+      result.put("compactRevision", compactRevision);
     }
-    result.addProperty("keys", filling.keys());
-    result.addProperty("leases", leases.size());
+    result.put("keys", filling.keys());
+    result.put("leases", leases.size());
     filling.finish(leases, bumped, compactRevision);
     migration.write(store);
     if (migration.fenced()) {
-      result.addProperty("fenced", true);
+      result.put("fenced", true);
     }
     return result;
   }

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.offline;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.core.kv.model.Standby;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
@@ -98,8 +98,7 @@ final class RestoreCommand {
     Optional<String> earlier =
         ifMissing ? RestoreTarget.finished(data, member.identity()) : Optional.empty();
     if (earlier.isPresent()) {
-      return report(
-          "already restored", JsonParser.parseString(earlier.get()).getAsJsonObject(), data);
+      return report("already restored", JsonTrees.parseObject(earlier.get()), data);
     }
     RestoreTarget.requireFree(data, options.logDirectory(), ifMissing);
     var restore = new Restore(options, migration(arguments, progress), member, progress);
@@ -132,10 +131,10 @@ final class RestoreCommand {
         : StandbyMessages.following(Long.parseUnsignedLong(source, 16));
   }
 
-  private static Report report(String verb, JsonObject result, Path data) {
+  private static Report report(String verb, ObjectNode result, Path data) {
     String compacted =
         result.has("compactRevision")
-            ? " (compacted at %s)".formatted(result.get("compactRevision"))
+            ? " (compacted at %s)".formatted(JsonTrees.number(result, "compactRevision"))
             : "";
     return new Report(
         result,
@@ -143,9 +142,9 @@ final class RestoreCommand {
         "%s %s keys and %s leases at revision %s%s into %s\n"
             .formatted(
                 verb,
-                result.get("keys"),
-                result.get("leases"),
-                result.get("revision"),
+                JsonTrees.number(result, "keys"),
+                JsonTrees.number(result, "leases"),
+                JsonTrees.number(result, "revision"),
                 compacted,
                 data));
   }

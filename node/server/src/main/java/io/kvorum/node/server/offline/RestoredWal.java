@@ -1,14 +1,10 @@
 package io.kvorum.node.server.offline;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
-import com.google.gson.JsonPrimitive;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.bootstrap.RestoredMember;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
@@ -50,7 +46,7 @@ final class RestoredWal {
     }
     try {
       return member(bytes.flip());
-    } catch (InvalidProtocolBufferException | JsonParseException _) {
+    } catch (InvalidProtocolBufferException | IllegalArgumentException _) {
       return Optional.empty();
     }
   }
@@ -98,14 +94,9 @@ final class RestoredWal {
   }
 
   private static NamedMember added(UnknownFieldSet change) {
-    if (JsonParser.parseString(bytes(change, 4).toStringUtf8()) instanceof JsonObject member
-        && member.get("name") instanceof JsonPrimitive name
-        && member.get("peerURLs") instanceof JsonArray urls
-        && urls.asList().stream().allMatch(JsonElement::isJsonPrimitive)) {
-      List<String> sorted = urls.asList().stream().map(JsonElement::getAsString).sorted().toList();
-      return new NamedMember(number(change, 3), name.getAsString(), sorted, false);
-    }
-    throw new JsonParseException("a member needs a name and peer URLs");
+    JsonNode member = JsonTrees.parse(bytes(change, 4).toStringUtf8());
+    List<String> urls = JsonTrees.texts(member, "peerURLs").stream().sorted().toList();
+    return new NamedMember(number(change, 3), JsonTrees.text(member, "name"), urls, false);
   }
 
   private static long number(UnknownFieldSet message, int field) {

@@ -1,12 +1,10 @@
 package io.kvorum.node.server.v2;
 
-import com.google.gson.JsonElement;
-import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberAddResponse;
@@ -20,7 +18,6 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -123,17 +120,12 @@ final class V2MembersHandler extends BufferedBody {
       respond(message(415, "Bad Content-Type " + type + ", accept application/json"));
       return;
     }
-    var urls = new ArrayList<String>();
+    List<String> urls;
     try {
-      JsonElement json = JsonParser.parseString(new String(body, StandardCharsets.UTF_8));
-      JsonElement list = json.isJsonObject() ? json.getAsJsonObject().get("peerURLs") : null;
-      if (list == null || !list.isJsonArray()) {
-        respond(message(400, "the body must hold {\"peerURLs\": [\"http://host:port\"]}"));
-        return;
-      }
-      list.getAsJsonArray().forEach(url -> urls.add(url.getAsString()));
-    } catch (JsonParseException | IllegalStateException | UnsupportedOperationException malformed) {
-      respond(message(400, "the body is not JSON: " + malformed.getMessage()));
+      urls = JsonTrees.texts(JsonTrees.parse(new String(body, StandardCharsets.UTF_8)), "peerURLs");
+    } catch (IllegalArgumentException malformed) {
+      String expected = "the body must hold {\"peerURLs\": [\"http://host:port\"]}: ";
+      respond(message(400, expected + malformed.getMessage()));
       return;
     }
     next.accept(urls);

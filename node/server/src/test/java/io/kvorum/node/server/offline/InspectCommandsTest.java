@@ -44,7 +44,7 @@ final class InspectCommandsTest {
           assertThat(inspected.number("lastIndex")).isEqualTo(history.lastIndex());
           assertThat(inspected.number("revision")).isEqualTo(history.revision());
           assertThat(inspected.number("hash")).isEqualTo(history.hash());
-          assertThat(saved.success().get("sha256").getAsString())
+          assertThat(saved.success().get("sha256").textValue())
               .isEqualTo(OfflineRun.sha256(backup));
           Path restored = folder.resolve("restored" + seed);
           OfflineRun.of("restore-snapshot", backup, "--data-dir", restored).success();

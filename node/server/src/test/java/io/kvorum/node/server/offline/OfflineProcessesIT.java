@@ -58,7 +58,7 @@ final class OfflineProcessesIT {
     Map<Path, String> before = OfflineRun.fingerprint(data);
     var saved = OfflineRun.of("save-snapshot", backup, "--data-dir", data);
     assertThat(saved.number("revision")).isBetween(acknowledged.get(), acknowledged.get() + 1);
-    assertThat(saved.success().get("name").getAsString()).isEqualTo("default");
+    assertThat(saved.success().get("name").textValue()).isEqualTo("default");
     assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);
   }
 

@@ -2,9 +2,10 @@ package io.kvorum.node.server.offline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.runtime.config.ExitCode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// One offline command that has run in this process.
-record OfflineRun(ExitCode exitCode, JsonObject result) {
+record OfflineRun(ExitCode exitCode, ObjectNode result) {
   static OfflineRun of(Object... words) {
     var line = new ArrayList<>(Arrays.stream(words).map(String::valueOf).toList());
     line.add("--result-file=-");
@@ -34,23 +35,23 @@ record OfflineRun(ExitCode exitCode, JsonObject result) {
             .lines()
             .filter(text -> text.startsWith("{"))
             .toList();
-    return new OfflineRun(code, JsonParser.parseString(results.getLast()).getAsJsonObject());
+    return new OfflineRun(code, JsonTrees.parseObject(results.getLast()));
   }
 
-  JsonObject success() {
+  ObjectNode success() {
     assertThat(exitCode).as(result.toString()).isEqualTo(ExitCode.GRACEFUL);
     return result;
   }
 
   long number(String field) {
-    return success().get(field).getAsLong();
+    return JsonTrees.number(success(), field);
   }
 
   void assertFailed(String reason, String message) {
     assertThat(exitCode).as(result.toString()).isEqualTo(ExitCode.FATAL);
-    JsonObject error = result.getAsJsonObject("error");
-    assertThat(error.get("message").getAsString()).contains(message);
-    assertThat(error.get("reason").getAsString()).as(result.toString()).isEqualTo(reason);
+    JsonNode error = JsonTrees.object(result, "error");
+    assertThat(JsonTrees.text(error, "message")).contains(message);
+    assertThat(JsonTrees.text(error, "reason")).as(result.toString()).isEqualTo(reason);
   }
 
   /// Every name in a tree with its content's hash and the time of its inode's last change.

@@ -3,7 +3,7 @@ package io.kvorum.node.server.offline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.gson.JsonObject;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.backup.etcd.BackupFile;
@@ -178,7 +178,7 @@ final class RestoreCommandTest {
     Path data = folder.resolve("volume");
     Files.createDirectories(data.resolve("lost+found"));
     Path member = data.resolve("member");
-    JsonObject result = restore(data).success();
+    ObjectNode result = restore(data).success();
     for (int undone = 0; undone <= CREATED.size(); undone++) {
       Files.move(member.resolve("IDENTITY"), member.resolve("RESTORING"));
       CREATED

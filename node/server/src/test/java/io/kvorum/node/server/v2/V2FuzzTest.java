@@ -3,9 +3,11 @@ package io.kvorum.node.server.v2;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonParser;
-import com.google.gson.Strictness;
-import com.google.gson.stream.JsonReader;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonFactoryBuilder;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
@@ -16,7 +18,7 @@ import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.server.FuzzedStore;
 import io.kvorum.testkit.fuzz.FuzzTarget;
 import io.kvorum.testkit.fuzz.FuzzedParser;
-import java.io.StringReader;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,11 @@ import java.util.Map;
 /// Requests of API v2, one on each line, from the URL to the response's JSON.
 final class V2FuzzTest extends FuzzTarget {
 
+  private static final JsonFactory JSON =
+      new JsonFactoryBuilder()
+          .streamReadConstraints(
+              StreamReadConstraints.builder().maxNestingDepth(Integer.MAX_VALUE).build())
+          .build();
   private static final long SECOND_NANOS = 1_000_000_000;
   private static final HttpCall.Client CLIENT =
       new HttpCall.Client(new InetSocketAddress(0), false, "", "");
@@ -93,9 +100,11 @@ final class V2FuzzTest extends FuzzTarget {
   }
 
   private static void requireJson(String text) {
-    var reader = new JsonReader(new StringReader(text));
-    reader.setStrictness(Strictness.STRICT);
-    reader.setNestingLimit(Integer.MAX_VALUE);
-    assertThat(JsonParser.parseReader(reader).isJsonObject()).isTrue();
+    try (JsonParser parser = JSON.createParser(text)) {
+      assertThat(parser.nextToken()).isEqualTo(JsonToken.START_OBJECT);
+      assertThat(parser.skipChildren().nextToken()).isNull();
+    } catch (IOException e) {
+      throw new AssertionError(text, e);
+    }
   }
 }
