@@ -318,15 +318,6 @@ public final class Program implements AutoCloseable {
     }
   }
 
-  /// Closes the reading end of its standard output, as `head` does to a pipe.
-  public void closeOutput() {
-    try {
-      process.getInputStream().close();
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot close the output of " + name, e);
-    }
-  }
-
   /// Waits for a line on either stream that contains the text. Fails immediately if the program
   /// exits.
   public void awaitLine(String text, Duration bound) {

@@ -47,10 +47,6 @@ final class KvClients {
     }
   }
 
-  List<ClientOperation> history() {
-    return history;
-  }
-
   /// How many operations have been answered with a result.
   int ended() {
     return ended;

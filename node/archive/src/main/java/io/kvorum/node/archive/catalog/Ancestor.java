@@ -58,11 +58,6 @@ public record Ancestor(
         : new Ancestor(timeline, sequence, revision, startRevision, basis, nowMillis);
   }
 
-  /// The claim, reaching no backup.
-  Ancestor voided() {
-    return new Ancestor(timeline, 0, revision, startRevision, basis, sinceMillis);
-  }
-
   /// The claim of a successor that is no mere copy, whatever its revision.
   Ancestor diverged() {
     return new Ancestor(timeline, sequence, revision, 0, basis, sinceMillis);

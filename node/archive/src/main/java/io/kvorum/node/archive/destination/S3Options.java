@@ -15,7 +15,4 @@ public record S3Options(
     @Nullable String region,
     boolean pathStyle,
     @Nullable Path caFile,
-    @Nullable String kmsKeyId) {
-
-  public static final S3Options DEFAULTS = new S3Options(null, null, false, null, null);
-}
+    @Nullable String kmsKeyId) {}

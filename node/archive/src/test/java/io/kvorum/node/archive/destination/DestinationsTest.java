@@ -16,7 +16,8 @@ final class DestinationsTest {
     }
     assertThat(S3Address.parse("s3://b/").uri("")).isEqualTo("s3://b");
     for (String uri : List.of("/p/q", "/p/./q/", "file:///p/q")) {
-      assertThat(Destinations.open(uri, S3Options.DEFAULTS).uri("a")).isEqualTo("file:///p/q/a");
+      assertThat(Destinations.open(uri, new S3Options(null, null, false, null, null)).uri("a"))
+          .isEqualTo("file:///p/q/a");
     }
   }
 
@@ -25,7 +26,7 @@ final class DestinationsTest {
     for (String uri :
         List.of("", "s3://", "s3:/b", "S3://b", "s3://host:9000/b", "gs://b", "file://p/q")) {
       assertThatIllegalArgumentException()
-          .isThrownBy(() -> Destinations.open(uri, S3Options.DEFAULTS))
+          .isThrownBy(() -> Destinations.open(uri, new S3Options(null, null, false, null, null)))
           .withMessageContaining("s3://BUCKET/PREFIX");
     }
   }

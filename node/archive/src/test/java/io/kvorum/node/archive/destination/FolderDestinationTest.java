@@ -31,7 +31,7 @@ final class FolderDestinationTest implements DestinationContract {
 
   @Override
   public Destination destination() {
-    return Destinations.open("file://" + folder, S3Options.DEFAULTS);
+    return Destinations.open("file://" + folder, new S3Options(null, null, false, null, null));
   }
 
   @Test

@@ -50,10 +50,6 @@ final class PageList {
     return Arrays.copyOfRange(keys, keyStart(index), keyEnds[index]);
   }
 
-  int keyLength(int index) {
-    return keyEnds[index] - keyStart(index);
-  }
-
   /// The memory that the list uses.
   long heldBytes() {
     return keys.length + (long) Integer.BYTES * (keyEnds.length + starts.length);

@@ -6,21 +6,7 @@ public class DiskFailedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  private final String operation;
-  private final String path;
-
   public DiskFailedException(String operation, String path, String reason, Throwable cause) {
     super("cannot " + operation + " " + path + ": " + reason, cause);
-    this.operation = operation;
-    this.path = path;
-  }
-
-  /// What was tried, as a verb: `write`, `sync`, `open`.
-  public final String operation() {
-    return operation;
-  }
-
-  public final String path() {
-    return path;
   }
 }

@@ -185,10 +185,6 @@ public final class Log implements LogView, AutoCloseable {
     return recovered;
   }
 
-  public LogIdentity identity() {
-    return identity;
-  }
-
   /// Adds entries and the hard state to the next batch. Entries that overlap the log replace
   /// everything from their first index on. Hard state and entries become durable atomically, unless
   /// the append is large enough to need several records. A power loss may then leave the hard state

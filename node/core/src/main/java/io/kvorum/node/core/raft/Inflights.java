@@ -23,10 +23,6 @@ final class Inflights {
     return sent.size() >= maxCount || bytes >= maxBytes;
   }
 
-  int count() {
-    return sent.size();
-  }
-
   void add(long last, long size) {
     Invariant.check(sent.isEmpty() || sent.getLast().last < last, "appends ascend");
     sent.add(new Sent(last, size));

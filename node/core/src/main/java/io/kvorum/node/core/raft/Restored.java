@@ -9,8 +9,4 @@ package io.kvorum.node.core.raft;
 ///
 /// @param applied the position the state machine has durably applied
 /// @param membership as of that position
-public record Restored(HardState hardState, LogPosition applied, Membership membership) {
-  /// A member that joins a cluster and gets everything from its leader.
-  public static final Restored NOTHING =
-      new Restored(HardState.EMPTY, LogPosition.ZERO, Membership.EMPTY);
-}
+public record Restored(HardState hardState, LogPosition applied, Membership membership) {}

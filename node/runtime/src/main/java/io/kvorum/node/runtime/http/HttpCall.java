@@ -95,10 +95,6 @@ public record HttpCall(
     return new HttpCall("POST", path, rawPath, rawQuery, others, client);
   }
 
-  public HttpCall withPath(String other) {
-    return new HttpCall(method, other, rawPath, rawQuery, headers, client);
-  }
-
   /// The value of a header, or empty.
   public String header(String name) {
     return headers.getOrDefault(name, "");

@@ -73,11 +73,6 @@ public final class Mailbox<T> {
     return newest.get() == null;
   }
 
-  /// The approximate number of items, for metrics.
-  public int size() {
-    return size.get();
-  }
-
   private static <T> @Nullable Node<T> reversed(@Nullable Node<T> node) {
     @Nullable Node<T> done = null;
     while (node != null) {

@@ -103,10 +103,6 @@ public final class ByteWriter {
     }
   }
 
-  public int size() {
-    return size;
-  }
-
   public byte[] toArray() {
     return size == buffer.length ? buffer : Arrays.copyOf(buffer, size);
   }
