@@ -1,5 +1,6 @@
 package io.kvorum.plugin;
 
+import com.google.common.base.Throwables;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.NamedContext;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
@@ -220,10 +221,7 @@ final class PluginClient implements AutoCloseable {
     if (failure instanceof PluginException) {
       return String.valueOf(failure.getMessage());
     }
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
+    Throwable root = Throwables.getRootCause(failure);
     String cause = Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
     if (client == null) {
       return "cannot use the kubeconfig: " + cause;

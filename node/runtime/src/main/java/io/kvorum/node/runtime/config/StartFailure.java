@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.config;
 
+import com.google.common.base.Throwables;
 import java.nio.file.AccessDeniedException;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -57,10 +58,7 @@ public final class StartFailure extends RuntimeException {
   /// A file operation that failed. Neither Java nor RocksDB has types for all causes, so this
   /// matches the C library's messages.
   public static StartFailure ofDisk(String what, Throwable failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
+    Throwable root = Throwables.getRootCause(failure);
     // The message of this exception is only the file's name.
     String why =
         root instanceof AccessDeniedException

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.auth;
 
+import com.google.common.hash.Hashing;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -8,8 +9,6 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.server.stage.StateObserver;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -86,12 +85,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
   }
 
   private static Bytes digest(String letters) {
-    try {
-      MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-      return Bytes.wrap(sha256.digest(letters.getBytes(StandardCharsets.US_ASCII)));
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every JDK has SHA-256", impossible);
-    }
+    return Bytes.wrap(Hashing.sha256().hashString(letters, StandardCharsets.US_ASCII).asBytes());
   }
 
   @Override
