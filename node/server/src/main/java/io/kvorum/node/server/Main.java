@@ -3,7 +3,6 @@ package io.kvorum.node.server;
 import io.kvorum.node.proxy.ProxyLauncher;
 import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.ProxyConfigReader;
-import io.kvorum.node.runtime.logging.LogProvider;
 import io.kvorum.node.runtime.logging.Logs;
 import io.kvorum.node.runtime.process.ProcessExit;
 import io.kvorum.node.runtime.process.Signals;
@@ -25,7 +24,6 @@ public final class Main {
   public static void main(String[] args) {
     rememberNoNames();
     maybePoolNoBuffers();
-    LogProvider.use();
     Signals.listen(ProcessExit::bySignal);
     ProcessExit.onUncaught(Main::stop);
     try {

@@ -5,7 +5,6 @@ import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.logging.LogProvider;
 import io.kvorum.node.runtime.process.ProcessExit;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.front.ClientFront;
@@ -30,7 +29,6 @@ public final class FakeMemberMain {
   private FakeMemberMain() {}
 
   public static void main(String[] args) {
-    LogProvider.use();
     ClusterProbe silent =
         (_, _, _) -> new ClusterProbe.Answer.Silent(List.of("nobody asked"), true, false);
     ProcessExit.now(
