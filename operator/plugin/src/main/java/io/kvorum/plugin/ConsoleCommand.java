@@ -133,14 +133,14 @@ final class ConsoleCommand implements Callable<Integer> {
         idle);
   }
 
-  private Fleet store() throws CtlFailure, IOException {
+  private Fleet store() throws CtlFailure {
     var files = new CtlConfig.Tls(certFile, keyFile, caFile, false, false, "");
     // A mistake in the files shows now, and not in the browser.
     var _ = CtlChannels.context(files);
     List<ClientEndpoint> members = CtlConfig.endpoints(endpoints);
     var address =
         new Fleet.Address(
-            CtlConfig.defaults().forCluster(members, files, new CtlConfig.Credentials("", "")),
+            CtlConfig.of(members, files, new CtlConfig.Credentials("", "")),
             members.stream()
                 .filter(each -> each.port() > 0)
                 .map(each ->

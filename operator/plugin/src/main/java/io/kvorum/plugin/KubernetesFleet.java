@@ -228,12 +228,11 @@ final class KubernetesFleet implements Fleet {
                   secret.getOrDefault("username", ""), secret.get("password"))
               : new CtlConfig.Credentials("", "");
       return new Address(
-          CtlConfig.defaults()
-              .forCluster(
-                  CtlConfig.endpoints(
-                      pods.stream().map(pod -> reach(pod, Naming.CLIENT_PORT)).toList()),
-                  tls,
-                  user),
+          CtlConfig.of(
+              CtlConfig.endpoints(
+                  pods.stream().map(pod -> reach(pod, Naming.CLIENT_PORT)).toList()),
+              tls,
+              user),
           pods.stream()
               .map(pod -> URI.create("http://" + reach(pod, Naming.METRICS_PORT) + "/metrics"))
               .toList());

@@ -2,7 +2,6 @@ package io.kvorum.node.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import java.io.IOException;
@@ -129,7 +128,8 @@ final class ConsoleApi {
     if (old != null && old.address().equals(address)) {
       fresh = new Connected(address, old.client(), old.survey(), Instant.now());
     } else {
-      Client client = Client.open(address.client(), Console.silent());
+      Client client =
+          Client.open(address.client(), address.client().credentials().login(), _ -> {});
       fresh =
           new Connected(
               address, client, new MemberSurvey(address, !fleet.isOperated()), Instant.now());

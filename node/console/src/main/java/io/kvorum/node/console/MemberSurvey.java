@@ -125,7 +125,7 @@ final class MemberSurvey {
               .within(TIMEOUT)
               .read(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
       statuses.put(status.getHeader().getMemberId(), status);
-    } catch (CtlFailure | IOException _) {
+    } catch (CtlFailure _) {
       // The page shows that it does not answer.
     }
   }

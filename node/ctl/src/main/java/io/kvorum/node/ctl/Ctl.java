@@ -2,6 +2,7 @@ package io.kvorum.node.ctl;
 
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.CommandParser;
+import io.kvorum.node.ctl.command.GlobalFlags;
 import io.kvorum.node.ctl.command.Help;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.ParsedCommand;
@@ -60,13 +61,13 @@ final class Ctl {
     List<Subcommand> commands =
         groups.stream().flatMap(group -> group.commands().stream()).toList();
     try {
-      switch (new CommandParser(commands, CtlConfig.FLAGS).parse(words)) {
+      switch (new CommandParser(commands, GlobalFlags.ALL).parse(words)) {
         case CommandParser.Request.Help(String path) ->
             console.output().text(Help.on(path, groups));
         case CommandParser.Request.Run(ParsedCommand line) -> {
-          CtlConfig settings = CtlConfig.of(line.flags(), console);
-          OutputFormat.check(settings.writeOut());
-          LIBRARY_LOG.setLevel(settings.debug() ? Level.INFO : Level.OFF);
+          CtlConfig settings = GlobalFlags.read(line.flags(), console);
+          OutputFormat.check(line.flags().text("write-out"));
+          LIBRARY_LOG.setLevel(line.flags().on("debug") ? Level.INFO : Level.OFF);
           try (var invocation = new Invocation(settings, line, console)) {
             line.command().action().run(invocation);
           }

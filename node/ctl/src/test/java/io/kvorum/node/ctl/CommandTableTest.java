@@ -2,7 +2,7 @@ package io.kvorum.node.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.ctl.command.GlobalFlags;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
@@ -20,7 +20,7 @@ final class CommandTableTest {
   @Test
   void everyCommand_isEtcdctlsOrIsNamed() throws IOException {
     var ours = new TreeMap<String, List<FlagSpec>>();
-    ours.put("every command", CtlConfig.FLAGS);
+    ours.put("every command", GlobalFlags.ALL);
     Commands.all().forEach(command -> ours.put(command.path(), command.flags()));
 
     for (String line :

@@ -60,7 +60,7 @@ final class ArchiveRun implements AutoCloseable {
       for (String warning : report.warnings()) {
         invocation.printError("Warning: " + warning);
       }
-      boolean asJson = invocation.settings().writeOut().equals("json");
+      boolean asJson = invocation.writeOut().equals("json");
       invocation.console().output().text(asJson ? report.json() + "\n" : report.text());
     };
   }

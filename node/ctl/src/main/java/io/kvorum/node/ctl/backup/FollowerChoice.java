@@ -74,7 +74,7 @@ final class FollowerChoice {
             : invocation.settings().withCommandTimeout(CALL_TIMEOUT);
     Client client;
     try {
-      client = Client.open(settings, invocation.console());
+      client = invocation.open(settings);
     } catch (CtlFailure e) {
       throw RemoteMember.failure("the store", e.type(), e.text());
     }

@@ -13,7 +13,6 @@ import io.kvorum.node.archive.save.LiveStore;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.snapshot.SnapshotDownload;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
@@ -61,8 +60,6 @@ record RemoteMember(
       header = client.read(KVGrpc.getRangeMethod(), request.build()).getHeader();
     } catch (CtlFailure e) {
       throw failure(client.endpoint().text(), e.type(), e.text());
-    } catch (ConsoleOutput.Closed e) {
-      throw new ArchiveException(Reason.INTERNAL, "standard error is closed", e);
     }
     requireSameCluster(header);
     return header.getRevision();

@@ -10,8 +10,6 @@ import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
 import io.kvorum.node.client.RpcErrors;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import java.time.Duration;
@@ -22,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /// A client that fails over between endpoints, and reports errors as etcdctl does.
@@ -36,7 +35,7 @@ public final class Client implements AutoCloseable {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   private final CtlConfig settings;
-  private final ConsoleOutput errors;
+  private final Consumer<String> warnings;
   private final List<EndpointClient> connections;
   private final Login login;
   private final CtlChannels transport;
@@ -46,26 +45,26 @@ public final class Client implements AutoCloseable {
 
   private Client(
       CtlConfig settings,
-      ConsoleOutput errors,
+      Consumer<String> warnings,
       CtlChannels transport,
       List<EndpointClient> connections,
       Login login) {
     this.transport = transport;
     this.settings = settings;
-    this.errors = errors;
+    this.warnings = warnings;
     this.connections = List.copyOf(connections);
     this.login = login;
   }
 
   /// Creates a client and authenticates if a user is set. Connections open on first use.
-  public static Client open(CtlConfig settings, Console console)
-      throws CtlFailure, ConsoleOutput.Closed {
+  ///
+  /// @param warnings gets the last error of each endpoint when a call times out
+  public static Client open(CtlConfig settings, Login login, Consumer<String> warnings)
+      throws CtlFailure {
     var transport = new CtlChannels(settings);
     try {
-      Login login = settings.credentials().login(console);
       Client client =
-          new Client(settings, console.errors(), transport, List.of(), login)
-              .of(settings.endpoints());
+          new Client(settings, warnings, transport, List.of(), login).of(settings.endpoints());
       if (!settings.credentials().user().isEmpty()) {
         client.logInIfEnabled();
       }
@@ -80,7 +79,7 @@ public final class Client implements AutoCloseable {
   public Client of(List<ClientEndpoint> endpoints) {
     List<EndpointClient> others =
         endpoints.stream().map(endpoint -> transport.client("endpoint", endpoint)).toList();
-    return new Client(settings, errors, transport, others, login);
+    return new Client(settings, warnings, transport, others, login);
   }
 
   /// A client that shares this one's connections, with the user of another.
@@ -89,14 +88,14 @@ public final class Client implements AutoCloseable {
   }
 
   /// Logs a user in, and returns a client for them that shares this one's connections.
-  public Client as(String user, String password) throws CtlFailure, ConsoleOutput.Closed {
+  public Client as(String user, String password) throws CtlFailure {
     Client client = as(new Login(user, password));
     client.logIn();
     return client;
   }
 
   private Client as(Login other) {
-    var client = new Client(settings, errors, transport, connections, other);
+    var client = new Client(settings, warnings, transport, connections, other);
     client.current = current;
     return client;
   }
@@ -109,21 +108,21 @@ public final class Client implements AutoCloseable {
   /// A client that shares this one's connections, with another timeout for each call.
   public Client within(Duration timeout) {
     var client =
-        new Client(settings.withCommandTimeout(timeout), errors, transport, connections, login);
+        new Client(settings.withCommandTimeout(timeout), warnings, transport, connections, login);
     client.current = current;
     return client;
   }
 
   /// A client for another thread. It shares this client's connections and does not own them.
   public Client sharing() {
-    return new Client(settings, errors, transport, connections, login);
+    return new Client(settings, warnings, transport, connections, login);
   }
 
   /// One client for each endpoint, in order; they share this one's connections.
   public List<Client> each() {
     var clients = new ArrayList<Client>();
     for (EndpointClient connection : connections) {
-      clients.add(new Client(settings, errors, transport, List.of(connection), login));
+      clients.add(new Client(settings, warnings, transport, List.of(connection), login));
     }
     return clients;
   }
@@ -145,14 +144,12 @@ public final class Client implements AutoCloseable {
   }
 
   /// Makes a unary call that is safe to repeat.
-  public <Q, R> R read(MethodDescriptor<Q, R> method, Q request)
-      throws CtlFailure, ConsoleOutput.Closed {
+  public <Q, R> R read(MethodDescriptor<Q, R> method, Q request) throws CtlFailure {
     return failOver((member, deadline) -> member.callOrFailFast(method, request, deadline), true);
   }
 
   /// Makes a unary call that is retried only if it was never sent.
-  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request)
-      throws CtlFailure, ConsoleOutput.Closed {
+  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request) throws CtlFailure {
     return failOver((member, deadline) -> member.callOrFailFast(method, request, deadline), false);
   }
 
@@ -160,8 +157,7 @@ public final class Client implements AutoCloseable {
     R at(EndpointClient member, Deadline deadline) throws CallFailure;
   }
 
-  private <R> R failOver(Attempt<R> attempt, boolean repeatable)
-      throws CtlFailure, ConsoleOutput.Closed {
+  private <R> R failOver(Attempt<R> attempt, boolean repeatable) throws CtlFailure {
     var deadline = Deadline.after(settings.commandTimeout().toNanos(), TimeUnit.NANOSECONDS);
     var failures = new LinkedHashMap<String, String>();
     int answered = 0;
@@ -195,9 +191,9 @@ public final class Client implements AutoCloseable {
     connections.get(current.get()).reconnect();
   }
 
-  private CtlFailure deadlineExceeded(Map<String, String> failures) throws ConsoleOutput.Closed {
+  private CtlFailure deadlineExceeded(Map<String, String> failures) {
     for (Map.Entry<String, String> failure : failures.entrySet()) {
-      errors.line("endpoint " + failure.getKey() + ": " + failure.getValue());
+      warnings.accept("endpoint " + failure.getKey() + ": " + failure.getValue());
     }
     return CtlFailure.error("context deadline exceeded").withType(ErrorType.TIMED_OUT);
   }
@@ -209,7 +205,7 @@ public final class Client implements AutoCloseable {
 
   /// Gets a new token if that may cure a stream's error, and returns whether it has. Only a new
   /// stream carries it.
-  public boolean maybeLogInAgain(ErrorType error) throws CtlFailure, ConsoleOutput.Closed {
+  public boolean maybeLogInAgain(ErrorType error) throws CtlFailure {
     boolean mayCure = login.mayCure(error);
     if (mayCure) {
       logIn();
@@ -217,7 +213,7 @@ public final class Client implements AutoCloseable {
     return mayCure;
   }
 
-  private void logInIfEnabled() throws CtlFailure, ConsoleOutput.Closed {
+  private void logInIfEnabled() throws CtlFailure {
     try {
       logIn();
     } catch (CtlFailure e) {
@@ -228,7 +224,7 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  private void logIn() throws CtlFailure, ConsoleOutput.Closed {
+  private void logIn() throws CtlFailure {
     var _ =
         failOver(
             (member, deadline) -> {

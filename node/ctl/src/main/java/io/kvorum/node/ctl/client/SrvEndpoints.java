@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 /// Discovers endpoints from DNS SRV records (`--discovery-srv`).
 public final class SrvEndpoints {
 
-  static final List<FlagSpec> FLAGS =
+  public static final List<FlagSpec> FLAGS =
       List.of(
           FlagSpec.text("discovery-srv", "", "domain whose SRV records list the members")
               .withLetter('d'),

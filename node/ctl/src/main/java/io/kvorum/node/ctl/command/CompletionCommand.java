@@ -1,6 +1,5 @@
 package io.kvorum.node.ctl.command;
 
-import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.flags.FlagSpec;
@@ -153,7 +152,7 @@ public final class CompletionCommand {
             .forEach(word -> steps.add("'" + at + " " + word + "'"));
       });
       var globals = new StringJoiner(" ");
-      CtlConfig.FLAGS.forEach(flag -> globals.add("--" + flag.name()));
+      GlobalFlags.ALL.forEach(flag -> globals.add("--" + flag.name()));
       return template
           .replace("STEPS", steps.toString())
           .replace("CASES", cases)

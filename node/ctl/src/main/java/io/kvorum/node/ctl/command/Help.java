@@ -1,6 +1,5 @@
 package io.kvorum.node.ctl.command;
 
-import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import java.util.List;
 
@@ -78,7 +77,7 @@ public final class Help {
 
   private static void appendGlobals(StringBuilder text) {
     text.append("\nGlobal flags (also read from the environment, such as ETCDCTL_ENDPOINTS)\n");
-    CtlConfig.FLAGS.forEach(flag -> append(text, flag));
+    GlobalFlags.ALL.forEach(flag -> append(text, flag));
   }
 
   private static void append(StringBuilder text, FlagSpec flag) {

@@ -3,11 +3,13 @@ package io.kvorum.node.ctl.command;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
+import io.kvorum.node.client.Login;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.PasswordPrompt;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.format.FieldsFormat;
 import io.kvorum.node.ctl.format.OutputFormat;
@@ -30,7 +32,7 @@ public final class Invocation implements AutoCloseable {
     this.settings = settings;
     this.line = line;
     this.console = console;
-    this.format = OutputFormat.of(settings.writeOut(), settings.hex(), console.output());
+    this.format = OutputFormat.of(writeOut(), line.flags().on("hex"), console.output());
   }
 
   public CtlConfig settings() {
@@ -68,9 +70,30 @@ public final class Invocation implements AutoCloseable {
   /// The client, which is opened on first use.
   public Client client() throws CtlFailure, ConsoleOutput.Closed {
     if (client == null) {
-      client = Client.open(settings, console);
+      client = open(settings);
     }
     return client;
+  }
+
+  /// Opens a client that the caller closes.
+  public Client open(CtlConfig config) throws CtlFailure, ConsoleOutput.Closed {
+    return Client.open(config, login(config), this::warn);
+  }
+
+  /// Prompts for the password if there is none.
+  public Login login(CtlConfig config) throws CtlFailure, ConsoleOutput.Closed {
+    CtlConfig.Credentials given = config.credentials();
+    return given.lacksPassword()
+        ? new Login(given.user(), PasswordPrompt.password(console))
+        : given.login();
+  }
+
+  private void warn(String warning) {
+    try {
+      printError(warning);
+    } catch (ConsoleOutput.Closed _) {
+      // The command's last flush fails too, and sets the exit code.
+    }
   }
 
   /// See [Client#read].
@@ -104,6 +127,11 @@ public final class Invocation implements AutoCloseable {
 
   public void printError(String line) throws ConsoleOutput.Closed {
     console.errors().line(line);
+  }
+
+  /// The name of the output format.
+  public String writeOut() {
+    return line.flags().text("write-out");
   }
 
   /// Whether the format is `simple`, in which some commands print extra lines.

@@ -97,8 +97,8 @@ public final class DiffCommand {
     if (flags.on("delete-added") && !flags.on("put-back")) {
       throw CtlFailure.badArguments("--delete-added needs --put-back");
     }
-    if (!invocation.plain() && !invocation.settings().writeOut().equals("json")) {
-      throw OutputFormat.unsupported(invocation.settings().writeOut());
+    if (!invocation.plain() && !invocation.writeOut().equals("json")) {
+      throw OutputFormat.unsupported(invocation.writeOut());
     }
   }
 

@@ -77,7 +77,7 @@ public final class ImportSource {
     CtlConfig settings = readSettings();
     hasTls = settings.tls().wanted() || given.getFirst().secure();
     channels = new CtlChannels(settings);
-    login = settings.credentials().login(invocation.console());
+    login = invocation.login(settings);
   }
 
   private CtlConfig readSettings() throws CtlFailure {

@@ -174,7 +174,7 @@ public final class MigrateCommands {
             .setWithoutFence(flags.on("without-fence"))
             .setWithoutProbe(flags.on("without-fence") && flags.on("without-probe"))
             .build();
-    try (Client client = Client.open(invocation.settings(), invocation.console())) {
+    try (Client client = invocation.open(invocation.settings())) {
       if (!request.getWithoutFence()
           && client
                   .read(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
@@ -250,7 +250,7 @@ public final class MigrateCommands {
 
   private static void status(Invocation invocation) throws CtlFailure, IOException {
     invocation.requireArguments(0, "migrate status takes no arguments");
-    try (Client client = Client.open(invocation.settings(), invocation.console())) {
+    try (Client client = invocation.open(invocation.settings())) {
       StandbyState state = read(client);
       StandbyRecord record = state.getRecord();
       invocation.println(
@@ -274,7 +274,7 @@ public final class MigrateCommands {
 
   private static void fence(Invocation invocation) throws CtlFailure, IOException {
     invocation.requireArguments(0, "migrate fence takes no arguments");
-    try (Client client = Client.open(invocation.settings(), invocation.console())) {
+    try (Client client = invocation.open(invocation.settings())) {
       if (client
           .read(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
           .getAlarmsList()

@@ -84,7 +84,7 @@ public final class MirrorCommand {
     List<ClientEndpoint> destination =
         CtlConfig.endpoints(List.of(invocation.argument(0).split(",", -1)));
     CtlConfig other = SecondClusterFlags.settings(invocation, "dest-", destination);
-    try (Client target = Client.open(other, invocation.console())) {
+    try (Client target = invocation.open(other)) {
       KeySpan scope = KeySpan.prefix(ByteString.copyFromUtf8(prefix));
       var mirror =
           new MirrorCommand(

@@ -54,7 +54,7 @@ final class RemoteStores implements Stores, Stores.Target {
     errors = invocation.console().errors();
     endpoints = invocation.settings().endpoints();
     channels = new CtlChannels(invocation.settings().withLimits(LIMITS));
-    login = invocation.settings().credentials().login(invocation.console());
+    login = invocation.login(invocation.settings());
     member = nextMember();
   }
 

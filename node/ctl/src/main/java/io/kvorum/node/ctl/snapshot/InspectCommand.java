@@ -39,7 +39,7 @@ final class InspectCommand {
       Files.writeString(Path.of(invocation.flags().text("result-file")), ending.result() + "\n");
     }
     OfflineProcess.Ending.Done done = ending.orFail();
-    boolean asJson = invocation.settings().writeOut().equals("json");
+    boolean asJson = invocation.writeOut().equals("json");
     invocation.console().output().text(asJson ? done.result() + "\n" : done.output());
   }
 }

@@ -108,8 +108,6 @@ final class PutLoad {
         succeeded(System.nanoTime() - began);
       } catch (CtlFailure e) {
         failed(e.text());
-      } catch (IOException e) {
-        return;
       }
     }
   }

@@ -11,11 +11,12 @@ import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCalls;
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.CommandParser;
+import io.kvorum.node.ctl.command.GlobalFlags;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.ParsedCommand;
 import io.kvorum.node.ctl.console.Console;
+import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.proto.etcd.AlarmResponse;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthRoleListResponse;
@@ -32,6 +33,8 @@ import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.standby.StoreFailure;
 import io.kvorum.testkit.Await;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -225,12 +228,14 @@ final class ImportSourceTest {
   }
 
   private ImportSource source(String... words) throws Exception {
-    var parser = new CommandParser(List.of(MigrateCommands.FOLLOW), CtlConfig.FLAGS);
+    var parser = new CommandParser(List.of(MigrateCommands.FOLLOW), GlobalFlags.ALL);
     List<String> all = Stream.concat(Stream.of("migrate", "follow"), Stream.of(words)).toList();
     if (!(parser.parse(all) instanceof CommandParser.Request.Run(ParsedCommand line))) {
       throw new IllegalStateException("no command: " + all);
     }
-    try (var invocation = new Invocation(CtlConfig.defaults(), line, Console.silent())) {
+    var nowhere = new ConsoleOutput(OutputStream.nullOutputStream());
+    var console = new Console(InputStream.nullInputStream(), nowhere, nowhere, Map.of());
+    try (var invocation = new Invocation(GlobalFlags.read(line.flags(), console), line, console)) {
       return new ImportSource(invocation, (_, port) -> new InetSocketAddress(resolved, port));
     }
   }

@@ -3,8 +3,8 @@ package io.kvorum.node.ctl.v3;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.ctl.CommandRun;
-import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.CommandParser;
+import io.kvorum.node.ctl.command.GlobalFlags;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.ParsedCommand;
 import io.kvorum.node.ctl.command.Subcommand;
@@ -47,11 +47,11 @@ final class CheckCommandsIT {
             Map.of("ETCDCTL_ENDPOINTS", server.endpoint(), "ETCDCTL_COMMAND_TIMEOUT", "2m"));
     var all = new ArrayList<>(List.of(command.path().split(" ", -1)));
     all.addAll(List.of(words));
-    var parser = new CommandParser(List.of(command), CtlConfig.FLAGS);
+    var parser = new CommandParser(List.of(command), GlobalFlags.ALL);
     if (!(parser.parse(all) instanceof CommandParser.Request.Run(ParsedCommand line))) {
       throw new IllegalStateException("no command: " + all);
     }
-    try (var invocation = new Invocation(CtlConfig.of(line.flags(), console), line, console)) {
+    try (var invocation = new Invocation(GlobalFlags.read(line.flags(), console), line, console)) {
       check.run(invocation);
     } catch (CtlFailure e) {
       console.output().line("failed " + e.exitCode().number() + e.text());
