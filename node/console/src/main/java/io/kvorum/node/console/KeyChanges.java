@@ -8,7 +8,6 @@ import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.client.SortedKeys;
 import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.diff.DiffReport;
 import io.kvorum.node.ctl.diff.KeyDifference;
 import io.kvorum.node.ctl.diff.PutBack;
 import io.kvorum.node.proto.etcd.TxnRequest;
@@ -45,7 +44,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
   /// @param omitted the number of changes up to it that are not listed
   record Changes(List<Change> changes, long through, long omitted) {}
 
-  record Skipped(ByteString key, DiffReport.Fate fate) {}
+  record Skipped(ByteString key, PutBack.Fate fate) {}
 
   record Progress(long done, List<Skipped> skipped, @Nullable ByteString next) {}
 
@@ -107,7 +106,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
     var done = new ArrayList<KeyDifference>();
     PutBack.Report report =
         (difference, fate) -> {
-          if (fate == DiffReport.Fate.PUT_BACK) {
+          if (fate == PutBack.Fate.PUT_BACK) {
             done.add(difference);
           } else {
             skipped.add(new Skipped(difference.key(), fate));
@@ -182,10 +181,10 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
                 .commitOnce(copying(found))
                 .getSucceeded())) {
       for (KeyDifference each : found) {
-        report.add(each, DiffReport.Fate.PUT_BACK);
+        report.add(each, PutBack.Fate.PUT_BACK);
       }
     } else if (found.size() == 1) {
-      report.add(found.getFirst(), DiffReport.Fate.CHANGED_AGAIN);
+      report.add(found.getFirst(), PutBack.Fate.CHANGED_AGAIN);
     } else {
       copy(found.subList(0, found.size() / 2), report);
       copy(found.subList(found.size() / 2, found.size()), report);

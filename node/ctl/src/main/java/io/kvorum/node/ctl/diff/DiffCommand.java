@@ -151,7 +151,7 @@ public final class DiffCommand {
       if (flags.on("put-back")) {
         putBack.add(next);
       } else {
-        report.add(next, DiffReport.Fate.SHOWN);
+        report.add(next, PutBack.Fate.SHOWN);
       }
     }
     putBack.flush();

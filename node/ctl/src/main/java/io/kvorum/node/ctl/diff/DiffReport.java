@@ -3,6 +3,7 @@ package io.kvorum.node.ctl.diff;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.ctl.diff.PutBack.Fate;
 import io.kvorum.node.ctl.format.GoJsonWriter;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
@@ -13,25 +14,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Prints differences as they are found, and their counts at the end.
-public final class DiffReport {
+final class DiffReport {
   /// A line shows this much of a value. JSON has all of it.
   private static final int MAX_SHOWN_BYTES = 48;
 
-  /// What `--put-back` has done with a key.
-  public enum Fate {
-    SHOWN("", ""),
-    PUT_BACK("putBack", "undone"),
-    KEPT("kept", "kept"),
-    CHANGED_AGAIN("changedAgain", "SKIPPED, it has changed again"),
-    LEASE_ENDED("leaseEnded", "SKIPPED, its lease has ended"),
-    TOO_LARGE("tooLarge", "SKIPPED, the store refuses a request of this size");
-
-    private final String json;
-    private final String text;
-
-    Fate(String json, String text) {
-      this.json = json;
-      this.text = text;
+  /// How the report names what `--put-back` has done with a key.
+  private record Label(String json, String text) {
+    static Label of(Fate fate) {
+      return switch (fate) {
+        case SHOWN -> new Label("", "");
+        case PUT_BACK -> new Label("putBack", "undone");
+        case KEPT -> new Label("kept", "kept");
+        case CHANGED_AGAIN -> new Label("changedAgain", "SKIPPED, it has changed again");
+        case LEASE_ENDED -> new Label("leaseEnded", "SKIPPED, its lease has ended");
+        case TOO_LARGE ->
+            new Label("tooLarge", "SKIPPED, the store refuses a request of this size");
+      };
     }
   }
 
@@ -63,14 +61,14 @@ public final class DiffReport {
                   kind,
                   GoText.quote(difference.key()),
                   contents(difference.before(), difference.after()),
-                  fate == Fate.SHOWN ? "" : ": " + fate.text));
+                  fate == Fate.SHOWN ? "" : ": " + Label.of(fate).text()));
       return;
     }
     json.item().begin().name("type").text(kind).name("key").bytes(difference.key());
     write(json, "before", difference.before());
     write(json, "after", difference.after());
     if (fate != Fate.SHOWN) {
-      json.name("outcome").text(fate.json);
+      json.name("outcome").text(Label.of(fate).json());
     }
     json.end();
   }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// @param after null if the key was deleted
 public record KeyDifference(ByteString key, @Nullable KeyValue before, @Nullable KeyValue after) {
   /// What has happened to the key.
-  enum Kind {
+  public enum Kind {
     ADDED,
     CHANGED,
     DELETED
@@ -58,7 +58,7 @@ public record KeyDifference(ByteString key, @Nullable KeyValue before, @Nullable
     return before.getValue().equals(content.getValue()) && before.getLease() == content.getLease();
   }
 
-  Kind kind() {
+  public Kind kind() {
     if (before == null) {
       return Kind.ADDED;
     }

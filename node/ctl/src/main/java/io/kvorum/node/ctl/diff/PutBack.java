@@ -4,7 +4,6 @@ import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.diff.DiffReport.Fate;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
@@ -28,6 +27,16 @@ public final class PutBack {
   private static final int MAX_BYTES = 1 << 20;
   private static final Set<ErrorType> TOO_LARGE =
       Set.of(ErrorType.REQUEST_TOO_LARGE, ErrorType.MESSAGE_TOO_LARGE, ErrorType.OVER_LIMIT);
+
+  /// What has been done with a key that differs.
+  public enum Fate {
+    SHOWN,
+    PUT_BACK,
+    KEPT,
+    CHANGED_AGAIN,
+    LEASE_ENDED,
+    TOO_LARGE
+  }
 
   /// Learns what has become of each key.
   public interface Report {
