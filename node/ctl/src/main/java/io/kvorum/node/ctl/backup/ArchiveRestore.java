@@ -7,7 +7,7 @@ import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.migrate.SecondClusterFlags;
-import io.kvorum.node.ctl.snapshot.SnapshotCommands;
+import io.kvorum.node.ctl.snapshot.OfflineProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ final class ArchiveRestore {
 
   private static final List<FlagSpec> PASSED_ON =
       Stream.of(
-              SnapshotCommands.RESTORE_FLAGS,
+              OfflineProcess.RESTORE_FLAGS,
               List.of(
                   FlagSpec.number(
                       "bump-from",

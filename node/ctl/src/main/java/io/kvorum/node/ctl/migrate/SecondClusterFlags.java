@@ -33,8 +33,8 @@ public final class SecondClusterFlags {
         FlagSpec.text(prefix + "password-file", "", "file with that password"));
   }
 
-  static CtlConfig settings(Invocation invocation, String prefix, List<ClientEndpoint> endpoints)
-      throws CtlFailure {
+  public static CtlConfig settings(
+      Invocation invocation, String prefix, List<ClientEndpoint> endpoints) throws CtlFailure {
     FlagValues flags = invocation.flags();
     return invocation
         .settings()

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// Runs one of the member's offline commands, such as `restore-snapshot`, in a child process,
 /// because only the member's program knows the data directory's layout.
@@ -32,6 +33,20 @@ public final class OfflineProcess {
               "initial-cluster-token", "etcd-cluster", "token that makes the new IDs unique"),
           FlagSpec.text(
               "initial-advertise-peer-urls", "http://localhost:2380", "this member's peer URLs"));
+
+  /// The flags that a restore passes on to the member's program.
+  public static final List<FlagSpec> RESTORE_FLAGS =
+      Stream.concat(
+              MEMBER_FLAGS.stream(),
+              Stream.of(
+                  FlagSpec.toggle(
+                      "skip-hash-check",
+                      "accept a file without a hash, such as one from a data directory"),
+                  FlagSpec.number(
+                      "bump-revision", "increase the revision by this amount after the restore"),
+                  FlagSpec.toggle(
+                      "mark-compacted", "with --bump-revision: mark older revisions compacted")))
+          .toList();
 
   /// How the command has ended.
   public sealed interface Ending {

@@ -17,24 +17,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 
 /// `snapshot save`, `status`, `restore`, and `hashkv`. The files are in etcd's format.
 public final class SnapshotCommands {
-
-  /// The flags that `snapshot restore` passes on to the member's program.
-  public static final List<FlagSpec> RESTORE_FLAGS =
-      Stream.concat(
-              OfflineProcess.MEMBER_FLAGS.stream(),
-              Stream.of(
-                  FlagSpec.toggle(
-                      "skip-hash-check",
-                      "accept a file without a hash, such as one from a data directory"),
-                  FlagSpec.number(
-                      "bump-revision", "increase the revision by this amount after the restore"),
-                  FlagSpec.toggle(
-                      "mark-compacted", "with --bump-revision: mark older revisions compacted")))
-          .toList();
 
   public static final Subcommand STATUS =
       Subcommand.of(
@@ -56,7 +41,7 @@ public final class SnapshotCommands {
               "snapshot restore FILE",
               "create a new member's data directory from a snapshot",
               SnapshotCommands::restore)
-          .withFlags(RESTORE_FLAGS)
+          .withFlags(OfflineProcess.RESTORE_FLAGS)
           .withDetails(
               "Restores keys, history and leases. Restore the same file for every member.");
 
@@ -155,7 +140,8 @@ public final class SnapshotCommands {
 
   private static void restore(Invocation invocation) throws CtlFailure, IOException {
     invocation.requireArguments(1, "snapshot restore requires exactly one argument");
-    OfflineProcess.run(invocation, RESTORE_FLAGS, "restore-snapshot", invocation.argument(0))
+    OfflineProcess.run(
+            invocation, OfflineProcess.RESTORE_FLAGS, "restore-snapshot", invocation.argument(0))
         .orFail();
   }
 }
