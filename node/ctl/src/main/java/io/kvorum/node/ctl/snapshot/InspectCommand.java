@@ -41,7 +41,7 @@ final class InspectCommand {
           Path.of(invocation.flags().text("result-file")), JsonTrees.write(ending.result()) + "\n");
     }
     OfflineProcess.Ending.Done done = ending.orFail();
-    boolean asJson = invocation.settings().writeOut().equals("json");
+    boolean asJson = invocation.writeOut().equals("json");
     invocation
         .console()
         .output()
