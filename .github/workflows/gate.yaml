@@ -13,14 +13,15 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        # The limits only end a job that hangs. They allow for two cores and empty caches.
         include:
-          - {command: check, minutes: 15}
-          - {command: test, minutes: 15}
-          - {command: test --integration unit, minutes: 20}
-          - {command: test --integration store, minutes: 45}
-          - {command: test --integration tools, minutes: 30}
-          - {command: test --integration kubernetes, minutes: 45}
-          - {command: test --integration packaging, minutes: 30}
+          - {command: check, minutes: 30}
+          - {command: test, minutes: 30}
+          - {command: test --integration unit, minutes: 45}
+          - {command: test --integration store, minutes: 90}
+          - {command: test --integration tools, minutes: 60}
+          - {command: test --integration kubernetes, minutes: 90}
+          - {command: test --integration packaging, minutes: 60}
     runs-on: ubuntu-24.04
     # The tests unpack Debian's packages, and some need root.
     container:

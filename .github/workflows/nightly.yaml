@@ -17,7 +17,7 @@ jobs:
           - {tag: store, minutes: 360}
           - {tag: tools, minutes: 90}
           - {tag: kubernetes, minutes: 360}
-          - {tag: packaging, minutes: 45}
+          - {tag: packaging, minutes: 60}
           - {tag: fuzz, minutes: 150}
     runs-on: ubuntu-24.04
     container:
