@@ -163,7 +163,24 @@ jobs:
       id-token: write
     steps:
       - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
-      - name: Sign the images and charts, and name them in the draft
+
+      - name: Describe this run as SLSA provenance
+        run: |
+          jq --null-input '"\(env.GITHUB_SERVER_URL)/\(env.GITHUB_REPOSITORY)" as $repository | {
+            buildDefinition: {
+              buildType: "https://actions.github.io/buildtypes/workflow/v1",
+              externalParameters: {workflow: {repository: $repository, ref: env.GITHUB_REF, path: ".github/workflows/release.yaml"}},
+              internalParameters: {github: {event_name: env.GITHUB_EVENT_NAME, runner_environment: env.RUNNER_ENVIRONMENT,
+                repository_id: env.GITHUB_REPOSITORY_ID, repository_owner_id: env.GITHUB_REPOSITORY_OWNER_ID}},
+              resolvedDependencies: [{uri: "git+\($repository)@\(env.GITHUB_REF)", digest: {gitCommit: env.GITHUB_SHA}}]
+            },
+            runDetails: {
+              builder: {id: "\(env.GITHUB_SERVER_URL)/\(env.GITHUB_WORKFLOW_REF)"},
+              metadata: {invocationId: "\($repository)/actions/runs/\(env.GITHUB_RUN_ID)/attempts/\(env.GITHUB_RUN_ATTEMPT)"}
+            }
+          }' >provenance.json
+
+      - name: Sign and attest the images, charts and checksums, and complete the draft
         env:
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
@@ -176,5 +193,8 @@ jobs:
             cosign attest --yes --type cyclonedx --predicate "release/$image-${GITHUB_REF_NAME#v}.cdx.json" -- "$(grep "/$image:" pushed)"
           done
           xargs -n 1 cosign sign --yes -- <pushed
+          xargs -n 1 cosign attest --yes --type slsaprovenance1 --predicate provenance.json -- <pushed
+          cosign attest-blob --yes --type slsaprovenance1 --predicate provenance.json --bundle SHA256SUMS.sigstore.json release/SHA256SUMS
+          gh release upload "$GITHUB_REF_NAME" SHA256SUMS.sigstore.json --clobber
           { printf '\nImages and charts:\n\n'; sed 's/^/    /' pushed; } >>notes.md
           gh release edit "$GITHUB_REF_NAME" --notes-file notes.md
