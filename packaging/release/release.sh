@@ -88,7 +88,7 @@ check_versions() {
 check_machine() {
   local image
   [ "$(uname -m)" = x86_64 ] || fail 'release runs on amd64. On arm64 run ./kvorum images, and pass its archives with --arm64-images'
-  need helm kubectl dpkg-deb go curl
+  need helm kubectl dpkg-deb go curl jq unzip
   for image in store operator; do
     [ -z "$arm64_images" ] || [ -r "$arm64_images/$image-arm64.tar" ] \
       || fail "$arm64_images/$image-arm64.tar does not exist; build it with ./kvorum images --platform arm64"
@@ -130,22 +130,29 @@ release_images() {
       [[ $(tar --warning=no-unknown-keyword -xOf "$root/target/images/$image-$platform.tar" index.json) == *"/$image:$version\""* ]] \
         || fail "$image-$platform.tar is not the image of $version; build it from this commit"
       cp "$root/target/images/$image-$platform.tar" "$out/$image-$version-$platform.oci.tar"
+      unpack_image "$root/target/images/$image-$platform.tar" "$work/$image-$platform"
     done
+  done
+}
+
+# Unpacks the layers of the archive $1 into $2/files.
+unpack_image() {
+  local blob
+  mkdir -p "$2/files"
+  tar --warning=no-unknown-keyword -xf "$1" -C "$2"
+  for blob in "$2"/blobs/sha256/*; do
+    ! gzip -t "$blob" 2>/dev/null || tar --warning=no-unknown-keyword --no-same-owner -xzf "$blob" -C "$2/files"
   done
 }
 
 # The plugin's archive takes its jars, and the Java runtime, from the operator's image.
 release_plugin() {
-  local platform image plugin blob
+  local platform image plugin
   step 'the kubectl plugin'
   for platform in amd64 arm64; do
     image=$work/operator-$platform plugin=$work/$platform/kubectl-kvorum
-    mkdir -p "$image/files" "$plugin"
-    tar --warning=no-unknown-keyword -xf "$out/operator-$version-$platform.oci.tar" -C "$image"
-    for blob in "$image"/blobs/sha256/*; do
-      ! gzip -t "$blob" 2>/dev/null || tar --warning=no-unknown-keyword --no-same-owner -xzf "$blob" -C "$image/files"
-    done
-    mv "$image"/files/opt/kvorum/{java,lib} "$plugin"
+    mkdir -p "$plugin"
+    cp -a "$image"/files/opt/kvorum/{java,lib} "$plugin"
     sed -n "/^-cp\$/{n;s,/opt/kvorum/,,g;p}" "$image/files/opt/kvorum/kubectl.args" >"$plugin/kubectl.classpath"
     cp "$root"/{LICENSE,packaging/programs.sh,packaging/release/kubectl-kvorum,packaging/kubectl/kubectl_complete-kvorum} "$plugin"
     if [ $platform = amd64 ]; then
@@ -196,13 +203,14 @@ quiet_maven() {
   maven "$@" >"$work/maven.log" 2>&1 || { tail -n 40 "$work/maven.log" >&2; fail "Maven failed; its output is in $work/maven.log"; }
 }
 
-# The module of the Debian package depends on exactly what the store's image holds: member and client.
+# The module of the Debian package depends on the jars of the store's image, and the plugin's module on those of the operator's.
 release_sboms() {
   step 'the SBOMs'
-  quiet_maven -Dquick -pl packaging/deb,operator -am compile "$CYCLONEDX:makeBom" -Dcyclonedx.skipNotDeployed=false \
+  quiet_maven -Dquick -pl packaging/deb,operator/plugin -am compile "$CYCLONEDX:makeBom" -Dcyclonedx.skipNotDeployed=false \
     -DoutputFormat=json -DprojectType=application -DincludeProvidedScope=false
-  cp "$root/packaging/deb/target/bom.json" "$out/store-$version.cdx.json"
-  cp "$root/operator/target/bom.json" "$out/operator-$version.cdx.json"
+  "$root/packaging/release/sbom.sh" store "$root/packaging/deb/target/bom.json" "$work"/store-*/files >"$out/store-$version.cdx.json"
+  "$root/packaging/release/sbom.sh" operator "$root/operator/plugin/target/bom.json" "$work"/operator-*/files \
+    >"$out/operator-$version.cdx.json"
 }
 
 # The tests that read this input also write it. CI=true makes them fail instead of being skipped.
