@@ -40,7 +40,7 @@ operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFr
 localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xmx512m
   -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
 kubectl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -XX:-UsePerfData
-  -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 -XX:-BytecodeVerificationRemote)
+  -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
 sim_flags=(-XX:+UseSerialGC)
 bench_flags=(-XX:+UseSerialGC)
 images_flags=(-XX:+UseSerialGC)
