@@ -23,8 +23,8 @@ import java.util.Optional;
 /// `move-leader`, `alarm`, `defrag`, `downgrade` and `version`.
 public final class MaintenanceCommands {
 
-  /// The etcdctl release that this client is compatible with.
-  public static final String ETCD_VERSION = "3.6.11";
+  /// The etcdctl release that this client is compatible with. Members report the same.
+  public static final String ETCD_VERSION = "3.6.14";
 
   static final String API_VERSION = "3.6";
 
