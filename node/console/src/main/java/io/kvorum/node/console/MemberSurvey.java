@@ -39,6 +39,7 @@ final class MemberSurvey {
   /// A member. Only `id`, `name` and `learner` are known of one that does not answer.
   ///
   /// @param leader the ID of the leader that it follows
+  /// @param version that of etcd's API, with a label, because the cluster's version is Kvorum's
   record Row(
       String id,
       String name,
@@ -111,7 +112,7 @@ final class MemberSurvey {
         member.getIsLearner(),
         status.hasHeader(),
         Long.toHexString(status.getLeader()),
-        status.getVersion(),
+        status.hasHeader() ? "API " + status.getVersion() : "",
         status.getRaftAppliedIndex(),
         status.getDbSize(),
         status.getDbSizeQuota(),
