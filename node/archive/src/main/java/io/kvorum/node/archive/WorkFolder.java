@@ -1,5 +1,6 @@
 package io.kvorum.node.archive;
 
+import io.kvorum.node.backup.etcd.PortableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -9,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
@@ -43,9 +43,7 @@ public final class WorkFolder implements AutoCloseable {
       Path lockFile = Files.createTempFile(parent.toAbsolutePath(), PREFIX, LOCK);
       FileChannel lock = FileChannel.open(lockFile, StandardOpenOption.WRITE);
       var _ = lock.lock();
-      Files.createDirectory(
-          folderOf(lockFile),
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.createDirectory(folderOf(lockFile), PortableFiles.mode(parent, "rwx------"));
       return new WorkFolder(lockFile, lock);
     } catch (IOException e) {
       throw ArchiveException.of(parent, e);

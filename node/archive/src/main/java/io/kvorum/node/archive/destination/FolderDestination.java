@@ -6,7 +6,9 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.kvorum.node.archive.destination.DestinationException.Kind;
+import io.kvorum.node.backup.etcd.PortableFiles;
 import io.kvorum.node.backup.etcd.SyncingOutput;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -23,7 +25,6 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,8 +45,7 @@ final class FolderDestination implements Destination {
   private static final int BUFFER_BYTES = 256 << 10;
 
   /// A backup holds every secret of its store. Pods that share a volume share its group.
-  private static final FileAttribute<?> MODE =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-rw----"));
+  private static final String MODE = "rw-rw----";
 
   private final Path root;
 
@@ -89,7 +89,8 @@ final class FolderDestination implements Destination {
   }
 
   private static void write(Path upload, InputStream content) throws IOException {
-    try (var out = SyncingOutput.to(FileChannel.open(upload, Set.of(CREATE_NEW, WRITE), MODE))) {
+    FileAttribute<?>[] mode = PortableFiles.mode(upload, MODE);
+    try (var out = SyncingOutput.to(FileChannel.open(upload, Set.of(CREATE_NEW, WRITE), mode))) {
       var bytes = new byte[BUFFER_BYTES];
       for (int length = fill(bytes, content); length > 0; length = fill(bytes, content)) {
         out.write(bytes, 0, length);
@@ -131,8 +132,8 @@ final class FolderDestination implements Destination {
   }
 
   private static void sync(Path folder) throws IOException {
-    try (var channel = FileChannel.open(folder)) {
-      channel.force(true);
+    try {
+      PortableFiles.maybeSyncDirectory(folder);
     } catch (IOException e) {
       // Some network file systems cannot sync a folder. Their server has made the change durable.
       if (!String.valueOf(e.getMessage()).contains("Invalid argument")) {
@@ -180,7 +181,7 @@ final class FolderDestination implements Destination {
         new SimpleFileVisitor<Path>() {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            String name = root.relativize(file).toString();
+            String name = root.relativize(file).toString().replace(File.separatorChar, '/');
             if (attributes.isRegularFile() && !name.isEmpty() && name.startsWith(prefix)) {
               Instant modified = attributes.lastModifiedTime().toInstant();
               found.add(new StoredObject(name, attributes.size(), modified));

@@ -1,6 +1,5 @@
 package io.kvorum.node.ctl.console;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -26,7 +25,7 @@ public final class ChildProcess {
   /// Runs the command with additional environment variables and returns its exit code.
   public static int run(List<String> command, Map<String, String> environment, Console console)
       throws CannotStart, CtlFailure, IOException {
-    var builder = new ProcessBuilder(command).redirectInput(new File("/dev/null"));
+    var builder = new ProcessBuilder(command);
     restoreLocale(builder.environment());
     builder.environment().putAll(environment);
     console.output().flush();
@@ -37,6 +36,8 @@ public final class ChildProcess {
       throw new CannotStart(e);
     }
     try {
+      // The command gets no input.
+      process.getOutputStream().close();
       Thread errors =
           Thread.ofVirtual().start(() -> copyErrors(process.getErrorStream(), console.errors()));
       copy(process.getInputStream(), console.output());

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.backup.etcd.BackgroundHash;
 import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.DamagedBackupException;
+import io.kvorum.node.backup.etcd.PortableFiles;
 import io.kvorum.node.backup.etcd.SyncingOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
@@ -14,17 +15,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /// Writes a snapshot to a temporary file, and renames it once it is complete, verified and synced.
 /// Only the owner can read it, because it contains all keys and password hashes.
 final class BackupWriter implements AutoCloseable {
-
-  private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
   private final Path file;
   private final Path part;
@@ -42,7 +37,9 @@ final class BackupWriter implements AutoCloseable {
       Files.deleteIfExists(part);
       channel =
           FileChannel.open(
-              part, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), PRIVATE);
+              part,
+              Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+              PortableFiles.mode(part, "rw-------"));
     } catch (NoSuchFileException e) {
       throw CtlFailure.of(
           ExitStatus.INTERRUPTED,
@@ -76,9 +73,7 @@ final class BackupWriter implements AutoCloseable {
     }
     out.close();
     Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-    try (FileChannel folder = FileChannel.open(file.toAbsolutePath().getParent())) {
-      folder.force(true);
-    }
+    PortableFiles.maybeSyncDirectory(file.toAbsolutePath().resolveSibling("."));
   }
 
   @Override
