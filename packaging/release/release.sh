@@ -46,6 +46,7 @@ release() {
   mkdir -p "$out" "$work"
   release_programs
   release_images
+  release_clients
   release_plugin
   release_manifests
   release_sboms
@@ -145,7 +146,13 @@ unpack_image() {
   done
 }
 
-# The plugin's archive takes its jars, and the Java runtime, from the operator's image.
+release_clients() {
+  step 'the clients for macOS and Windows'
+  "$root/packaging/release/clients.sh" "$work/kvorum-clients"
+  pack "kvorum-clients-$version.tar.gz" kvorum-clients
+}
+
+# The plugin's archive for Linux takes its jars, and the Java runtime, from the operator's image.
 release_plugin() {
   local platform image plugin
   step 'the kubectl plugin'
@@ -165,7 +172,7 @@ release_plugin() {
 }
 
 krew_manifest() {
-  local platform file
+  local platform
   cat <<YAML
 apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin
@@ -178,18 +185,25 @@ spec:
   description: |
     Shows how a StoreCluster is and what to do next, and what the operator would do for an edit.
     Moves the leader, replaces members, and collects logs and reports.
+  caveats: On macOS the plugin needs Java 25 or later, in JAVA_HOME or on the PATH.
   platforms:
 YAML
   for platform in amd64 arm64; do
-    file=kubectl-kvorum-$version-linux-$platform.tar.gz
-    cat <<YAML
-    - selector:
-        matchLabels: {os: linux, arch: $platform}
-      uri: $PROJECT_URL/releases/download/v$version/$file
-      sha256: "$(sha256sum <"$out/$file" | cut -d' ' -f1)"
-      bin: kubectl-kvorum/kubectl-kvorum
-YAML
+    krew_platform "os: linux, arch: $platform" "kubectl-kvorum-$version-linux-$platform.tar.gz" kubectl-kvorum
   done
+  # On Windows, Krew can only start an .exe file.
+  krew_platform 'os: darwin' "kvorum-clients-$version.tar.gz" kvorum-clients
+}
+
+# krew_platform LABELS ARCHIVE DIRECTORY_IN_THE_ARCHIVE
+krew_platform() {
+  cat <<YAML
+    - selector:
+        matchLabels: {$1}
+      uri: $PROJECT_URL/releases/download/v$version/$2
+      sha256: "$(sha256sum <"$out/$2" | cut -d' ' -f1)"
+      bin: $3/kubectl-kvorum
+YAML
 }
 
 release_manifests() {
