@@ -25,7 +25,9 @@ final class ArgoHealthTest {
   @TestFactory
   Stream<DynamicTest> cases() throws IOException {
     var cases = new ArrayList<DynamicTest>();
-    for (String kind : List.of("StoreCluster", "StoreBackup", "StoreBackupSchedule", "StoreUser")) {
+    for (String kind :
+        List.of(
+            "StoreCluster", "StoreBackup", "StoreBackupSchedule", "StoreOperation", "StoreUser")) {
       for (JsonNode each : yaml(kind + "/health_test.yaml").required("tests")) {
         String input = kind + "/" + each.path("inputPath").asText();
         cases.add(DynamicTest.dynamicTest(input, () -> check(kind, input, each)));
