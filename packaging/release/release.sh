@@ -77,7 +77,7 @@ check_versions() {
   wrong=$(
     cd "$root" || exit
     {
-      grep -HE '^(version|appVersion):' manifests/charts/*/Chart.yaml
+      grep -HE '^(version|appVersion| +image):' manifests/charts/*/Chart.yaml
       grep -HE 'image: "?ghcr.io/kvorum/|app.kubernetes.io/version:' manifests/*.yaml
       grep -HE '^ +default: [0-9]+\.[0-9]+\.' manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml
       grep -Hm1 '^## ' CHANGELOG.md || echo 'CHANGELOG.md: no section'

@@ -5,3 +5,16 @@ type: application
 version: 0.1.0
 appVersion: 0.1.0
 keywords: [etcd, key-value]
+kubeVersion: ">=1.30.0-0"
+home: https://github.com/kvorum/kvorum
+sources: [https://github.com/kvorum/kvorum]
+annotations:
+  artifacthub.io/category: database
+  artifacthub.io/license: Apache-2.0
+  artifacthub.io/links: |
+    - {name: Documentation, url: "https://github.com/kvorum/kvorum/tree/main/docs"}
+    - {name: support, url: "https://github.com/kvorum/kvorum/issues"}
+  artifacthub.io/images: |
+    - name: store
+      image: ghcr.io/kvorum/store:0.1.0
+      platforms: [linux/amd64, linux/arm64]

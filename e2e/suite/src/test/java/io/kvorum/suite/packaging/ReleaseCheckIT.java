@@ -48,6 +48,7 @@ final class ReleaseCheckIT {
   @ParameterizedTest
   @CsvSource({
     "manifests/charts/kvorum/Chart.yaml, ^version:",
+    "manifests/charts/kvorum/Chart.yaml, kvorum.store:",
     "manifests/charts/kvorum-cluster/Chart.yaml, ^appVersion:",
     "manifests/operator.yaml, kvorum.operator:",
     "manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml, default: [0-9]*[.]",
