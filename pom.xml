@@ -59,7 +59,7 @@
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.20.0</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
     <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jetcd.version>0.8.6</jetcd.version>
