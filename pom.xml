@@ -49,7 +49,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <awssdk.version>2.59.7</awssdk.version>
-    <bouncycastle.version>1.82</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <commons-compress.version>1.28.0</commons-compress.version>

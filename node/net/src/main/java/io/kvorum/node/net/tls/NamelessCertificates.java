@@ -38,6 +38,7 @@ final class NamelessCertificates extends CertificateFactorySpi {
   static void install() {
     // Bouncy Castle then calls Ed25519 keys "EdDSA", as the JDK expects.
     System.setProperty("org.bouncycastle.emulate.oracle", "true");
+    System.setProperty("org.bouncycastle.x509.allow_empty_issuer_cert", "true");
     Security.insertProviderAt(new Offer(), 1);
   }
 

@@ -192,7 +192,8 @@ record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
   /// Whether a certificate's signature algorithm is still considered secure.
   private static boolean isProof(X509Certificate certificate) {
     if (!certificate.getSigAlgName().equals("RSASSA-PSS")) {
-      return PROOFS.contains(certificate.getSigAlgName());
+      // Bouncy Castle, which parses nameless certificates, writes the names in upper case.
+      return PROOFS.stream().anyMatch(certificate.getSigAlgName()::equalsIgnoreCase);
     }
     try {
       var parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
