@@ -45,7 +45,7 @@
     <maven.compiler.release>25</maven.compiler.release>
 
     <!-- Libraries -->
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <awssdk.version>2.59.7</awssdk.version>
@@ -55,6 +55,7 @@
     <commons-compress.version>1.28.0</commons-compress.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <errorprone.version>2.50.0</errorprone.version>
+    <!-- The version that the operator SDK is built and tested with. -->
     <fabric8.version>7.5.2</fabric8.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
@@ -66,21 +67,22 @@
     <jib.version>0.28.1</jib.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.5.32</logback.version>
+    <logback.version>1.6.8</logback.version>
     <luaj.version>3.0.1</luaj.version>
     <mockwebserver.version>7.7.0</mockwebserver.version>
+    <!-- The version that gRPC is built and tested with. The member uses the internals of both. -->
     <netty.version>4.2.17.Final</netty.version>
     <nimbus-jose.version>10.10</nimbus-jose.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
-    <prometheus.version>1.9.0</prometheus.version>
-    <protobuf.version>4.35.1</protobuf.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <protobuf.version>4.36.2</protobuf.version>
     <!-- The newest plugin with a linux-x86_64 binary; it works with the newer runtime. -->
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <s3proxy.version>2.7.0</s3proxy.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <xz.version>1.12</xz.version>
 
     <!-- Maven plugins -->
