@@ -76,10 +76,6 @@
       <artifactId>logback-classic</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>jul-to-slf4j</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>testkit</artifactId>
       <scope>test</scope>

@@ -30,10 +30,6 @@
       <artifactId>logback-classic</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>jul-to-slf4j</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>node-proto</artifactId>
     </dependency>
