@@ -462,6 +462,32 @@
           <artifactId>maven-dependency-plugin</artifactId>
           <version>${maven-dependency.version}</version>
           <executions>
+            <!-- The checks bind this. It fails if a module declares a library that none of its classes uses. -->
+            <execution>
+              <id>unused-libraries</id>
+              <phase>none</phase>
+              <goals>
+                <goal>analyze-only</goal>
+              </goals>
+              <configuration>
+                <failOnWarning>true</failOnWarning>
+                <ignoreUnusedRuntime>true</ignoreUnusedRuntime>
+                <ignoreAllNonTestScoped>true</ignoreAllNonTestScoped>
+                <ignoredUsedUndeclaredDependencies>*</ignoredUsedUndeclaredDependencies>
+                <ignoredUnusedDeclaredDependencies>
+                  <!-- Some modules name another only to be built after it. -->
+                  <ignored>io.kvorum</ignored>
+                  <!-- Every module inherits these. -->
+                  <ignored>org.assertj:assertj-core</ignored>
+                  <ignored>org.jspecify:jspecify</ignored>
+                  <ignored>org.junit.jupiter:junit-jupiter</ignored>
+                  <!-- Other libraries load these by name. -->
+                  <ignored>io.fabric8:kubernetes-client</ignored>
+                  <ignored>io.fabric8:kubernetes-httpclient-okhttp</ignored>
+                  <ignored>software.amazon.awssdk:sts</ignored>
+                </ignoredUnusedDeclaredDependencies>
+              </configuration>
+            </execution>
             <!-- A program's module binds this: its jars stand in target/lib, where the launcher finds them. -->
             <execution>
               <id>program-libraries</id>
@@ -589,7 +615,7 @@
         <native.platform>linux-aarch_64</native.platform>
       </properties>
     </profile>
-    <!-- The format check, the lint, Error Prone and NullAway. A warning is an error. -Dquick leaves them out. -->
+    <!-- The format check, the lint, Error Prone, NullAway and unused libraries. A warning is an error. -Dquick leaves them out. -->
     <profile>
       <id>checks</id>
       <activation>
@@ -646,6 +672,15 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+          </plugin>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unused-libraries</id>
+                <phase>process-test-classes</phase>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
