@@ -84,6 +84,13 @@
     <snakeyaml.version>2.7</snakeyaml.version>
     <xz.version>1.12</xz.version>
 
+    <!-- Libraries that others bring in several versions -->
+    <commons-codec.version>1.19.0</commons-codec.version>
+    <guava.version>33.6.0-jre</guava.version>
+    <httpcore.version>4.4.15</httpcore.version>
+    <j2objc.version>3.1</j2objc.version>
+    <kotlin.version>1.9.10</kotlin.version>
+
     <!-- Maven plugins -->
     <exec-plugin.version>3.6.4</exec-plugin.version>
     <google-java-format.version>2.0.0</google-java-format.version>
@@ -168,6 +175,52 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+
+      <!-- Other libraries bring these in several versions. -->
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-jdk18on-bom</artifactId>
+        <version>${bouncycastle.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-bom</artifactId>
+        <version>${kotlin.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${errorprone.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.j2objc</groupId>
+        <artifactId>j2objc-annotations</artifactId>
+        <version>${j2objc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-codec</groupId>
+        <artifactId>commons-codec</artifactId>
+        <version>${commons-codec.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-compress</artifactId>
+        <version>${commons-compress.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents</groupId>
+        <artifactId>httpcore</artifactId>
+        <version>${httpcore.version}</version>
       </dependency>
 
       <!-- Before 7.7 its shutdown has a race, which fails a random test. Drop this when fabric8 is as new. -->
@@ -273,12 +326,6 @@
         <groupId>org.yaml</groupId>
         <artifactId>snakeyaml</artifactId>
         <version>${snakeyaml.version}</version>
-      </dependency>
-
-      <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcpkix-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
       </dependency>
 
       <dependency>
@@ -557,6 +604,8 @@
                   <version>[25,)</version>
                   <message>Kvorum builds with JDK 25. Use ./kvorum build, which finds one, or set JAVA_HOME.</message>
                 </requireJavaVersion>
+                <!-- All paths to a library must ask for one version, or this file must choose it. -->
+                <dependencyConvergence/>
               </rules>
             </configuration>
           </execution>
