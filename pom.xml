@@ -45,43 +45,51 @@
     <maven.compiler.release>25</maven.compiler.release>
 
     <!-- Libraries -->
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
     <awssdk.version>2.59.7</awssdk.version>
-    <bouncycastle.version>1.82</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <errorprone.version>2.50.0</errorprone.version>
+    <!-- The version that the operator SDK is built and tested with. -->
     <fabric8.version>7.5.2</fabric8.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.20.0</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
     <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jetcd.version>0.8.6</jetcd.version>
     <jib.version>0.28.1</jib.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.5.32</logback.version>
+    <logback.version>1.6.8</logback.version>
     <luaj.version>3.0.1</luaj.version>
     <mockwebserver.version>7.7.0</mockwebserver.version>
+    <!-- The version that gRPC is built and tested with. The member uses the internals of both. -->
     <netty.version>4.2.17.Final</netty.version>
     <nimbus-jose.version>10.10</nimbus-jose.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
-    <prometheus.version>1.9.0</prometheus.version>
-    <protobuf.version>4.35.1</protobuf.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <protobuf.version>4.36.2</protobuf.version>
     <!-- The newest plugin with a linux-x86_64 binary; it works with the newer runtime. -->
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
     <rocksdb.version>11.8.1</rocksdb.version>
     <s3proxy.version>2.7.0</s3proxy.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <xz.version>1.12</xz.version>
+
+    <!-- Libraries that others bring in several versions -->
+    <commons-codec.version>1.19.0</commons-codec.version>
+    <guava.version>33.6.0-jre</guava.version>
+    <httpcore.version>4.4.15</httpcore.version>
+    <j2objc.version>3.1</j2objc.version>
+    <kotlin.version>1.9.10</kotlin.version>
 
     <!-- Maven plugins -->
     <exec-plugin.version>3.6.4</exec-plugin.version>
@@ -169,6 +177,52 @@
         <scope>import</scope>
       </dependency>
 
+      <!-- Other libraries bring these in several versions. -->
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-jdk18on-bom</artifactId>
+        <version>${bouncycastle.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-bom</artifactId>
+        <version>${kotlin.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${errorprone.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.j2objc</groupId>
+        <artifactId>j2objc-annotations</artifactId>
+        <version>${j2objc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-codec</groupId>
+        <artifactId>commons-codec</artifactId>
+        <version>${commons-codec.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-compress</artifactId>
+        <version>${commons-compress.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents</groupId>
+        <artifactId>httpcore</artifactId>
+        <version>${httpcore.version}</version>
+      </dependency>
+
       <!-- Before 7.7 its shutdown has a race, which fails a random test. Drop this when fabric8 is as new. -->
       <dependency>
         <groupId>io.fabric8</groupId>
@@ -207,7 +261,7 @@
       </dependency>
       <dependency>
         <groupId>io.javaoperatorsdk</groupId>
-        <artifactId>operator-framework</artifactId>
+        <artifactId>operator-framework-core</artifactId>
         <version>${javaoperatorsdk.version}</version>
       </dependency>
       <dependency>
@@ -224,11 +278,6 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>${assertj.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.awaitility</groupId>
-        <artifactId>awaitility</artifactId>
-        <version>${awaitility.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>
@@ -277,12 +326,6 @@
         <groupId>org.yaml</groupId>
         <artifactId>snakeyaml</artifactId>
         <version>${snakeyaml.version}</version>
-      </dependency>
-
-      <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcpkix-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
       </dependency>
 
       <dependency>
@@ -466,6 +509,32 @@
           <artifactId>maven-dependency-plugin</artifactId>
           <version>${maven-dependency.version}</version>
           <executions>
+            <!-- The checks bind this. It fails if a module declares a library that none of its classes uses. -->
+            <execution>
+              <id>unused-libraries</id>
+              <phase>none</phase>
+              <goals>
+                <goal>analyze-only</goal>
+              </goals>
+              <configuration>
+                <failOnWarning>true</failOnWarning>
+                <ignoreUnusedRuntime>true</ignoreUnusedRuntime>
+                <ignoreAllNonTestScoped>true</ignoreAllNonTestScoped>
+                <ignoredUsedUndeclaredDependencies>*</ignoredUsedUndeclaredDependencies>
+                <ignoredUnusedDeclaredDependencies>
+                  <!-- Some modules name another only to be built after it. -->
+                  <ignored>io.kvorum</ignored>
+                  <!-- Every module inherits these. -->
+                  <ignored>org.assertj:assertj-core</ignored>
+                  <ignored>org.jspecify:jspecify</ignored>
+                  <ignored>org.junit.jupiter:junit-jupiter</ignored>
+                  <!-- Other libraries load these by name. -->
+                  <ignored>io.fabric8:kubernetes-client</ignored>
+                  <ignored>io.fabric8:kubernetes-httpclient-okhttp</ignored>
+                  <ignored>software.amazon.awssdk:sts</ignored>
+                </ignoredUnusedDeclaredDependencies>
+              </configuration>
+            </execution>
             <!-- A program's module binds this: its jars stand in target/lib, where the launcher finds them. -->
             <execution>
               <id>program-libraries</id>
@@ -535,6 +604,8 @@
                   <version>[25,)</version>
                   <message>Kvorum builds with JDK 25. Use ./kvorum build, which finds one, or set JAVA_HOME.</message>
                 </requireJavaVersion>
+                <!-- All paths to a library must ask for one version, or this file must choose it. -->
+                <dependencyConvergence/>
               </rules>
             </configuration>
           </execution>
@@ -593,7 +664,7 @@
         <native.platform>linux-aarch_64</native.platform>
       </properties>
     </profile>
-    <!-- The format check, the lint, Error Prone and NullAway. A warning is an error. -Dquick leaves them out. -->
+    <!-- The format check, the lint, Error Prone, NullAway and unused libraries. A warning is an error. -Dquick leaves them out. -->
     <profile>
       <id>checks</id>
       <activation>
@@ -650,6 +721,15 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+          </plugin>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unused-libraries</id>
+                <phase>process-test-classes</phase>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>

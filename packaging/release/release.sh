@@ -46,6 +46,7 @@ release() {
   mkdir -p "$out" "$work"
   release_programs
   release_images
+  release_clients
   release_plugin
   release_manifests
   release_sboms
@@ -76,7 +77,7 @@ check_versions() {
   wrong=$(
     cd "$root" || exit
     {
-      grep -HE '^(version|appVersion):' manifests/charts/*/Chart.yaml
+      grep -HE '^(version|appVersion| +image):' manifests/charts/*/Chart.yaml
       grep -HE 'image: "?ghcr.io/kvorum/|app.kubernetes.io/version:' manifests/*.yaml
       grep -HE '^ +default: [0-9]+\.[0-9]+\.' manifests/charts/kvorum/files/crds/storeclusters.kvorum.io.yaml
       grep -Hm1 '^## ' CHANGELOG.md || echo 'CHANGELOG.md: no section'
@@ -88,7 +89,7 @@ check_versions() {
 check_machine() {
   local image
   [ "$(uname -m)" = x86_64 ] || fail 'release runs on amd64. On arm64 run ./kvorum images, and pass its archives with --arm64-images'
-  need helm kubectl dpkg-deb go curl
+  need helm kubectl dpkg-deb go curl jq unzip
   for image in store operator; do
     [ -z "$arm64_images" ] || [ -r "$arm64_images/$image-arm64.tar" ] \
       || fail "$arm64_images/$image-arm64.tar does not exist; build it with ./kvorum images --platform arm64"
@@ -130,22 +131,35 @@ release_images() {
       [[ $(tar --warning=no-unknown-keyword -xOf "$root/target/images/$image-$platform.tar" index.json) == *"/$image:$version\""* ]] \
         || fail "$image-$platform.tar is not the image of $version; build it from this commit"
       cp "$root/target/images/$image-$platform.tar" "$out/$image-$version-$platform.oci.tar"
+      unpack_image "$root/target/images/$image-$platform.tar" "$work/$image-$platform"
     done
   done
 }
 
-# The plugin's archive takes its jars, and the Java runtime, from the operator's image.
+# Unpacks the layers of the archive $1 into $2/files.
+unpack_image() {
+  local blob
+  mkdir -p "$2/files"
+  tar --warning=no-unknown-keyword -xf "$1" -C "$2"
+  for blob in "$2"/blobs/sha256/*; do
+    ! gzip -t "$blob" 2>/dev/null || tar --warning=no-unknown-keyword --no-same-owner -xzf "$blob" -C "$2/files"
+  done
+}
+
+release_clients() {
+  step 'the clients for macOS and Windows'
+  "$root/packaging/release/clients.sh" "$work/kvorum-clients"
+  pack "kvorum-clients-$version.tar.gz" kvorum-clients
+}
+
+# The plugin's archive for Linux takes its jars, and the Java runtime, from the operator's image.
 release_plugin() {
-  local platform image plugin blob
+  local platform image plugin
   step 'the kubectl plugin'
   for platform in amd64 arm64; do
     image=$work/operator-$platform plugin=$work/$platform/kubectl-kvorum
-    mkdir -p "$image/files" "$plugin"
-    tar --warning=no-unknown-keyword -xf "$out/operator-$version-$platform.oci.tar" -C "$image"
-    for blob in "$image"/blobs/sha256/*; do
-      ! gzip -t "$blob" 2>/dev/null || tar --warning=no-unknown-keyword --no-same-owner -xzf "$blob" -C "$image/files"
-    done
-    mv "$image"/files/opt/kvorum/{java,lib} "$plugin"
+    mkdir -p "$plugin"
+    cp -a "$image"/files/opt/kvorum/{java,lib} "$plugin"
     sed -n "/^-cp\$/{n;s,/opt/kvorum/,,g;p}" "$image/files/opt/kvorum/kubectl.args" >"$plugin/kubectl.classpath"
     cp "$root"/{LICENSE,packaging/programs.sh,packaging/release/kubectl-kvorum,packaging/kubectl/kubectl_complete-kvorum} "$plugin"
     if [ $platform = amd64 ]; then
@@ -158,7 +172,7 @@ release_plugin() {
 }
 
 krew_manifest() {
-  local platform file
+  local platform
   cat <<YAML
 apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin
@@ -171,18 +185,25 @@ spec:
   description: |
     Shows how a StoreCluster is and what to do next, and what the operator would do for an edit.
     Moves the leader, replaces members, and collects logs and reports.
+  caveats: On macOS the plugin needs Java 25 or later, in JAVA_HOME or on the PATH.
   platforms:
 YAML
   for platform in amd64 arm64; do
-    file=kubectl-kvorum-$version-linux-$platform.tar.gz
-    cat <<YAML
-    - selector:
-        matchLabels: {os: linux, arch: $platform}
-      uri: $PROJECT_URL/releases/download/v$version/$file
-      sha256: "$(sha256sum <"$out/$file" | cut -d' ' -f1)"
-      bin: kubectl-kvorum/kubectl-kvorum
-YAML
+    krew_platform "os: linux, arch: $platform" "kubectl-kvorum-$version-linux-$platform.tar.gz" kubectl-kvorum
   done
+  # On Windows, Krew can only start an .exe file.
+  krew_platform 'os: darwin' "kvorum-clients-$version.tar.gz" kvorum-clients
+}
+
+# krew_platform LABELS ARCHIVE DIRECTORY_IN_THE_ARCHIVE
+krew_platform() {
+  cat <<YAML
+    - selector:
+        matchLabels: {$1}
+      uri: $PROJECT_URL/releases/download/v$version/$2
+      sha256: "$(sha256sum <"$out/$2" | cut -d' ' -f1)"
+      bin: $3/kubectl-kvorum
+YAML
 }
 
 release_manifests() {
@@ -196,13 +217,14 @@ quiet_maven() {
   maven "$@" >"$work/maven.log" 2>&1 || { tail -n 40 "$work/maven.log" >&2; fail "Maven failed; its output is in $work/maven.log"; }
 }
 
-# The module of the Debian package depends on exactly what the store's image holds: member and client.
+# The module of the Debian package depends on the jars of the store's image, and the plugin's module on those of the operator's.
 release_sboms() {
   step 'the SBOMs'
-  quiet_maven -Dquick -pl packaging/deb,operator -am compile "$CYCLONEDX:makeBom" -Dcyclonedx.skipNotDeployed=false \
+  quiet_maven -Dquick -pl packaging/deb,operator/plugin -am compile "$CYCLONEDX:makeBom" -Dcyclonedx.skipNotDeployed=false \
     -DoutputFormat=json -DprojectType=application -DincludeProvidedScope=false
-  cp "$root/packaging/deb/target/bom.json" "$out/store-$version.cdx.json"
-  cp "$root/operator/target/bom.json" "$out/operator-$version.cdx.json"
+  "$root/packaging/release/sbom.sh" store "$root/packaging/deb/target/bom.json" "$work"/store-*/files >"$out/store-$version.cdx.json"
+  "$root/packaging/release/sbom.sh" operator "$root/operator/plugin/target/bom.json" "$work"/operator-*/files \
+    >"$out/operator-$version.cdx.json"
 }
 
 # The tests that read this input also write it. CI=true makes them fail instead of being skipped.
