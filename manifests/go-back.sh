@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Moves a StoreCluster's data and clients back to the etcd that it was imported from.
-# docs/run/moving-in.md explains the steps and the variables. Arguments, such as --namespace, are passed to kubectl.
+# docs/run/migration.md explains the steps and the variables. Arguments, such as --namespace, are passed to kubectl.
 set -euo pipefail
 : "${CLUSTER:?}" "${STATEFULSET:?}" "${REPLICAS:?}" "${SERVICE:?}" "${DATA_DIR:?}" "${PEER_URL:?}"
 : "${CONTAINER:=etcd}" "${ACCEPT:=}" "${CLIENT_PORT:=2379}" "${ETCDUTL:=etcdutl}" "${TIMEOUT_SECONDS:=1800}"
@@ -337,7 +337,7 @@ kube patch "$store" --type=merge -p 'spec: {replicas: 0}' --dry-run=server >/dev
 users_before=$(restore rehearse '' "$old_mount" /tmp/rehearsal 90)
 
 echo "2. Fencing $CLUSTER, and restoring into $directory on each claim"
-trap 'echo "go-back: $CLUSTER may be fenced; run this again, or give up with alarm disarm as docs/run/moving-in.md says" >&2' EXIT
+trap 'echo "go-back: $CLUSTER may be fenced; run this again, or give up with alarm disarm as docs/run/migration.md says" >&2' EXIT
 # The member that has answered the fence has every acknowledged write, so each Pod asks it for both.
 # etcd's user creates the directory. As a subPath it would belong to root, and some volumes ignore fsGroup.
 new_data=${mount_path%/}/$directory${DATA_DIR#"${mount_path%/}"}

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Cuts over from etcd with TLS and a password, and follows "Going back" in docs/run/moving-in.md.
+/// Cuts over from etcd with TLS and a password, and follows "Going back" in docs/run/migration.md.
 @Disruptive
 @Tag("kubernetes")
 @Tag("nightly")
@@ -46,7 +46,7 @@ final class MoveBackIT {
       GoingBack.awaitCluster(client, 2);
 
       String commands =
-          GoingBack.commands("moving-in.md").replace("default", kubernetes.namespace());
+          GoingBack.commands("Going back on Kubernetes").replace("default", kubernetes.namespace());
       Program.Result mistaken = run(commands.replace("/data/etcd", "/data"));
       assertThat(mistaken.errors()).contains("correct DATA_DIR");
       Kubernetes.mustSucceed(client(host, "etcdctl --user=root:first put still open"));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What docs/run/moving-in.md says: an import from real etcd, its cut-over, and a standby.
+/// What docs/run/migration.md says: an import from real etcd, its cut-over, and a standby.
 @Disruptive
 @Tag("kubernetes")
 final class MoveInIT {

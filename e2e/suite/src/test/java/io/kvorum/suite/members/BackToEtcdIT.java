@@ -28,7 +28,7 @@ final class BackToEtcdIT {
       GoingBack.awaitCluster(client, 1);
       MemberProcess member = cluster.member(0);
       String commands =
-          GoingBack.commands("migration.md")
+          GoingBack.commands("Going back without Kubernetes")
               .replace("NAME", member.name())
               .replace("PEERS", cluster.initialCluster())
               .replace("PEER_URL", member.peerUrl())

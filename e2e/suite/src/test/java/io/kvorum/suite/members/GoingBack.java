@@ -14,10 +14,10 @@ public final class GoingBack {
 
   private GoingBack() {}
 
-  /// The commands under "Going back" on a page of docs/run.
-  public static String commands(String page) throws IOException {
-    String text = Files.readString(ProjectRoot.find().resolve("docs/run").resolve(page));
-    return text.substring(text.indexOf("## Going back")).split("```(sh)?", -1)[1];
+  /// The commands under a heading of docs/run/migration.md.
+  public static String commands(String heading) throws IOException {
+    String text = Files.readString(ProjectRoot.find().resolve("docs/run/migration.md"));
+    return text.substring(text.indexOf("## " + heading)).split("```(sh)?", -1)[1];
   }
 
   /// Waits until `goclient steady` writes to its first, second or third cluster.
