@@ -11,7 +11,7 @@ spec:
     client: {source: Operator}
   storage:
     size: 20Gi
-    # Use an SSD StorageClass with volumeBindingMode: WaitForFirstConsumer. It can't be changed later.
+    # Use an SSD StorageClass with volumeBindingMode: WaitForFirstConsumer. A later change replaces the members.
     # storageClassName: fast
   resources:
     requests: {cpu: "1", memory: 2Gi}
