@@ -1,5 +1,5 @@
 # Gets the programs that tests need and that the machine lacks. They are unpacked into a cache, so nothing is installed and
-# no root is needed. Sourced by test.sh.
+# no root is needed. Sourced by test.sh and by the manual's build.
 
 tool_cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/kvorum/tools
 # Debian has dnsmasq in /usr/sbin, which is not on every PATH.

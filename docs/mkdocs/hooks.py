@@ -1,0 +1,63 @@
+"""Makes a site of pages that are written for GitHub. The settings are under `extra` in mkdocs.yml."""
+
+import logging
+import posixpath
+import re
+import textwrap
+from pathlib import Path
+
+from mkdocs.structure.files import File
+
+ROOT = Path(__file__).resolve().parents[2]
+LOG = logging.getLogger("mkdocs.hooks")
+
+# Both patterns match code first, so that they skip it.
+CODE_BLOCK = r"^ *```(?s:.*?)^ *```"
+LINK = re.compile(CODE_BLOCK + r"|`[^`\n]*`|\]\((?![a-z]+:)(?P<path>[^)#\s]+)", re.MULTILINE)
+LIST_ITEM = re.compile(
+    CODE_BLOCK + r"|^(?P<first>(?:-|\d+\.) .*\n)(?P<rest>(?:\n*  .*\n)+)", re.MULTILINE
+)
+
+
+def on_files(files, config):
+    """Adds the pages that lie outside docs."""
+    for uri, source in config.extra["included"].items():
+        files.append(File.generated(config, uri, abs_src_path=str(ROOT / source)))
+    return files
+
+
+def on_page_markdown(markdown, page, config, files):
+    # GitHub would show this setting as a table if it were in a page's front matter.
+    if page.file.src_uri.startswith(tuple(config.extra["ranked_lower"])):
+        page.meta["search"] = {"boost": 0.2}
+    return indent_lists(rewrite_links(markdown, page.file, files, config.extra["repository"]))
+
+
+def rewrite_links(markdown, source, files, repository):
+    """Points each relative link at the site if that has the file, and otherwise at GitHub."""
+    uris = {Path(file.abs_src_path).resolve(): file.src_uri for file in files if file.inclusion.is_included()}
+
+    def rewrite(link):
+        if not link["path"]:
+            return link[0]
+        target = (Path(source.abs_src_path).parent / link["path"]).resolve()
+        if target in uris:
+            return "](" + posixpath.relpath(uris[target], posixpath.dirname(source.src_uri) or ".")
+        if not (target.exists() and target.is_relative_to(ROOT)):
+            LOG.warning("%s links to %s, which is not in the repository", source.src_uri, link["path"])
+            return link[0]
+        kind = "tree" if target.is_dir() else "blob"
+        return f"]({repository}/{kind}/main/{target.relative_to(ROOT).as_posix()}"
+
+    return LINK.sub(rewrite, markdown)
+
+
+def indent_lists(markdown):
+    """Indents the content of list items by four spaces. GitHub accepts fewer, and MkDocs does not."""
+
+    def indent(item):
+        if not item["first"]:
+            return item[0]
+        return item["first"] + textwrap.indent(indent_lists(textwrap.dedent(item["rest"])), "    ")
+
+    return LIST_ITEM.sub(indent, markdown)

@@ -1,0 +1,162 @@
+# The manual as a site. `./kvorum docs` builds it.
+site_name: Kvorum
+site_description: An etcd-compatible key-value store and its Kubernetes operator
+site_url: https://kvorum.github.io/kvorum/
+site_dir: target/docs
+hooks: [docs/mkdocs/hooks.py]
+exclude_docs: |
+  /mkdocs/*.py
+  /mkdocs/*.sh
+  /mkdocs/*.txt
+
+# A warning fails the build.
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+# The site loads nothing from other hosts. So it has no web fonts, and no repo_url, with which the theme calls GitHub's API.
+theme:
+  name: material
+  font: false
+  logo: mkdocs/logo.svg
+  favicon: mkdocs/logo.svg
+  features:
+    - content.code.copy
+    - navigation.footer
+    - navigation.indexes
+    - navigation.sections
+    - navigation.tabs
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      primary: white
+      toggle: {icon: material/weather-night, name: Switch to dark mode}
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      primary: black
+      toggle: {icon: material/weather-sunny, name: Switch to light mode}
+extra_css: [mkdocs/style.css]
+
+plugins:
+  - search:
+      # Punctuation splits words, so "maxPause" finds spec.cutOver.maxPause.
+      separator: '[\s\-,:;=()\[\]{}"/]+|\.(?!\d)'
+
+markdown_extensions:
+  - md_in_html
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - sane_lists
+  - toc:
+      permalink: true
+      # The same anchors as on GitHub.
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+
+extra:
+  repository: &repository https://github.com/kvorum/kvorum
+  social:
+    - {icon: fontawesome/brands/github, link: *repository, name: Source code}
+  # Pages from outside docs, by their place on the site.
+  included:
+    changelog.md: CHANGELOG.md
+    run/member.md: node/README.md
+    run/operator-chart.md: manifests/charts/kvorum/README.md
+    run/cluster-chart.md: manifests/charts/kvorum-cluster/README.md
+    run/security-policy.md: SECURITY.md
+    develop/contributing.md: CONTRIBUTING.md
+    develop/localkube.md: e2e/localkube/README.md
+    develop/suite.md: e2e/suite/README.md
+  # A search prefers the pages for users to these.
+  ranked_lower: [changelog.md, decisions/, design/, develop/]
+
+nav:
+  - Home:
+      - README.md
+      - use/tour.md
+      - concepts.md
+      - run/support.md
+      - changelog.md
+  - Use:
+      - use/README.md
+      - Clients:
+          - Applications: use/applications.md
+          - use/http.md
+          - Timeouts and retries: use/retries.md
+          - use/console.md
+      - Compared with etcd:
+          - use/compatibility.md
+          - use/walkthroughs.md
+          - use/performance.md
+          - use/kubernetes-load.md
+  - Run:
+      - run/README.md
+      - Set up:
+          - run/install.md
+          - run/images.md
+          - run/sizing.md
+          - run/pods.md
+          - run/migration.md
+      - Secure:
+          - run/threat-model.md
+          - run/tls.md
+          - run/users.md
+          - Kubernetes permissions: run/rights.md
+          - Ports and limits: run/security.md
+          - run/security-policy.md
+      - Operate:
+          - run/monitoring.md
+          - run/membership.md
+          - run/maintenance.md
+          - run/upgrades.md
+          - run/space.md
+          - run/data.md
+      - Back up and restore:
+          - run/backups.md
+          - run/destinations.md
+          - run/restore.md
+          - run/drills.md
+      - Without Kubernetes:
+          - run/without-kubernetes.md
+          - run/discovery.md
+          - run/proxy.md
+  - Troubleshoot:
+      - run/troubleshooting.md
+      - run/runbooks.md
+      - run/conditions.md
+      - Automatic repairs: run/failures.md
+  - Reference:
+      - Custom resources: run/resources.md
+      - The operator's chart: run/operator-chart.md
+      - A cluster's chart: run/cluster-chart.md
+      - kubectl kvorum: run/kubectl.md
+      - Ports, files and exit codes: run/member.md
+      - run/flags.md
+      - run/metrics.md
+      - run/deletions.md
+  - Develop:
+      - develop/README.md
+      - develop/contributing.md
+      - Internals:
+          - develop/architecture.md
+          - develop/threads.md
+          - develop/operator.md
+          - develop/log-format.md
+          - develop/snapshots.md
+          - develop/watch-events.md
+          - develop/health.md
+          - develop/holds-and-clock.md
+          - develop/archive-format.md
+          - develop/live-migration.md
+      - Tests:
+          - develop/testing.md
+          - develop/suite.md
+          - develop/localkube.md
+          - develop/fuzzing.md
+          - develop/faults.md
+          - develop/workloads.md
+          - develop/etcd-weaknesses.md
+      - Maintain:
+          - develop/releasing.md
+          - develop/upgrading-grpc.md
