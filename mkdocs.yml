@@ -7,7 +7,7 @@ hooks: [docs/mkdocs/hooks.py]
 exclude_docs: |
   /mkdocs/*.py
   /mkdocs/*.sh
-  /mkdocs/*.txt
+  /requirements.txt
 
 # A warning fails the build.
 validation:

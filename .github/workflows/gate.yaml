@@ -8,6 +8,13 @@ on:
 permissions:
   contents: read
 jobs:
+  docs:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - run: ./kvorum docs
+
   gate:
     name: ${{ matrix.command }}
     strategy:

@@ -5,7 +5,7 @@
 
 # Sets venv to a Python environment in the tool cache. Each version of the requirements has its own.
 get_mkdocs() {
-  local python=python3 requirements=$root/docs/mkdocs/requirements.txt
+  local python=python3 requirements=$root/docs/requirements.txt
   venv=$tool_cache/mkdocs-$(sha256sum <"$requirements" | cut -c1-12)
   [ ! -e "$venv/complete" ] || [ ! -x "$venv/bin/python" ] || return 0
   if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
