@@ -91,6 +91,7 @@ final class LinksTest {
     List<Path> sources =
         MavenModule.all().stream().flatMap(module -> module.sources().stream()).toList();
     var pages = new ArrayList<>(pagesBelow("docs/develop"));
+    pages.addAll(pagesBelow("docs/design"));
     pages.add(ROOT.resolve("CONTRIBUTING.md"));
     var missing = new ArrayList<String>();
     int citations = 0;
