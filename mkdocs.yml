@@ -160,3 +160,35 @@ nav:
       - Maintain:
           - develop/releasing.md
           - develop/upgrading-grpc.md
+  - Design:
+      - design/README.md
+      - design/consensus.md
+      - design/storage.md
+      - design/serving.md
+      - design/tls-and-authentication.md
+      - design/jvm.md
+      - design/kubernetes.md
+      - design/proxies-and-tools.md
+      - design/tests-and-packaging.md
+      - Decision records:
+          - decisions/README.md
+          - decisions/0001-own-raft-and-log.md
+          - decisions/0002-deterministic-simulation.md
+          - decisions/0003-backups-in-etcds-format.md
+          - decisions/0004-quota-counts-retained-data.md
+          - decisions/0005-no-statefulset.md
+          - decisions/0006-observe-plan-act.md
+          - decisions/0007-operator-runs-upstream-etcd.md
+          - decisions/0008-corrupt-member-stops.md
+          - decisions/0009-feature-level.md
+          - decisions/0010-recovery-into-a-new-member.md
+          - decisions/0011-real-control-plane.md
+          - decisions/0012-state-outside-the-status.md
+          - decisions/0013-defaults-in-the-crd.md
+          - decisions/0014-independent-clusters.md
+          - decisions/0015-write-backpressure.md
+          - decisions/0016-history-by-revision.md
+          - decisions/0017-one-memory-pool.md
+          - decisions/0018-admin-port-and-users.md
+          - decisions/0019-fencing-by-alarm.md
+          - decisions/0020-one-writer-per-timeline.md
