@@ -2,19 +2,28 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.suite.charts.Chart;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/// The API server accepts every sample manifest and recognizes all its fields.
+/// The API server accepts every manifest in the samples and the docs, and knows all its fields.
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class SamplesIT {
+
+  private static final Pattern YAML_BLOCK = Pattern.compile("(?s)```yaml\n(.*?)```");
 
   @Test
   void everySample_isAccepted(Kubernetes kubernetes) throws IOException {
@@ -34,5 +43,53 @@ final class SamplesIT {
     try (Stream<Path> files = Files.list(samples)) {
       assertThat(accepted.lines()).hasSameSizeAs(files.toList());
     }
+  }
+
+  @Test
+  void everyManifestInTheDocs_isAccepted(Kubernetes kubernetes) throws IOException {
+    var manifests = new ArrayList<String>();
+    try (Stream<Path> files = Files.walk(ProjectRoot.find().resolve("docs"))) {
+      for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+        manifests.addAll(manifestsIn(page));
+      }
+    }
+
+    String accepted =
+        Kubernetes.mustSucceed(
+            kubernetes.launch("create", "-f-", "--dry-run=server", "--validate=strict", "-oname"),
+            String.join("\n", manifests));
+
+    assertThat(accepted.lines()).isNotEmpty().hasSameSizeAs(manifests);
+  }
+
+  /// Returns JSON. Skips other YAML, such as a chart's values.
+  private static List<String> manifestsIn(Path page) throws IOException {
+    var manifests = new ArrayList<String>();
+    Matcher block = YAML_BLOCK.matcher(Files.readString(page));
+    while (block.find()) {
+      for (JsonNode example : Chart.objects(block.group(1))) {
+        if (example.has("kind") || example.has("spec") || example.has("destination")) {
+          manifests.add(complete((ObjectNode) example).toString());
+        }
+      }
+    }
+    return manifests;
+  }
+
+  /// Makes a manifest for the test's namespace. An example may be only a spec or a destination.
+  private static ObjectNode complete(ObjectNode example) {
+    if (example.has("kind")) {
+      example.withObject("/metadata").remove("namespace");
+      return example;
+    }
+    if (example.has("spec")) {
+      example.put("kind", example.path("spec").has("type") ? "StoreOperation" : "StoreCluster");
+    } else {
+      example.put("kind", "StoreBackup");
+      example.withObject("/spec").set("destination", example.remove("destination"));
+      example.withObject("/spec/clusterRef").put("name", "demo");
+    }
+    example.withObject("/metadata").put("name", "example");
+    return example.put("apiVersion", "kvorum.io/v1beta1");
   }
 }
