@@ -12,7 +12,7 @@ final class FlagsDocument {
             # Flags of a member
 
             Generated from the table of flags; a test compares it. `works` does what it says, `no effect` is
-            accepted and logged with the reason when it is set, `refused` stops the start when it is set to
+            logged with the reason, and `refused` stops the start. The last two apply to a flag that is set to
             anything but its default. Every flag is also an environment variable (`ETCD_` + upper case,
             underscores) and a key of the YAML file; see [node/README.md](../../node/README.md).
             """);
