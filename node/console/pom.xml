@@ -15,28 +15,19 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-ctl</artifactId>
-      <version>${project.version}</version>
-      <!-- Only the client is needed. -->
-      <exclusions>
-        <exclusion>
-          <groupId>io.kvorum</groupId>
-          <artifactId>node-archive</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.kvorum</groupId>
-          <artifactId>node-backup</artifactId>
-        </exclusion>
-      </exclusions>
+      <artifactId>node-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-net</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-client</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>testkit</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 </project>

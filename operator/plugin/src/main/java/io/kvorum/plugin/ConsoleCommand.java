@@ -2,12 +2,12 @@ package io.kvorum.plugin;
 
 import com.google.common.net.HostAndPort;
 import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.cluster.CtlChannels;
+import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.console.ConsoleConfig;
 import io.kvorum.node.console.ConsoleServer;
 import io.kvorum.node.console.Fleet;
-import io.kvorum.node.ctl.client.CtlChannels;
-import io.kvorum.node.ctl.client.CtlConfig;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.net.tls.Pem;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,8 +1,8 @@
 package io.kvorum.node.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import java.io.IOException;
 import java.time.Duration;

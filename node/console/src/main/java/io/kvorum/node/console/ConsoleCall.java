@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.KeySpan;
+import io.kvorum.node.client.keys.KeySpan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -7,7 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsServer;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.net.tls.ServerNames;
 import java.io.IOException;

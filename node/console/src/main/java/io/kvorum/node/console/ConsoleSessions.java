@@ -1,6 +1,6 @@
 package io.kvorum.node.console;
 
-import io.kvorum.node.ctl.client.Client;
+import io.kvorum.node.client.cluster.Client;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;

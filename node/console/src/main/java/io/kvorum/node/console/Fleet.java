@@ -1,7 +1,7 @@
 package io.kvorum.node.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.client.cluster.CtlConfig;
 import java.net.URI;
 import java.util.List;
 

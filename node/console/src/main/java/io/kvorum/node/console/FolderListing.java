@@ -1,8 +1,8 @@
 package io.kvorum.node.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.KeySpan;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;

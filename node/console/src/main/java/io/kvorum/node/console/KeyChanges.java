@@ -1,15 +1,15 @@
 package io.kvorum.node.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.ChangeFeed;
-import io.kvorum.node.ctl.client.KeyMergeJoin;
-import io.kvorum.node.ctl.client.KeyPager;
-import io.kvorum.node.ctl.client.RemoteStore;
-import io.kvorum.node.ctl.client.SortedKeys;
-import io.kvorum.node.ctl.client.TxnBatch;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.diff.KeyDifference;
-import io.kvorum.node.ctl.diff.PutBack;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.ChangeFeed;
+import io.kvorum.node.client.keys.KeyDifference;
+import io.kvorum.node.client.keys.KeyMergeJoin;
+import io.kvorum.node.client.keys.KeyPager;
+import io.kvorum.node.client.keys.PutBack;
+import io.kvorum.node.client.keys.RemoteStore;
+import io.kvorum.node.client.keys.SortedKeys;
+import io.kvorum.node.client.keys.TxnBatch;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;

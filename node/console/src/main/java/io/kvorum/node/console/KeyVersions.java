@@ -2,8 +2,8 @@ package io.kvorum.node.console;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.ctl.client.TxnBatch;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.TxnBatch;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;

@@ -1,8 +1,8 @@
 package io.kvorum.node.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.node.proto.etcd.LeaseRevokeRequest;

@@ -1,10 +1,10 @@
 package io.kvorum.node.console;
 
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.CtlChannels;
-import io.kvorum.node.ctl.client.CtlConfig;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.cluster.CtlChannels;
+import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;

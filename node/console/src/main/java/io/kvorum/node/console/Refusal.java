@@ -1,6 +1,6 @@
 package io.kvorum.node.console;
 
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 
 /// A call has failed. The page has words for each kind; the message adds the details.
 public final class Refusal extends RuntimeException {

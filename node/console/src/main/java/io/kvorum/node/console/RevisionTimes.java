@@ -1,8 +1,8 @@
 package io.kvorum.node.console;
 
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.ctl.client.KeySpan;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ClockNote;
 import io.kvorum.node.proto.archive.ClockRequest;

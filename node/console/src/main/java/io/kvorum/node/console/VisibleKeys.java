@@ -1,11 +1,11 @@
 package io.kvorum.node.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.CtlConfig;
-import io.kvorum.node.ctl.client.KeySpan;
-import io.kvorum.node.ctl.client.RemoteStore;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.KeySpan;
+import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.proto.auth.Permission;

@@ -1,6 +1,8 @@
 package io.kvorum.node.ctl;
 
-import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.ctl.command.CommandParser;
 import io.kvorum.node.ctl.command.GlobalFlags;
 import io.kvorum.node.ctl.command.Help;
@@ -9,8 +11,6 @@ import io.kvorum.node.ctl.command.ParsedCommand;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.format.OutputFormat;
 import io.kvorum.node.ctl.v2.V2Ctl;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.kvorum.node.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.discovery.DiscoveryCommand;
 import io.kvorum.node.ctl.format.WordWrap;
 import io.kvorum.testkit.Program;

@@ -3,7 +3,7 @@ package io.kvorum.node.ctl.backup;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.format.TableRows;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;

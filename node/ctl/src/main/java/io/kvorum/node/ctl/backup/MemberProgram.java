@@ -6,7 +6,7 @@ import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.WorkFolder;
 import io.kvorum.node.archive.save.LiveStore;
 import io.kvorum.node.archive.save.Replayer;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.snapshot.OfflineProcess;
 import io.kvorum.node.net.json.JsonTrees;

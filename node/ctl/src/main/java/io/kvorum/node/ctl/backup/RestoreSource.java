@@ -20,7 +20,7 @@ import io.kvorum.node.archive.restore.Retrieval;
 import io.kvorum.node.archive.save.SurvivorCopy;
 import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.SyncingOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.migrate.ImportSource;
 import io.kvorum.node.net.json.JsonTrees;

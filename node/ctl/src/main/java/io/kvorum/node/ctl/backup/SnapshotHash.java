@@ -2,7 +2,7 @@ package io.kvorum.node.ctl.backup;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.UncheckedExecutionException;
-import io.kvorum.node.ctl.client.Client;
+import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.HashKVResponse;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;

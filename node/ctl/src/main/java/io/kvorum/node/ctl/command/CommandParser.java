@@ -1,7 +1,7 @@
 package io.kvorum.node.ctl.command;
 
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import java.util.ArrayDeque;

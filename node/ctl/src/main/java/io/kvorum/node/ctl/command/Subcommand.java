@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.command;
 
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import java.io.IOException;
 import java.util.ArrayList;

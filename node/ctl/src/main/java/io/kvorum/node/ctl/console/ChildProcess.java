@@ -1,5 +1,6 @@
 package io.kvorum.node.ctl.console;
 
+import io.kvorum.node.client.compat.CtlFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;

@@ -1,5 +1,7 @@
 package io.kvorum.node.ctl.console;
 
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ExitStatus;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 

@@ -1,5 +1,6 @@
 package io.kvorum.node.ctl.console;
 
+import io.kvorum.node.client.compat.ExitStatus;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

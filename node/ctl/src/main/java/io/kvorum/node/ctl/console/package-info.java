@@ -1,4 +1,4 @@
-/// Standard streams, exit codes, signals and child processes, and Go's text formats.
+/// Standard streams, prompts, signals and child processes.
 @NullMarked
 package io.kvorum.node.ctl.console;
 

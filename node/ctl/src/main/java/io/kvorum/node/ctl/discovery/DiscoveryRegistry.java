@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.discovery;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.KeySpan;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;

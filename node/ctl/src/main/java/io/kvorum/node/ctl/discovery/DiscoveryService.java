@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.discovery;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package io.kvorum.node.ctl.discovery;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.ChangeFeed;
-import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.KeySpan;
-import io.kvorum.node.ctl.client.RemoteStore;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.ChangeFeed;
+import io.kvorum.node.client.keys.KeySpan;
+import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.flags;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.net.time.GoDuration;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

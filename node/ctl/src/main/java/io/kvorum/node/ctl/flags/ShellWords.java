@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.flags;
 
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import java.util.ArrayList;
 import java.util.List;
 

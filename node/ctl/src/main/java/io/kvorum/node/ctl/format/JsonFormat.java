@@ -2,8 +2,8 @@ package io.kvorum.node.ctl.format;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.proto.etcd.LeaseGrantResponse;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 import io.kvorum.node.proto.etcd.LeaseLeasesResponse;

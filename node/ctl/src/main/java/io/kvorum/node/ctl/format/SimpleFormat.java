@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.format;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.proto.etcd.PutResponse;

@@ -1,7 +1,7 @@
 package io.kvorum.node.ctl.format;
 
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.format;
 
-import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import java.util.ArrayList;

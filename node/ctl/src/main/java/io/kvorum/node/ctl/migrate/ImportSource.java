@@ -2,11 +2,11 @@ package io.kvorum.node.ctl.migrate;
 
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.Login;
-import io.kvorum.node.ctl.client.CtlChannels;
-import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.client.cluster.CtlChannels;
+import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.standby.SourceFacts;

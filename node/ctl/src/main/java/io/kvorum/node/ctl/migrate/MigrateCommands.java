@@ -1,13 +1,13 @@
 package io.kvorum.node.ctl.migrate;
 
-import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.KeySpan;
-import io.kvorum.node.ctl.client.RemoteStore;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.client.keys.KeySpan;
+import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.console.ShutdownSignals;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;

@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.migrate;
 
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.snapshot;
 
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;

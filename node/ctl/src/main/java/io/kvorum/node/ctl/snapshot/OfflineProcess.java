@@ -2,11 +2,11 @@ package io.kvorum.node.ctl.snapshot;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.ChildProcess;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.ByteArrayOutputStream;

@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.v2;
 
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import java.io.IOException;

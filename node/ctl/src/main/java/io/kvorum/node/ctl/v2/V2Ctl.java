@@ -1,10 +1,10 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.ctl.command.Help;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.v3.MaintenanceCommands;

@@ -1,10 +1,10 @@
 package io.kvorum.node.ctl.v2;
 
-import io.kvorum.node.ctl.client.CtlConfig;
-import io.kvorum.node.ctl.client.SrvEndpoints;
+import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.ctl.command.SrvEndpoints;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.PasswordPrompt;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;

@@ -1,11 +1,11 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.console.ChildProcess;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
-import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.console.ShutdownSignals;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.v2.V2Client.Request;

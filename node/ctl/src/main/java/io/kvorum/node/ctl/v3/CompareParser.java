@@ -1,7 +1,7 @@
 package io.kvorum.node.ctl.v3;
 
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.flags.QuotedString;
 import io.kvorum.node.proto.etcd.Compare;

@@ -1,7 +1,7 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.KeySpan;
+import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.auth.Permission;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.KeySpan;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.ctl.command.CommandParser;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.ParsedCommand;
 import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.LineReader;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;

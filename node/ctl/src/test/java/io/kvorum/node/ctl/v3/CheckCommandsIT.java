@@ -2,6 +2,7 @@ package io.kvorum.node.ctl.v3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.CommandRun;
 import io.kvorum.node.ctl.command.CommandParser;
 import io.kvorum.node.ctl.command.GlobalFlags;
@@ -10,7 +11,6 @@ import io.kvorum.node.ctl.command.ParsedCommand;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.testkit.EtcdServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,7 +1,7 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.keys;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;

@@ -1,12 +1,12 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.cluster;
 
 import io.kvorum.node.client.ChannelFactory.Limits;
 import io.kvorum.node.client.ChannelFactory.Timeouts;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.Login;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
-import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.net.limits.CpuLimit;
 import java.time.Duration;
 import java.util.ArrayList;

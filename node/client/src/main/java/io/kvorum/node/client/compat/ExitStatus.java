@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.console;
+package io.kvorum.node.client.compat;
 
 /// An exit code, numbered as in etcdctl. `lock` passes on the exit code of its child process.
 public record ExitStatus(int number) {

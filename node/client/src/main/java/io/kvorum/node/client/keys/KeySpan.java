@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.keys;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;

@@ -1,10 +1,10 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.cluster;
 
 import io.kvorum.node.client.ChannelFactory;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.ClientTls;
 import io.kvorum.node.client.EndpointClient;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.net.tls.PresentedChain;
 import io.netty.handler.ssl.JdkSslContext;

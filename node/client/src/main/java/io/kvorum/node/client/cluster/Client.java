@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.cluster;
 
 import io.grpc.Channel;
 import io.grpc.Deadline;
@@ -10,8 +10,8 @@ import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
 import io.kvorum.node.client.RpcErrors;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ExitStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

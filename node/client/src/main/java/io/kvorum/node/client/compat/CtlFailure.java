@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.console;
+package io.kvorum.node.client.compat;
 
 import io.kvorum.node.client.ErrorType;
 

@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.keys;
 
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -7,8 +7,8 @@ import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
-import io.kvorum.node.ctl.client.FlowControlledWatch.Delivery;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.FlowControlledWatch.Delivery;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.console;
+package io.kvorum.node.client.compat;
 
 import com.google.protobuf.ByteString;
 import java.math.BigDecimal;

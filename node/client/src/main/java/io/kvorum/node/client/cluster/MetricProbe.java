@@ -1,7 +1,7 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.cluster;
 
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.net.dns.Hosts;
 import java.io.IOException;
 import java.net.URI;

@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.keys;
 
 import io.grpc.Channel;
 import io.grpc.Status;

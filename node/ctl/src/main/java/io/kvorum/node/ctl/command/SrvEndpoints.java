@@ -1,7 +1,7 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.ctl.command;
 
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.net.dns.ClientSrvRecords;
@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
 /// Discovers endpoints from DNS SRV records (`--discovery-srv`).
 public final class SrvEndpoints {
 
-  public static final List<FlagSpec> FLAGS =
+  static final List<FlagSpec> FLAGS =
       List.of(
           FlagSpec.text("discovery-srv", "", "domain whose SRV records list the members")
               .withLetter('d'),

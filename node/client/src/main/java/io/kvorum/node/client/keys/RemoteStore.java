@@ -1,9 +1,10 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.keys;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.client.cluster.Client;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;

@@ -1,9 +1,9 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.keys;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.ctl.client.ChangeFeed.Update.Gap;
+import io.kvorum.node.client.keys.ChangeFeed.Update.Gap;
 import org.junit.jupiter.api.Test;
 
 /// How the end of a feed is reported.

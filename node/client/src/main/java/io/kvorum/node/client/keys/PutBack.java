@@ -1,9 +1,7 @@
-package io.kvorum.node.ctl.diff;
+package io.kvorum.node.client.keys;
 
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.ctl.client.RemoteStore;
-import io.kvorum.node.ctl.client.TxnBatch;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;

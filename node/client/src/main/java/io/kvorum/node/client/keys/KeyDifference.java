@@ -1,9 +1,8 @@
-package io.kvorum.node.ctl.diff;
+package io.kvorum.node.client.keys;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.ctl.client.KeyMergeJoin;
-import io.kvorum.node.ctl.client.KeyMergeJoin.Pair;
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.KeyMergeJoin.Pair;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

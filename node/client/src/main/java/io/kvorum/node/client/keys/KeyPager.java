@@ -1,6 +1,6 @@
-package io.kvorum.node.ctl.client;
+package io.kvorum.node.client.keys;
 
-import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
