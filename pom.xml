@@ -24,9 +24,9 @@
     <module>node/sim</module>
     <module>node/server</module>
     <module>node/ctl</module>
-    <module>node/console</module>
     <module>crds</module>
     <module>operator</module>
+    <module>operator/console</module>
     <module>operator/plugin</module>
     <module>e2e/localkube</module>
     <module>e2e/bench</module>

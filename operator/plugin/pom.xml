@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-console</artifactId>
+      <artifactId>console</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

@@ -21,6 +21,8 @@ final class LayersTest {
 
   private static final JavaClasses ALL = compiled();
 
+  private static final String PROGRAMS = "operator|plugin|console|node";
+
   /// What the planner reads and answers, and the rules of each part of the operator.
   private static final String PLANNER =
       "io\\.kvorum\\.operator\\.(model\\..*|(?!backup\\.BackupRules).*(Rules|Planner)(\\$.*)?)";
@@ -238,7 +240,7 @@ final class LayersTest {
   void programs_scheduleOnlyThroughTimers() {
     assertThat(
             callers(
-                "operator|plugin|node",
+                PROGRAMS,
                 Pattern.compile("(java|io\\.netty|io\\.grpc|com\\.google)\\..*#schedule.*")))
         .containsExactly("Timers");
   }
@@ -246,7 +248,7 @@ final class LayersTest {
   /// These classes wait for what they submit. Others use `execute`, which does not hide a failure.
   @Test
   void programs_submitOnlyWhatTheyWaitFor() {
-    assertThat(callers("operator|plugin|node", Pattern.compile("(java|io\\.netty)\\..*#submit")))
+    assertThat(callers(PROGRAMS, Pattern.compile("(java|io\\.netty)\\..*#submit")))
         .isSubsetOf(
             "EndpointCommands", "ImportSource", "OpenConnections", "RaftStage", "SourceConnection");
   }

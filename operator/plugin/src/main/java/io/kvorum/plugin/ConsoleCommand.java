@@ -1,13 +1,13 @@
 package io.kvorum.plugin;
 
 import com.google.common.net.HostAndPort;
+import io.kvorum.console.ConsoleConfig;
+import io.kvorum.console.ConsoleServer;
+import io.kvorum.console.Fleet;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.cluster.CtlChannels;
 import io.kvorum.node.client.cluster.CtlConfig;
 import io.kvorum.node.client.compat.CtlFailure;
-import io.kvorum.node.console.ConsoleConfig;
-import io.kvorum.node.console.ConsoleServer;
-import io.kvorum.node.console.Fleet;
 import io.kvorum.node.net.tls.Pem;
 import java.io.IOException;
 import java.io.PrintWriter;

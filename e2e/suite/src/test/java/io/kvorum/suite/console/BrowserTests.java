@@ -10,7 +10,7 @@ import java.util.Map;
 
 /// Runs Node in the folder of the console's page, with the packages of its lock file.
 public final class BrowserTests {
-  static final Path WEB = ProjectRoot.find().resolve("node/console/web");
+  static final Path WEB = ProjectRoot.find().resolve("operator/console/web");
   private static final Duration BOUND = Duration.ofMinutes(30);
   private static boolean installed;
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The console against members of Kvorum and etcd. The tests are in `node/console/web/test`.
+/// The console against members of Kvorum and etcd. The tests are in `operator/console/web/test`.
 @Tag("tools")
 final class ConsoleIT {
   /// If this fails, run `npm run build` in that folder.
@@ -17,7 +17,7 @@ final class ConsoleIT {
         Program.command("npm", "run", "build", "--", "--outDir", fresh.toString()));
     BrowserTests.succeed(
         Program.command(
-            "diff", "-rq", fresh.toString(), "../src/main/resources/io/kvorum/node/console/page"));
+            "diff", "-rq", fresh.toString(), "../src/main/resources/io/kvorum/console/page"));
   }
 
   @Test

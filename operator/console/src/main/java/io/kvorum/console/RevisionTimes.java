@@ -1,0 +1,95 @@
+package io.kvorum.console;
+
+import io.kvorum.node.client.ErrorType;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.keys.KeySpan;
+import io.kvorum.node.proto.archive.ArchiveGrpc;
+import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockRequest;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/// The store's past: which revisions can be read, and when they were written.
+record RevisionTimes(VisibleKeys keys) {
+  private static final int PROBES = 200;
+
+  /// What the page needs to know of a store and its user.
+  ///
+  /// @param oldest the oldest revision that is not compacted
+  /// @param hasClock false for etcd
+  record Overview(
+      String user,
+      List<KeySpan> readable,
+      List<KeySpan> writable,
+      long revision,
+      long oldest,
+      boolean hasClock) {}
+
+  Overview overview() throws CtlFailure, IOException {
+    long revision = keys.revision(0);
+    boolean hasClock = true;
+    try {
+      var _ = of(List.of());
+    } catch (Refusal _) {
+      hasClock = false;
+    }
+    return new Overview(
+        keys.user(), keys.readable(), keys.writable(), revision, oldest(revision), hasClock);
+  }
+
+  private long oldest(long revision) throws CtlFailure, IOException {
+    long low = 1;
+    long high = revision;
+    for (long tried = low; low < high; tried = (low + high) / 2) {
+      try {
+        var _ = keys.range(keys.probe().setRevision(tried).setSerializable(true));
+        high = tried;
+      } catch (CtlFailure e) {
+        if (e.type() != ErrorType.COMPACTED) {
+          throw e;
+        }
+        low = tried + 1;
+      }
+    }
+    return low;
+  }
+
+  /// For each revision, a time in milliseconds by which it had been written; 0 if it is too new.
+  List<Long> of(List<Long> revisions) throws CtlFailure, IOException {
+    try {
+      return keys
+          .client()
+          .read(
+              ArchiveGrpc.getClockMethod(),
+              ClockRequest.newBuilder().addAllRevisions(revisions).build())
+          .getNotesList()
+          .stream()
+          .map(ClockNote::getUnixMillis)
+          .toList();
+    } catch (CtlFailure e) {
+      if (e.type() == ErrorType.UNIMPLEMENTED) {
+        throw new Refusal(Refusal.Kind.NO_CLOCK, "");
+      }
+      throw e;
+    }
+  }
+
+  /// The last revision that had been written by a time; the oldest, if none had.
+  long revisionAt(long unixMillis) throws CtlFailure, IOException {
+    long high = keys.revision(0);
+    long low = oldest(high);
+    while (low < high) {
+      long step = Math.ceilDiv(high - low, PROBES);
+      long last = high;
+      List<Long> probes =
+          LongStream.iterate(low + step, each -> each <= last, each -> each + step)
+              .boxed()
+              .toList();
+      long written = of(probes).stream().takeWhile(time -> time > 0 && time <= unixMillis).count();
+      low += written * step;
+      high = Math.min(high, low + step - 1);
+    }
+    return low;
+  }
+}
