@@ -17,7 +17,7 @@
     <module>node/client</module>
     <module>node/runtime</module>
     <module>node/storage</module>
-    <module>node/backup</module>
+    <module>node/etcdformat</module>
     <module>node/archive</module>
     <module>node/standby</module>
     <module>node/proxy</module>
@@ -377,7 +377,7 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>node-backup</artifactId>
+        <artifactId>node-etcdformat</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-backup</artifactId>
+      <artifactId>node-etcdformat</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

@@ -23,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-backup</artifactId>
+      <artifactId>node-etcdformat</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

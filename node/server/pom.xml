@@ -31,7 +31,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-backup</artifactId>
+      <artifactId>node-etcdformat</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

@@ -18,7 +18,7 @@ final class NamedTests {
           "node/server",
           "node/runtime",
           "node/storage",
-          "node/backup",
+          "node/etcdformat",
           "node/archive",
           "node/client",
           "node/proxy",

@@ -1,6 +1,6 @@
 package io.kvorum.node.archive;
 
-import io.kvorum.node.backup.etcd.PortableFiles;
+import io.kvorum.node.etcdformat.PortableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;

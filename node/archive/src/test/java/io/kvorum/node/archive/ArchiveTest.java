@@ -18,7 +18,7 @@ import io.kvorum.node.archive.retention.Pruner;
 import io.kvorum.node.archive.retention.RetentionPolicy;
 import io.kvorum.node.archive.save.BackupOutcome;
 import io.kvorum.node.archive.save.BackupRequest;
-import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;

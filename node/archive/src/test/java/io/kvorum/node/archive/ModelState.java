@@ -1,13 +1,13 @@
 package io.kvorum.node.archive;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.backup.bolt.BoltBucket;
-import io.kvorum.node.backup.bolt.BoltEntries;
-import io.kvorum.node.backup.bolt.BoltFile;
-import io.kvorum.node.backup.bolt.BoltImage;
-import io.kvorum.node.backup.etcd.BackupContents;
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.BackupContents;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.bolt.BoltBucket;
+import io.kvorum.node.etcdformat.bolt.BoltEntries;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
+import io.kvorum.node.etcdformat.bolt.BoltImage;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.ByteArrayOutputStream;

@@ -1,9 +1,6 @@
 package io.kvorum.node.server;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.backup.bolt.BoltBucket;
-import io.kvorum.node.backup.bolt.BoltImage;
-import io.kvorum.node.backup.etcd.EtcdBuckets;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.Committed;
@@ -18,6 +15,9 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.etcdformat.EtcdBuckets;
+import io.kvorum.node.etcdformat.bolt.BoltBucket;
+import io.kvorum.node.etcdformat.bolt.BoltImage;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.TxnRequest;

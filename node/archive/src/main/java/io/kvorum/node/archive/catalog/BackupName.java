@@ -1,6 +1,6 @@
 package io.kvorum.node.archive.catalog;
 
-import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.etcdformat.BackupFile;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;

@@ -4,7 +4,7 @@ import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.ProgressStream;
 import io.kvorum.node.archive.destination.Destination;
-import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.etcdformat.BackupFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,7 @@
 package io.kvorum.node.archive.delta;
 
-import io.kvorum.node.backup.bolt.BoltEntries;
-import io.kvorum.node.backup.etcd.KeyBucket;
+import io.kvorum.node.etcdformat.KeyBucket;
+import io.kvorum.node.etcdformat.bolt.BoltEntries;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;

@@ -6,8 +6,8 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.kvorum.node.archive.destination.DestinationException.Kind;
-import io.kvorum.node.backup.etcd.PortableFiles;
-import io.kvorum.node.backup.etcd.SyncingOutput;
+import io.kvorum.node.etcdformat.PortableFiles;
+import io.kvorum.node.etcdformat.SyncingOutput;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,8 +2,8 @@ package io.kvorum.node.archive.save;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.WorkFolder;
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.KeyBucket;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.KeyBucket;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.kvorum.node.archive.save;
 
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.KeyBucket;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.KeyBucket;
 import java.security.MessageDigest;
 import java.util.ArrayDeque;
 import java.util.Deque;

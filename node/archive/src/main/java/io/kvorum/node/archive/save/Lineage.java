@@ -1,8 +1,8 @@
 package io.kvorum.node.archive.save;
 
 import io.kvorum.node.archive.catalog.BackupManifest;
-import io.kvorum.node.backup.etcd.KeyBucket;
-import io.kvorum.node.backup.etcd.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.KeyBucket;
+import io.kvorum.node.etcdformat.LeasesAndAccounts;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.util.ArrayList;

@@ -13,7 +13,7 @@ import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.restore.ChainTarget;
 import io.kvorum.node.archive.restore.Retrieval;
-import io.kvorum.node.backup.etcd.KeyBucket;
+import io.kvorum.node.etcdformat.KeyBucket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -2,9 +2,9 @@ package io.kvorum.node.ctl.diff;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.client.keys.SortedKeys;
 import io.kvorum.node.core.kv.read.HistoryWalk;
+import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.util.Comparator;
 import java.util.Map;

@@ -1,12 +1,6 @@
 package io.kvorum.node.ctl.diff;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.backup.bolt.BoltFile;
-import io.kvorum.node.backup.bolt.DamagedBoltException;
-import io.kvorum.node.backup.etcd.BackupContents;
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.BackupHash;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.keys.KeyDifference;
@@ -21,6 +15,12 @@ import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.format.OutputFormat;
+import io.kvorum.node.etcdformat.BackupContents;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.BackupHash;
+import io.kvorum.node.etcdformat.DamagedBackupException;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
+import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package io.kvorum.node.ctl.snapshot;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.backup.etcd.BackgroundHash;
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
-import io.kvorum.node.backup.etcd.PortableFiles;
-import io.kvorum.node.backup.etcd.SyncingOutput;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
+import io.kvorum.node.etcdformat.BackgroundHash;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.DamagedBackupException;
+import io.kvorum.node.etcdformat.PortableFiles;
+import io.kvorum.node.etcdformat.SyncingOutput;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

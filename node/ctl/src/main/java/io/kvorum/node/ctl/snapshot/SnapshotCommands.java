@@ -1,11 +1,5 @@
 package io.kvorum.node.ctl.snapshot;
 
-import io.kvorum.node.backup.bolt.BoltFile;
-import io.kvorum.node.backup.bolt.DamagedBoltException;
-import io.kvorum.node.backup.etcd.BackupContents;
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.BackupHash;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
@@ -13,6 +7,12 @@ import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.format.Printout;
+import io.kvorum.node.etcdformat.BackupContents;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.BackupHash;
+import io.kvorum.node.etcdformat.DamagedBackupException;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
+import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.backup;
 
-import io.kvorum.node.backup.etcd.IncrementRows;
 import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.etcdformat.IncrementRows;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesRequest;

@@ -1,4 +1,4 @@
-/// Sends backups to clients. The file format is in the module `node/backup`.
+/// Sends backups to clients. The file format is in the module `node/etcdformat`.
 @NullMarked
 package io.kvorum.node.server.backup;
 

@@ -1,11 +1,6 @@
 package io.kvorum.node.server.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.node.backup.bolt.BoltFile;
-import io.kvorum.node.backup.bolt.DamagedBoltException;
-import io.kvorum.node.backup.etcd.BackupContents;
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -21,6 +16,11 @@ import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
+import io.kvorum.node.etcdformat.BackupContents;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.DamagedBackupException;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
+import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
 import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.bootstrap.RestoredMember;

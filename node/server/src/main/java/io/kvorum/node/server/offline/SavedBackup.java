@@ -1,9 +1,9 @@
 package io.kvorum.node.server.offline;
 
-import io.kvorum.node.backup.bolt.BoltImage;
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.SyncingOutput;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.SyncingOutput;
+import io.kvorum.node.etcdformat.bolt.BoltImage;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.server.backup.Backups;
 import io.kvorum.node.server.snapshot.StateFolder;

@@ -1,7 +1,6 @@
 package io.kvorum.node.server.standby;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.kvorum.node.backup.etcd.AccountRows;
 import io.kvorum.node.core.kv.auth.OperatorRoles;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.AuthCommand;
@@ -13,6 +12,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.etcdformat.AccountRows;
 import io.kvorum.node.proto.auth.Role;
 import io.kvorum.node.proto.auth.User;
 import io.kvorum.node.proto.standby.CopiedAccounts;

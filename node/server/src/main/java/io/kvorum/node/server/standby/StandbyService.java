@@ -2,12 +2,12 @@ package io.kvorum.node.server.standby;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.proto.standby.GetStandbyRequest;
 import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.standby.StandbyRecord;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Command;
@@ -22,6 +21,7 @@ import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.PeerMessage;
+import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.peer.Letter;
 import io.kvorum.node.proto.standby.CopiedAccounts;

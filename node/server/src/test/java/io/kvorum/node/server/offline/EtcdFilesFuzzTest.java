@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import io.kvorum.node.backup.bolt.BoltBucket;
-import io.kvorum.node.backup.bolt.BoltEntries;
-import io.kvorum.node.backup.bolt.BoltFile;
-import io.kvorum.node.backup.bolt.DamagedBoltException;
-import io.kvorum.node.backup.etcd.BackupContents;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.etcdformat.BackupContents;
+import io.kvorum.node.etcdformat.DamagedBackupException;
+import io.kvorum.node.etcdformat.bolt.BoltBucket;
+import io.kvorum.node.etcdformat.bolt.BoltEntries;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
+import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
 import io.kvorum.node.server.FuzzedStore;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.bootstrap.RestoredMember;
@@ -52,7 +52,7 @@ final class EtcdFilesFuzzTest extends FuzzTarget {
       List.of("key", "meta", "lease", "auth", "authUsers", "authRoles");
 
   private final Method checksum =
-      method("node.backup.bolt.BoltFormat", "metaChecksum", byte[].class, int.class);
+      method("node.etcdformat.bolt.BoltFormat", "metaChecksum", byte[].class, int.class);
   private final Method fill =
       method("node.server.offline.Restore", "fill", BackupContents.class, KvStore.class);
   private final Path wal = temporaryFile();

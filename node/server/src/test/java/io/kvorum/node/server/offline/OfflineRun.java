@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.runtime.config.ExitCode;
 import java.io.ByteArrayOutputStream;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.kvorum.node.backup.etcd.AccountRows;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
@@ -30,6 +29,7 @@ import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.StandbyRows;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
+import io.kvorum.node.etcdformat.AccountRows;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;

@@ -1,0 +1,99 @@
+package io.kvorum.node.etcdformat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.kvorum.node.etcdformat.bolt.BoltEntries;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
+import io.kvorum.node.proto.archive.BackupRow;
+import io.kvorum.node.proto.auth.User;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// The rows of a backup that have no history: leases, users and roles.
+public record LeasesAndAccounts(List<BackupRow> rows) {
+
+  static final List<String> BUCKETS =
+      List.of(EtcdBuckets.AUTH, EtcdBuckets.AUTH_ROLES, EtcdBuckets.AUTH_USERS, EtcdBuckets.LEASE);
+
+  private static final Comparator<BackupRow> ORDER =
+      Comparator.comparing(BackupRow::getBucket)
+          .thenComparing(BackupRow::getKey, ByteString.unsignedLexicographicalComparator());
+
+  public LeasesAndAccounts {
+    rows = rows.stream().sorted(ORDER).toList();
+  }
+
+  public static LeasesAndAccounts of(BoltFile file) {
+    var rows = new ArrayList<BackupRow>();
+    for (String bucket : BUCKETS) {
+      try (BoltEntries entries = file.entries(bucket)) {
+        while (entries.next()) {
+          rows.add(
+              BackupRow.newBuilder()
+                  .setBucket(bucket)
+                  .setKey(ByteString.copyFrom(entries.key()))
+                  .setValue(ByteString.copyFrom(entries.value()))
+                  .build());
+        }
+      }
+    }
+    return new LeasesAndAccounts(rows);
+  }
+
+  /// A hash that is equal for equal rows, in hex.
+  public String sha256() {
+    MessageDigest digest = BackupFile.sha256();
+    rows.forEach(row -> digest.update(row.toByteArray()));
+    return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /// A hash of the users, the roles, and whether auth is on. It differs between members of etcd
+  /// 3.4, which each salt the passwords themselves.
+  public String accountsSha256() {
+    MessageDigest digest = BackupFile.sha256();
+    // Enabling auth does not raise the auth revision.
+    byte[] enabled = bucket(EtcdBuckets.AUTH).get(EtcdBuckets.utf8(EtcdBuckets.AUTH_ENABLED));
+    if (Arrays.equals(enabled, EtcdBuckets.ON)) {
+      digest.update(EtcdBuckets.ON);
+    }
+    bucket(EtcdBuckets.AUTH_ROLES).values().forEach(digest::update);
+    for (Map.Entry<byte[], byte[]> user : bucket(EtcdBuckets.AUTH_USERS).entrySet()) {
+      digest.update(user.getKey());
+      try {
+        digest.update(
+            User.parseFrom(user.getValue()).toBuilder().clearOptions().build().toByteArray());
+      } catch (InvalidProtocolBufferException e) {
+        throw new DamagedBackupException("cannot parse a user: " + e.getMessage());
+      }
+    }
+    return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /// The auth revision, if one of the rows has it.
+  public Optional<Long> authRevision() {
+    return rows.stream()
+        .filter(row ->
+            row.getBucket().equals(EtcdBuckets.AUTH)
+                && row.getKey().toStringUtf8().equals(EtcdBuckets.AUTH_REVISION)
+                && row.getValue().size() == Long.BYTES)
+        .map(row -> Math.max(1, row.getValue().asReadOnlyByteBuffer().getLong()))
+        .findFirst();
+  }
+
+  Map<byte[], byte[]> bucket(String name) {
+    Map<byte[], byte[]> bucket = new TreeMap<>(Arrays::compareUnsigned);
+    for (BackupRow row : rows) {
+      if (row.getBucket().equals(name)) {
+        bucket.put(row.getKey().toByteArray(), row.getValue().toByteArray());
+      }
+    }
+    return bucket;
+  }
+}
