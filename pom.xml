@@ -18,7 +18,7 @@
     <module>node/runtime</module>
     <module>node/storage</module>
     <module>node/etcdformat</module>
-    <module>node/archive</module>
+    <module>node/backup</module>
     <module>node/standby</module>
     <module>node/proxy</module>
     <module>node/sim</module>
@@ -382,7 +382,7 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>node-archive</artifactId>
+        <artifactId>node-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

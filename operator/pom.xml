@@ -84,7 +84,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-archive</artifactId>
+      <artifactId>node-backup</artifactId>
       <scope>test</scope>
       <exclusions>
         <!-- The simulation runs only its pure rules. -->

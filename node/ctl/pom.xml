@@ -19,7 +19,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-archive</artifactId>
+      <artifactId>node-backup</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

@@ -270,7 +270,7 @@ final class LayersTest {
 
   /// The outermost classes of the operator and the archive that call or refer to such a method.
   private static List<String> callers(Pattern method) {
-    return callers("operator|node\\.archive", method);
+    return callers("operator|node\\.backup", method);
   }
 
   private static List<String> callers(String packages, Pattern method) {

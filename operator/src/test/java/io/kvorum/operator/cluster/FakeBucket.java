@@ -2,14 +2,14 @@ package io.kvorum.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.archive.catalog.Ancestor;
-import io.kvorum.node.archive.catalog.Ancestry;
-import io.kvorum.node.archive.catalog.ArchiveWriter;
-import io.kvorum.node.archive.catalog.BackupName;
-import io.kvorum.node.archive.catalog.Timeline;
-import io.kvorum.node.archive.retention.AncestorRetention;
-import io.kvorum.node.archive.retention.RetentionPlan;
-import io.kvorum.node.archive.retention.RetentionPolicy;
+import io.kvorum.node.backup.catalog.Ancestor;
+import io.kvorum.node.backup.catalog.Ancestry;
+import io.kvorum.node.backup.catalog.ArchiveWriter;
+import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.catalog.Timeline;
+import io.kvorum.node.backup.retention.AncestorRetention;
+import io.kvorum.node.backup.retention.RetentionPlan;
+import io.kvorum.node.backup.retention.RetentionPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -19,7 +19,7 @@ final class NamedTests {
           "node/runtime",
           "node/storage",
           "node/etcdformat",
-          "node/archive",
+          "node/backup",
           "node/client",
           "node/proxy",
           "node/sim",

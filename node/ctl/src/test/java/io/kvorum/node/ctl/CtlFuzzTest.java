@@ -9,12 +9,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
-import io.kvorum.node.archive.ArchiveException;
-import io.kvorum.node.archive.catalog.Ancestor;
-import io.kvorum.node.archive.catalog.BackupManifest;
-import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.delta.DeltaChanges;
-import io.kvorum.node.archive.delta.DeltaReader;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.catalog.Ancestor;
+import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.Catalog;
+import io.kvorum.node.backup.delta.DeltaChanges;
+import io.kvorum.node.backup.delta.DeltaReader;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.GoText;
@@ -44,9 +44,9 @@ final class CtlFuzzTest extends FuzzTarget {
       "00000002-delta-5-9-20260101T000000.000Z-c1-s100-00000000-0123abcd";
 
   private final Method checksum =
-      method("node.archive.catalog.BackupManifest", "checksum", ObjectNode.class);
+      method("node.backup.catalog.BackupManifest", "checksum", ObjectNode.class);
   private final Method manifest =
-      method("node.archive.catalog.BackupManifest", "parse", String.class, String.class);
+      method("node.backup.catalog.BackupManifest", "parse", String.class, String.class);
   private final Path file = temporaryFile();
 
   CtlFuzzTest() throws Exception {}
@@ -56,8 +56,8 @@ final class CtlFuzzTest extends FuzzTarget {
     var commands = new CommandParser(Commands.all(), List.of());
     Method compare = method("node.ctl.v3.CompareParser", "parse", String.class);
     Method operation = method("node.ctl.v3.TxnCommand", "operation", String.class);
-    Method ancestor = method("node.archive.catalog.Ancestor", "parse", String.class);
-    Method bucket = method("node.archive.destination.S3Address", "parse", String.class);
+    Method ancestor = method("node.backup.catalog.Ancestor", "parse", String.class);
+    Method bucket = method("node.backup.destination.S3Address", "parse", String.class);
     return List.of(
         line(text -> commands.parse(ShellWords.split(text)))
             .seeds(

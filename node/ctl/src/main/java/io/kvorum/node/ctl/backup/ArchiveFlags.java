@@ -1,15 +1,15 @@
 package io.kvorum.node.ctl.backup;
 
-import io.kvorum.node.archive.ArchiveException;
-import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.catalog.ArchiveWriter;
-import io.kvorum.node.archive.catalog.BackupManifest;
-import io.kvorum.node.archive.catalog.Timeline;
-import io.kvorum.node.archive.destination.Destination;
-import io.kvorum.node.archive.destination.Destinations;
-import io.kvorum.node.archive.destination.S3Options;
-import io.kvorum.node.archive.retention.RetentionPolicy;
-import io.kvorum.node.archive.save.BackupRequest;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.catalog.ArchiveWriter;
+import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.Timeline;
+import io.kvorum.node.backup.destination.Destination;
+import io.kvorum.node.backup.destination.Destinations;
+import io.kvorum.node.backup.destination.S3Options;
+import io.kvorum.node.backup.retention.RetentionPolicy;
+import io.kvorum.node.backup.save.BackupRequest;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.backup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.node.archive.catalog.ArchiveSummary;
-import io.kvorum.node.archive.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.ArchiveSummary;
+import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.net.json.JsonTrees;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

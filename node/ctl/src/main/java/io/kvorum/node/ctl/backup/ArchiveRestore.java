@@ -1,14 +1,14 @@
 package io.kvorum.node.ctl.backup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.node.archive.ArchiveException;
-import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.destination.DestinationException;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.migrate.SecondClusterFlags;
-import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.ctl.snapshot.OfflineProcess;
+import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

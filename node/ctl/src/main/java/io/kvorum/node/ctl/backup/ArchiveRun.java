@@ -1,10 +1,10 @@
 package io.kvorum.node.ctl.backup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.node.archive.ArchiveException;
-import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.WorkFolder;
-import io.kvorum.node.archive.destination.DestinationException;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.destination.DestinationException;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.ctl.command.Invocation;

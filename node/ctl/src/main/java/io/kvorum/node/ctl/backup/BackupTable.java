@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.backup;
 
-import io.kvorum.node.archive.catalog.ArchiveSummary;
-import io.kvorum.node.archive.catalog.BackupName;
-import io.kvorum.node.archive.catalog.Catalog;
+import io.kvorum.node.backup.catalog.ArchiveSummary;
+import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.format.TableRows;
 import java.time.temporal.ChronoUnit;

@@ -1,11 +1,11 @@
 package io.kvorum.node.ctl.backup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.node.archive.ArchiveException;
-import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.WorkFolder;
-import io.kvorum.node.archive.save.LiveStore;
-import io.kvorum.node.archive.save.Replayer;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.save.LiveStore;
+import io.kvorum.node.backup.save.Replayer;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.snapshot.OfflineProcess;

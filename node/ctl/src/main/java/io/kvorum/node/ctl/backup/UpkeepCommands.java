@@ -1,12 +1,12 @@
 package io.kvorum.node.ctl.backup;
 
-import io.kvorum.node.archive.catalog.ArchiveListing;
-import io.kvorum.node.archive.catalog.ArchiveSummary;
-import io.kvorum.node.archive.catalog.BackupName;
-import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.ClusterFolder;
-import io.kvorum.node.archive.destination.Destination;
-import io.kvorum.node.archive.retention.Pruner;
+import io.kvorum.node.backup.catalog.ArchiveListing;
+import io.kvorum.node.backup.catalog.ArchiveSummary;
+import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.catalog.Catalog;
+import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.destination.Destination;
+import io.kvorum.node.backup.retention.Pruner;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import java.io.IOException;

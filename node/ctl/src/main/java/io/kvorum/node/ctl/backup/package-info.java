@@ -1,4 +1,4 @@
-/// The commands that back up into an archive and restore from it. `node/archive` does the work.
+/// The commands that back up into an archive and restore from it. `node/backup` does the work.
 @NullMarked
 package io.kvorum.node.ctl.backup;
 

@@ -1,5 +1,0 @@
-/// The names and manifests of a cluster's backups, and which revisions they can restore.
-@NullMarked
-package io.kvorum.node.archive.catalog;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-/// The places that keep backups: an S3 bucket or a folder. [Destinations] opens either as a
-/// [Destination].
-@NullMarked
-package io.kvorum.node.archive.destination;
-
-import org.jspecify.annotations.NullMarked;

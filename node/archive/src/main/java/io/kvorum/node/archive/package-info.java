@@ -1,5 +1,0 @@
-/// What all work on an archive of backups shares: its failures and its work files.
-@NullMarked
-package io.kvorum.node.archive;
-
-import org.jspecify.annotations.NullMarked;

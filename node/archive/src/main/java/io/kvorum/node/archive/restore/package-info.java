@@ -1,5 +1,0 @@
-/// Finds, downloads and checks the backups for a revision, and composes them into one file.
-@NullMarked
-package io.kvorum.node.archive.restore;
-
-import org.jspecify.annotations.NullMarked;

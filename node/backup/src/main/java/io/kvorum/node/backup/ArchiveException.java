@@ -1,0 +1,108 @@
+package io.kvorum.node.backup;
+
+import io.kvorum.node.backup.destination.DestinationException;
+import java.io.IOException;
+import java.io.Serial;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/// Work on an archive has failed. The message names what to mend, and the next step.
+public final class ArchiveException extends RuntimeException {
+
+  @Serial private static final long serialVersionUID = 1;
+
+  /// The kind of a failure, as results and conditions name it.
+  public enum Reason {
+    ACCESS_DENIED("AccessDenied"),
+    NO_SUCH_BUCKET("NoSuchBucket"),
+    DESTINATION_FULL("DestinationFull"),
+    DESTINATION_UNAVAILABLE("DestinationUnavailable"),
+    DESTINATION_IN_USE("DestinationInUse"),
+    DAMAGED("Damaged"),
+    NO_BACKUP("NoBackup"),
+    AMBIGUOUS_CLUSTER("AmbiguousCluster"),
+    OUT_OF_RANGE("OutOfRange"),
+    HASH_MISMATCH("HashMismatch"),
+    STORE_UNAVAILABLE("StoreUnavailable"),
+    STORE_REFUSED("StoreRefused"),
+    DISK_FULL("DiskFull"),
+    DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
+    NO_DATA("NoData"),
+    SOURCE_UNAVAILABLE("SourceUnavailable"),
+    SOURCE_REJECTED("SourceRejected"),
+    INVALID_ARGUMENT("InvalidArgument"),
+    INTERNAL("Internal");
+
+    private final String text;
+
+    Reason(String text) {
+      this.text = text;
+    }
+
+    public String text() {
+      return text;
+    }
+
+    private boolean mayPass() {
+      return this == DESTINATION_UNAVAILABLE
+          || this == STORE_UNAVAILABLE
+          || this == SOURCE_UNAVAILABLE;
+    }
+  }
+
+  private final Reason reason;
+  private final boolean mayPass;
+
+  public ArchiveException(Reason reason, String message) {
+    this(reason, message, null);
+  }
+
+  public ArchiveException(Reason reason, String message, @Nullable Throwable cause) {
+    super(message, cause);
+    this.reason = reason;
+    mayPass = reason.mayPass();
+  }
+
+  /// A failure of which the reason alone does not tell whether it may pass.
+  public ArchiveException(Reason reason, String message, boolean mayPass) {
+    super(message);
+    this.reason = reason;
+    this.mayPass = mayPass;
+  }
+
+  public static ArchiveException of(DestinationException failure) {
+    Reason reason =
+        switch (failure.kind()) {
+          case ACCESS_DENIED -> Reason.ACCESS_DENIED;
+          case NO_SUCH_BUCKET -> Reason.NO_SUCH_BUCKET;
+          case MISSING -> Reason.DAMAGED;
+          case FULL -> Reason.DESTINATION_FULL;
+          case UNAVAILABLE -> Reason.DESTINATION_UNAVAILABLE;
+        };
+    return new ArchiveException(reason, String.valueOf(failure.getMessage()), failure);
+  }
+
+  /// The failure of a work file.
+  public static ArchiveException of(Path file, IOException failure) {
+    String words = failure.toString();
+    boolean full = words.contains("No space left") || words.contains("quota exceeded");
+    return new ArchiveException(
+        full ? Reason.DISK_FULL : Reason.INVALID_ARGUMENT,
+        "cannot use %s: %s; give a --work-dir that is writable and has room for three backups"
+            .formatted(file, words),
+        failure);
+  }
+
+  public Reason reason() {
+    return reason;
+  }
+
+  /// Whether the same command could succeed unchanged.
+  public boolean mayPass() {
+    return mayPass;
+  }
+
+  public String text() {
+    return String.valueOf(getMessage());
+  }
+}

@@ -1,0 +1,132 @@
+package io.kvorum.node.backup.catalog;
+
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.destination.Destination;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// All timelines of a destination. Other directories are not listed.
+public final class ArchiveListing {
+  private final Destination destination;
+  private final Map<String, Catalog> catalogs = new TreeMap<>();
+
+  public ArchiveListing(Destination destination) {
+    this.destination = destination;
+    for (String name : destination.directories()) {
+      ClusterFolder.parse(destination, name)
+          .filter(folder -> folder.name().equals(name))
+          .map(ClusterFolder::list)
+          .filter(catalog -> !catalog.objects().isEmpty())
+          .ifPresent(catalog -> catalogs.put(catalog.folder().timeline(), catalog));
+    }
+  }
+
+  /// The timelines, with what this run has added or deleted.
+  public Ancestry ancestry() {
+    return new Ancestry(catalogs.values().stream().map(Catalog::timeline).toList());
+  }
+
+  public Catalog catalog(Timeline timeline) {
+    return catalogs.computeIfAbsent(
+        timeline.id(),
+        _ ->
+            new Catalog(
+                new ClusterFolder(destination, timeline.clusterId(), timeline.number()),
+                List.of()));
+  }
+
+  /// The catalog to add backups to. A timeline of the same cluster that cannot be read may be the
+  /// writer's own, so no other begins in its place.
+  public Catalog open(Timeline own, List<Ancestor> ancestors) {
+    catalogs.values().stream()
+        .filter(each -> each.folder().clusterId().equals(own.clusterId()))
+        .forEach(Catalog::requireReadable);
+    catalog(own).open(own, ancestors);
+    return catalog(own);
+  }
+
+  /// Why a timeline that [#find] has chosen may not be the newest. A lost manifest can hide a fork,
+  /// and looks like a killed run.
+  public List<String> doubts(Catalog found, String wanted) {
+    var doubts = new ArrayList<String>();
+    List<String> missing = ancestry().missingOriginals(found.timeline());
+    if (wanted.isEmpty() && !missing.isEmpty()) {
+      doubts.add(
+          "timeline %s is a copy of %s, whose backups are not here; check that it was no drill"
+              .formatted(found.folder().timeline(), String.join(", ", missing)));
+    }
+    catalogs.values().stream()
+        .filter(other -> !other.equals(found))
+        .filter(other -> wanted.isEmpty() || wanted.equals(other.folder().clusterId()))
+        .flatMap(other ->
+            other.lastUpload().filter(other.orphans()::contains).stream()
+                .map(name -> other.folder().uri(name.dataObject())))
+        .forEach(uri -> doubts.add(uri + " has no manifest, and may hold writes of a fork"));
+    return doubts;
+  }
+
+  /// Returns a catalog with at least one backup.
+  ///
+  /// @param wanted a timeline, a cluster ID for the newest of its timelines, or empty for the
+  ///   newest of all
+  public Catalog find(String wanted) {
+    Ancestry all = ancestry();
+    if (all.saved().findAny().isEmpty()) {
+      throw new ArchiveException(
+          Reason.NO_BACKUP,
+          ("%s holds no finished backup; give the address that `ctl backup` was given, without"
+                  + " the cluster's ID")
+              .formatted(destination.uri("")));
+    }
+    List<Timeline> found =
+        new Ancestry(
+                all.saved()
+                    .filter(each -> List.of("", each.clusterId(), each.id()).contains(wanted))
+                    .toList())
+            .candidates();
+    if (found.size() == 1) {
+      return requireManifest(catalog(found.getFirst()));
+    }
+    throw new ArchiveException(
+        found.isEmpty() ? Reason.NO_BACKUP : Reason.AMBIGUOUS_CLUSTER,
+        "%s holds %s; choose a timeline (--cluster-id): %s"
+            .formatted(
+                destination.uri(""),
+                found.isEmpty()
+                    ? "no backup of " + wanted
+                    : "several timelines that may be the newest",
+                Ancestry.describe(found.isEmpty() ? all.saved().toList() : found)));
+  }
+
+  /// Like [#find], but one side of a fork does not become the newest by the loss of the other.
+  public Catalog findToRestore(String wanted) {
+    Catalog found = find(wanted);
+    for (String rival : ancestry().missingRivals(found.timeline())) {
+      if (wanted.isEmpty() || rival.startsWith(wanted + "-")) {
+        throw new ArchiveException(
+            Reason.AMBIGUOUS_CLUSTER,
+            "%s has lost the backups of %s, and its copy may be a drill; put them back, or choose the copy (--cluster-id): %s"
+                .formatted(destination.uri(""), rival, found.timeline().describe()));
+      }
+    }
+    return found;
+  }
+
+  private static Catalog requireManifest(Catalog catalog) {
+    if (catalog.newest().isPresent()) {
+      return catalog;
+    }
+    BackupName full = catalog.timeline().backups().getLast();
+    throw new ArchiveException(
+        Reason.DAMAGED,
+        ("%s is missing, and no other manifest is there. Put the manifests back from a copy, or"
+                + " restore revision %d from the file %s")
+            .formatted(
+                catalog.folder().uri(full.manifestObject()),
+                full.revision(),
+                catalog.folder().uri(full.dataObject())));
+  }
+}

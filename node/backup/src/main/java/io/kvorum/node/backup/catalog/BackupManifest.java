@@ -1,0 +1,200 @@
+package io.kvorum.node.backup.catalog;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.util.DefaultIndenter;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.net.json.JsonTrees;
+import java.io.UncheckedIOException;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Describes one backup. It is written last and never replaced: a backup counts once it is there.
+///
+/// @param ancestors the timelines that this one claims to succeed
+/// @param predecessor the backup that a delta continues
+public record BackupManifest(
+    int format,
+    String name,
+    String kind,
+    String time,
+    long sizeBytes,
+    String sha256,
+    Contents contents,
+    Origin store,
+    Labels labels,
+    @Nullable List<Ancestor> ancestors,
+    @Nullable Predecessor predecessor,
+    @Nullable Proof proof) {
+
+  /// The newest format that this program knows.
+  static final int FORMAT = 1;
+
+  private static final String CHECKSUM = "checksum";
+  private static final JsonMapper JSON =
+      JsonMapper.builder()
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          // A component that is null gets no field.
+          .disable(JsonNodeFeature.READ_NULL_PROPERTIES)
+          .defaultPrettyPrinter(
+              new DefaultPrettyPrinter(
+                      Separators.createDefaultInstance()
+                          .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                          .withArrayEmptySeparator(""))
+                  .withArrayIndenter(DefaultIndenter.SYSTEM_LINEFEED_INSTANCE))
+          .build();
+
+  /// What is in the data object.
+  ///
+  /// @param afterRevision see [BackupName]
+  /// @param stateRevision the revision at which the leases and accounts were read. It is above
+  ///   `revision` for a delta that was cut at the size bound.
+  /// @param stateSha256 the hash of the leases and accounts
+  /// @param authRevision starts at 1, and rises with each change of a user or role
+  /// @param lastChanges marks of the last few changes, by which most forks are recognised
+  public record Contents(
+      long afterRevision,
+      long revision,
+      long compactRevision,
+      long stateRevision,
+      String stateSha256,
+      long authRevision,
+      String accountsSha256,
+      List<String> lastChanges) {
+
+    /// Whether the leases and accounts are those of `revision`.
+    public boolean hasOwnState() {
+      return stateRevision == revision;
+    }
+  }
+
+  /// The store that a backup comes from. Unknown texts are empty, and an unknown level is 0.
+  ///
+  /// @param version the version of etcd's API
+  /// @param members the members' names
+  /// @param witnesses see [ArchiveWriter]
+  public record Origin(
+      String clusterID,
+      String version,
+      String kvorumVersion,
+      int featureLevel,
+      List<String> members,
+      @Nullable List<String> witnesses) {
+
+    public Origin seenBy(List<String> present) {
+      return new Origin(clusterID, version, kvorumVersion, featureLevel, members, present);
+    }
+
+    public boolean wasSeenBy(String witness) {
+      return witnesses != null && witnesses.contains(witness);
+    }
+  }
+
+  /// Whose backup it is, and which command made it. Both may be empty.
+  public record Labels(String owner, String id) {}
+
+  public record Predecessor(String name, String sha256) {}
+
+  /// A restored store had the same HashKV as the living one.
+  public record Proof(long revision, String time, double restoreSeconds, long hash) {}
+
+  public BackupName backup() {
+    return BackupName.parse(name).orElseThrow();
+  }
+
+  /// The JSON text, with a checksum of its other fields.
+  String toJson() {
+    ObjectNode fields = JSON.valueToTree(this);
+    fields.put(CHECKSUM, checksum(fields));
+    try {
+      return JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields) + "\n";
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// Parses a manifest. Empty if it is damaged: it is no JSON, or its checksum is wrong.
+  ///
+  /// @throws ArchiveException if it is intact but cannot be read. Its backup may be sound, so it
+  ///   must not count as damaged: retention would delete it.
+  static Optional<BackupManifest> parse(String text, String uri) {
+    return intactFields(text).map(fields -> read(fields, uri));
+  }
+
+  private static Optional<ObjectNode> intactFields(String text) {
+    try {
+      ObjectNode fields = JsonTrees.parseObject(text);
+      String stated = JsonTrees.text(fields, CHECKSUM);
+      fields.remove(CHECKSUM);
+      return checksum(fields).equals(stated) ? Optional.of(fields) : Optional.empty();
+    } catch (IllegalArgumentException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static BackupManifest read(ObjectNode fields, String uri) {
+    try {
+      long format = JsonTrees.number(fields, "format");
+      if (format > FORMAT) {
+        throw new ArchiveException(
+            Reason.INVALID_ARGUMENT,
+            "%s has format %s, and this ctl reads up to %d; use a newer ctl"
+                .formatted(uri, format, FORMAT));
+      }
+      requireComplete(fields, BackupManifest.class, "$");
+      return JSON.treeToValue(fields, BackupManifest.class);
+    } catch (JsonProcessingException | IllegalArgumentException e) {
+      throw new ArchiveException(
+          Reason.INVALID_ARGUMENT,
+          "cannot read %s: %s; put back the original if it was edited, or use a newer ctl"
+              .formatted(uri, e.getMessage()),
+          e);
+    }
+  }
+
+  /// Jackson would take a missing or mistyped field as null or 0.
+  private static void requireComplete(JsonNode json, Type type, String path) {
+    if (json instanceof ObjectNode fields && type instanceof Class<?> record && record.isRecord()) {
+      for (RecordComponent part : record.getRecordComponents()) {
+        String name = part.getName();
+        if (fields.has(name) || !part.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
+          requireComplete(fields.path(name), part.getGenericType(), path + "." + name);
+        }
+      }
+    } else if (json instanceof ArrayNode items && type instanceof ParameterizedType list) {
+      items.forEach(item -> requireComplete(item, list.getActualTypeArguments()[0], path + "[]"));
+    } else if (!isScalarOf(json, type)) {
+      throw new IllegalArgumentException(path + " is missing or invalid");
+    }
+  }
+
+  private static boolean isScalarOf(JsonNode json, Type type) {
+    if (json.isTextual()) {
+      return type.equals(String.class) || (type instanceof Class<?> named && named.isEnum());
+    }
+    if (type.equals(double.class)) {
+      return json.isNumber();
+    }
+    return json.isIntegralNumber() && (type.equals(long.class) || type.equals(int.class));
+  }
+
+  private static String checksum(ObjectNode fields) {
+    byte[] compact = JsonTrees.write(fields).getBytes(StandardCharsets.UTF_8);
+    return HexFormat.of().formatHex(BackupFile.sha256().digest(compact));
+  }
+}

@@ -1,0 +1,64 @@
+package io.kvorum.node.backup.catalog;
+
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// One directory of a destination: the backups of one history, by one writer. A cluster ID has
+/// several if its volumes were cloned or put back.
+///
+/// @param writer empty if the first backup named none
+/// @param site see [ArchiveWriter]
+/// @param backups in [BackupName#ORDER]
+/// @param ancestors as its last manifest lists them
+public record Timeline(
+    String clusterId,
+    int number,
+    String writer,
+    String site,
+    List<BackupName> backups,
+    List<Ancestor> ancestors) {
+
+  /// A cluster ID, and optionally the number of one of its timelines.
+  public static final Pattern NAME = Pattern.compile("([0-9a-f]{1,16})(?:-([1-9]\\d{0,5}))?");
+
+  public String id() {
+    return clusterId + "-" + number;
+  }
+
+  public long sequence() {
+    return backups.stream().mapToLong(BackupName::sequence).max().orElse(0);
+  }
+
+  public long revision() {
+    return backups.stream().mapToLong(BackupName::revision).max().orElse(0);
+  }
+
+  /// Names the timeline as it is now. A person gives up this state, and no later one.
+  public String end() {
+    return id() + "/" + sequence() + "/" + revision();
+  }
+
+  /// The tags of the schedules that have made its backups.
+  Set<String> owners() {
+    return backups.stream()
+        .map(BackupName::ownerTag)
+        .filter(tag -> !tag.equals(BackupName.tag("")))
+        .collect(Collectors.toSet());
+  }
+
+  /// What a person needs to choose between timelines.
+  String describe() {
+    return "%s (revision %d of %s%s)"
+        .formatted(
+            id(),
+            backups.getLast().revision(),
+            backups.getLast().time(),
+            ancestors.stream()
+                .filter(each -> each.basis() == Ancestor.Basis.COPIED)
+                .findFirst()
+                .map(each -> ", copied from " + each.timeline())
+                .orElse(""));
+  }
+}

@@ -1,0 +1,76 @@
+package io.kvorum.node.backup.delta;
+
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.etcdformat.KeyBucket;
+import io.kvorum.node.etcdformat.LeasesAndAccounts;
+import io.kvorum.node.proto.archive.BackupRow;
+import io.kvorum.node.proto.archive.ChangesResponse;
+import io.kvorum.node.proto.archive.ClockNote;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
+
+/// Reads what [DeltaWriter] wrote, one message at a time.
+public final class DeltaReader implements AutoCloseable {
+
+  private final Path file;
+  private final InputStream in;
+
+  DeltaReader(Path file) {
+    this.file = file;
+    try {
+      in = new GZIPInputStream(Files.newInputStream(file), DeltaWriter.BUFFER_BYTES);
+    } catch (IOException e) {
+      throw ArchiveException.of(file, e);
+    }
+  }
+
+  public static LeasesAndAccounts leasesAndAccounts(Path file) {
+    var rows = new ArrayList<BackupRow>();
+    forEach(
+        file,
+        message ->
+            message.getRowsList().stream()
+                .filter(row -> !row.getBucket().equals(KeyBucket.NAME))
+                .forEach(rows::add));
+    return new LeasesAndAccounts(rows);
+  }
+
+  public static List<ClockNote> clock(Path file) {
+    var notes = new ArrayList<ClockNote>();
+    forEach(file, message -> notes.addAll(message.getClockList()));
+    return notes;
+  }
+
+  private static void forEach(Path file, Consumer<ChangesResponse> action) {
+    try (var reader = new DeltaReader(file)) {
+      for (ChangesResponse message = reader.next(); message != null; message = reader.next()) {
+        action.accept(message);
+      }
+    }
+  }
+
+  /// The next message, or null at the end.
+  @Nullable ChangesResponse next() {
+    try {
+      return ChangesResponse.parseDelimitedFrom(in);
+    } catch (IOException e) {
+      throw ArchiveException.of(file, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      in.close();
+    } catch (IOException e) {
+      throw ArchiveException.of(file, e);
+    }
+  }
+}

@@ -1,0 +1,31 @@
+package io.kvorum.node.backup.destination;
+
+import java.nio.file.Path;
+
+/// Opens destinations by their address.
+public final class Destinations {
+
+  private static final String FILE = "file://";
+
+  private Destinations() {}
+
+  /// Opens `s3://bucket/prefix`, or a folder given as a path or as `file:///path`. Nothing in the
+  /// address is percent-encoded. No request is sent yet.
+  ///
+  /// @throws IllegalArgumentException if the address or an option is wrong
+  public static Destination open(String uri, S3Options options) {
+    // Only this branch loads the AWS SDK.
+    if (uri.startsWith(S3Address.SCHEME)) {
+      return S3Destination.open(S3Address.parse(uri), options);
+    }
+    if (uri.startsWith(FILE + "/")) {
+      return new FolderDestination(Path.of(uri.substring(FILE.length())));
+    }
+    if (uri.isBlank() || uri.matches("[A-Za-z][A-Za-z0-9+.-]*:/.*")) {
+      throw new IllegalArgumentException(
+          "\"%s\" is no destination; give s3://BUCKET/PREFIX, file:///FOLDER or a folder's path"
+              .formatted(uri));
+    }
+    return new FolderDestination(Path.of(uri));
+  }
+}

@@ -1,0 +1,6 @@
+/// The places that keep backups: an S3 bucket or a folder. [Destinations] opens either as a
+/// [Destination].
+@NullMarked
+package io.kvorum.node.backup.destination;
+
+import org.jspecify.annotations.NullMarked;

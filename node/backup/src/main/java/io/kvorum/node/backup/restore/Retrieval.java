@@ -1,0 +1,246 @@
+package io.kvorum.node.backup.restore;
+
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.WorkFolder;
+import io.kvorum.node.backup.catalog.BackupChain;
+import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.catalog.Catalog;
+import io.kvorum.node.backup.delta.DeltaChanges;
+import io.kvorum.node.backup.delta.DeltaReader;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.ComposedBackup;
+import io.kvorum.node.etcdformat.KeyBucket;
+import io.kvorum.node.etcdformat.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.SyncingOutput;
+import io.kvorum.node.etcdformat.bolt.BoltEntries;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/// Turns a point of an archive into one checked file in etcd's format.
+public final class Retrieval {
+
+  private final Catalog catalog;
+  private final WorkFolder work;
+  private final Consumer<String> progress;
+  private final Downloads downloads;
+  private final Refusals refusals;
+  private final List<String> warnings = new ArrayList<>();
+
+  /// A file in the work folder, and the backups that it was made of.
+  public record Retrieved(Path file, BackupChain.Route route) {}
+
+  /// Prepares to read from a catalog that has a backup.
+  public Retrieval(Catalog catalog, WorkFolder work, Consumer<String> progress) {
+    this.catalog = catalog;
+    this.work = work;
+    this.progress = progress;
+    downloads = new Downloads(catalog, work, progress);
+    refusals = new Refusals(catalog, downloads);
+  }
+
+  /// What the user should know about the state that was found.
+  public List<String> warnings() {
+    return List.copyOf(warnings);
+  }
+
+  /// Finds what to restore.
+  ///
+  /// @param backupName empty, or the backup to restore. With a revision or a time it only chooses
+  ///   the chain.
+  public ChainTarget find(RestorePoint point, String backupName) {
+    Optional<BackupName> backup =
+        backupName.isEmpty() ? Optional.empty() : Optional.of(named(backupName));
+    ChainTarget target =
+        new TargetSearch(catalog, downloads, refusals, warnings::add).find(point, backup);
+    BackupName newest = catalog.newest().orElseThrow();
+    if (backup.isEmpty() && point instanceof RestorePoint.Newest) {
+      requireNoLaterBackup(newest);
+      catalog
+          .chain(BackupName.NO_CHAIN)
+          .last(name -> name.revision() > newest.revision())
+          .ifPresent(name -> warnings.add("a survivor's copy may be newer: " + name));
+    }
+    if (backup.isEmpty() && target.chain().number() != newest.chain()) {
+      warnings.add(
+          "revision %d comes from chain %d, which the store may not have continued"
+              .formatted(target.revision(), target.chain().number()));
+    }
+    catalog
+        .end(target.chain().number())
+        .ifPresent(why -> warnings.add("this chain failed a verification: " + why));
+    if (backup.isEmpty() && target.upTo().equals(newest) && catalog.hasLaterNumber()) {
+      warnOfLaterRun(newest);
+    }
+    return target;
+  }
+
+  /// Finds what a finished restore got. Backups of one revision may differ in their accounts.
+  public ChainTarget findAgain(RestorePoint point, String backupName, long revision) {
+    ChainTarget target = find(point, backupName);
+    return target.revision() == revision
+        ? target
+        : find(new RestorePoint.AtRevision(revision), backupName);
+  }
+
+  /// Rejects a bump that ends below a later backup, as after a promotion. It does not raise the
+  /// bump: the members of one cluster must get the same revision, while the archive may grow.
+  public static void requireSufficientBump(Catalog catalog, long revision, long bump) {
+    long highest = catalog.backups().stream().mapToLong(BackupName::revision).max().orElse(0);
+    if (bump > 0 && bump <= highest - revision) {
+      throw new ArchiveException(
+          Reason.OUT_OF_RANGE,
+          "the store has reached revision %d, so its watchers would miss writes; set --bump-revision to %d"
+              .formatted(highest, highest - revision + bump));
+    }
+  }
+
+  private BackupName named(String text) {
+    return BackupName.parse(text)
+        .filter(catalog.backups()::contains)
+        .orElseThrow(() ->
+            new ArchiveException(
+                Reason.NO_BACKUP,
+                "%s does not exist; `ctl backup list` shows the backups that do"
+                    .formatted(catalog.folder().uri("manifests/" + text + ".json"))));
+  }
+
+  /// A delta is uploaded only after its predecessor's manifest. So one that starts beyond the
+  /// newest manifest is not the leftover of a killed run: manifests were removed.
+  private void requireNoLaterBackup(BackupName newest) {
+    Optional<BackupName> later =
+        catalog.orphans().stream()
+            .filter(name -> !name.isFull() && name.isAfter(newest))
+            .filter(
+                name -> name.chain() > newest.chain() || name.afterRevision() > newest.revision())
+            .max(BackupName.ORDER);
+    if (later.isPresent()) {
+      throw new ArchiveException(
+          Reason.DAMAGED,
+          ("%s is missing, and so are manifests before it. Put them back from a copy; without them,"
+                  + " the last backup has revision %d (--backup %s)")
+              .formatted(
+                  catalog.folder().uri(later.orElseThrow().manifestObject()),
+                  newest.revision(),
+                  newest));
+    }
+  }
+
+  private void warnOfLaterRun(BackupName newest) {
+    warnings.add(
+        catalog.orphans().stream()
+                .filter(orphan -> orphan.isAfter(newest))
+                .max(BackupName.ORDER)
+                .map(orphan -> catalog.folder().uri(orphan.dataObject()))
+                .orElse("a backup")
+            + " is newer but has no manifest: its run has not finished, or it was removed");
+  }
+
+  /// Downloads and composes exactly the target, or fails.
+  public Retrieved retrieve(ChainTarget target) {
+    BackupChain.Route route = fetch(target);
+    String avoided =
+        refusals.damage(target.plannedRoute().map(BackupChain.Route::all).orElse(List.of()));
+    if (!avoided.isEmpty()) {
+      warnings.add(
+          "%s; other backups lead to the same revision, with the leases and accounts of %s"
+              .formatted(avoided, stateOf(route, target).name()));
+    }
+    Path file = work.newPath("composed.db");
+    try {
+      if (route.deltas().isEmpty()) {
+        Files.move(file(route.base()), file);
+      } else {
+        compose(route, target, file);
+      }
+    } catch (IOException e) {
+      throw ArchiveException.of(file, e);
+    } catch (UncheckedIOException e) {
+      throw ArchiveException.of(file, new IOException(e.getMessage(), e));
+    }
+    downloads.clear();
+    return new Retrieved(file, route);
+  }
+
+  /// Passes on the key and value of each row of the target's history, oldest first.
+  public void forEachRow(ChainTarget target, BiConsumer<byte[], byte[]> receiver) {
+    try {
+      BackupChain.Route route = fetch(target);
+      List<Path> deltas = route.deltas().stream().map(this::file).toList();
+      try (BackupFile full = BackupFile.open(file(route.base()));
+          BoltEntries base = BoltFile.open(full).entries(KeyBucket.NAME);
+          var later = new DeltaChanges(deltas, route.base().revision(), target.revision())) {
+        for (BoltEntries rows : List.of(base, later)) {
+          while (rows.next()) {
+            receiver.accept(rows.key(), rows.value());
+          }
+        }
+      } catch (IOException e) {
+        throw ArchiveException.of(file(route.base()), e);
+      }
+    } finally {
+      downloads.clear();
+    }
+  }
+
+  private BackupChain.Route fetch(ChainTarget target) {
+    BackupChain.Route route;
+    // Each round that fails has found more damage, so the search ends.
+    do {
+      route = target.route(catalog::isIntact).orElseThrow(() -> refusals.of(target));
+    } while (!downloads.fetchAll(route));
+    return route;
+  }
+
+  /// Reads a backup only to check it. The catalog learns of any damage.
+  public void check(BackupName name) {
+    var _ = downloads.fetch(name);
+    downloads.clear();
+  }
+
+  private void compose(BackupChain.Route route, ChainTarget target, Path file) throws IOException {
+    progress.accept(
+        "composing revision %d from a full backup and %d deltas"
+            .formatted(target.revision(), route.deltas().size()));
+    List<Path> deltas = route.deltas().stream().map(this::file).toList();
+    BackupManifest state = stateOf(route, target);
+    try (BackupFile full = BackupFile.open(file(route.base()));
+        OutputStream out = SyncingOutput.to(file)) {
+      BoltFile base = BoltFile.open(full);
+      new ComposedBackup(
+              base,
+              () -> new DeltaChanges(deltas, route.base().revision(), target.revision()),
+              state.backup().isFull()
+                  ? LeasesAndAccounts.of(base)
+                  : DeltaReader.leasesAndAccounts(file(state.backup())),
+              DeltaReader.leasesAndAccounts(deltas.getLast()),
+              state.contents().compactRevision())
+          .writeTo(out);
+    }
+  }
+
+  /// The last backup whose leases and accounts are not from after the target.
+  private BackupManifest stateOf(BackupChain.Route route, ChainTarget target) {
+    BackupName upTo = target.upTo();
+    return route.all().reversed().stream()
+        .filter(name -> !name.isAfter(upTo) || !catalog.isIntact(upTo))
+        .map(name -> catalog.manifest(name).orElseThrow())
+        .filter(manifest -> manifest.contents().stateRevision() <= target.revision())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private Path file(BackupName name) {
+    return downloads.fetch(name).orElseThrow();
+  }
+}

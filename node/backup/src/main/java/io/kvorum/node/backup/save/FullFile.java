@@ -1,0 +1,80 @@
+package io.kvorum.node.backup.save;
+
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.etcdformat.BackupContents;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.DamagedBackupException;
+import io.kvorum.node.etcdformat.KeyBucket;
+import io.kvorum.node.etcdformat.LeasesAndAccounts;
+import io.kvorum.node.etcdformat.bolt.BoltEntries;
+import io.kvorum.node.etcdformat.bolt.BoltFile;
+import io.kvorum.node.etcdformat.bolt.DamagedBoltException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/// What one pass over a local full backup finds.
+///
+/// @param lineage how the file relates to the backup that it was compared with
+record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
+
+  /// Reads a file, and compares it with an earlier backup if there is one.
+  static FullFile read(Path path, Optional<BackupManifest> earlier) {
+    return read(path, earlier, (_, _) -> {});
+  }
+
+  /// Also passes on the key and value of each row of the history.
+  static FullFile read(
+      Path path, Optional<BackupManifest> earlier, BiConsumer<byte[], byte[]> receiver) {
+    try (BackupFile file = BackupFile.open(path)) {
+      return read(
+          BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())), receiver);
+    } catch (IOException e) {
+      throw ArchiveException.of(path, e);
+    } catch (DamagedBackupException | DamagedBoltException e) {
+      throw new ArchiveException(
+          Reason.DAMAGED,
+          "the member's snapshot is damaged: %s; check that member's disk, or back up another"
+              .formatted(e.getMessage()),
+          e);
+    }
+  }
+
+  private static FullFile read(
+      BoltFile file, Optional<Lineage> lineage, BiConsumer<byte[], byte[]> receiver) {
+    var contents = new BackupContents(file);
+    contents.requireKeys();
+    long compactRevision = contents.compaction().scheduled();
+    long revision = Math.max(1, compactRevision);
+    var last = new LastChanges(List.of());
+    boolean comparing = lineage.isPresent();
+    try (BoltEntries rows = file.entries(KeyBucket.NAME)) {
+      while (rows.next()) {
+        revision = Math.max(revision, KeyBucket.revision(rows.key()));
+        last.add(rows.key(), rows.value());
+        receiver.accept(rows.key(), rows.value());
+        comparing = comparing && lineage.orElseThrow().add(rows.key(), rows.value());
+      }
+    }
+    LeasesAndAccounts state = LeasesAndAccounts.of(file);
+    if (lineage.isPresent()) {
+      lineage.orElseThrow().reaches(revision);
+      lineage.orElseThrow().compareAccounts(state);
+    }
+    return new FullFile(
+        new BackupManifest.Contents(
+            revision,
+            revision,
+            compactRevision,
+            revision,
+            state.sha256(),
+            state.authRevision().orElse(1L),
+            state.accountsSha256(),
+            last.marks()),
+        lineage.map(each -> each.verdict(compactRevision + 1)).orElse(Lineage.Verdict.UNKNOWN));
+  }
+}

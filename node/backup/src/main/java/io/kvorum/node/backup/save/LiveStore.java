@@ -1,0 +1,57 @@
+package io.kvorum.node.backup.save;
+
+import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.proto.archive.ChangesResponse;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/// One member of a running cluster. Each read sees all writes that finished before it. Failures are
+/// thrown as `ArchiveException`.
+public interface LiveStore {
+
+  /// How a request for changes has ended.
+  enum ChangesOutcome {
+    SENT,
+    COMPACTED,
+    /// The store has not reached the revision before the first one.
+    FUTURE,
+    /// The store is etcd.
+    UNSUPPORTED
+  }
+
+  /// The answer to HashKV.
+  ///
+  /// @param hash unsigned
+  record KvHash(long hash, long compactRevision) {}
+
+  BackupManifest.Origin origin();
+
+  long revision();
+
+  /// When the member's process started. Empty if it does not tell.
+  Optional<Instant> startTime();
+
+  /// Saves a snapshot, and checks the hash at its end.
+  void saveSnapshot(Path file);
+
+  /// From now on, hashes the revision of each snapshot while it is saved. [#hash] then answers for
+  /// the last one even after a compaction. It does nothing on etcd.
+  void hashSnapshots();
+
+  /// Passes the answers of `Archive.Changes` to the receiver for as long as it returns true.
+  ChangesOutcome changes(long firstRevision, long maxBytes, Predicate<ChangesResponse> receiver);
+
+  /// Hashes the history up to a revision. Empty if the revision is compacted.
+  Optional<KvHash> hash(long revision);
+
+  /// The first revision of each hold for a folder's cluster, by the number of its timeline.
+  Map<Integer, Long> holds(ClusterFolder folder);
+
+  /// Places, moves or releases a timeline's hold, as `Archive.Hold` does, and releases those of the
+  /// cluster's other timelines. It does nothing on etcd.
+  void hold(ClusterFolder folder, long firstRevision, long maxBytes);
+}

@@ -1,0 +1,18 @@
+package io.kvorum.node.backup.save;
+
+import java.nio.file.Path;
+
+/// The member's program, as a verification uses it.
+public interface Replayer {
+
+  /// Restores a backup into a new data directory.
+  ///
+  /// @param compactRevision finishes a compaction at this revision, if it is above 0
+  void restore(Path backup, Path dataDirectory, long compactRevision);
+
+  /// The HashKV of a data directory at its revision.
+  LiveStore.KvHash hash(Path dataDirectory);
+
+  /// Writes a backup of a data directory.
+  void save(Path dataDirectory, Path backup);
+}

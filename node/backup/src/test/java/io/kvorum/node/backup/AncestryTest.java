@@ -1,0 +1,983 @@
+package io.kvorum.node.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.node.backup.ArchiveFixture.Run;
+import io.kvorum.node.backup.catalog.Ancestry;
+import io.kvorum.node.backup.catalog.ArchiveListing;
+import io.kvorum.node.backup.catalog.ArchiveWriter;
+import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.catalog.Timeline;
+import io.kvorum.node.backup.destination.DestinationException;
+import io.kvorum.node.backup.restore.RestorePoint;
+import io.kvorum.node.backup.restore.Retrieval;
+import io.kvorum.node.backup.retention.RetentionPolicy;
+import io.kvorum.node.backup.save.BackupOutcome;
+import io.kvorum.node.backup.save.BackupRequest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Several clusters on one destination: the cases of docs/run/drills.md, with real backups.
+final class AncestryTest {
+  private static final RetentionPolicy LAST_THREE =
+      new RetentionPolicy(3, Duration.ZERO, 0, 0, 0, 0);
+
+  @TempDir private Path folder;
+  private ArchiveFixture fixture;
+  private Cluster production;
+  private int serial;
+
+  /// A StoreCluster and its schedule.
+  private final class Cluster {
+    final ModelStore store = new ModelStore(() -> fixture.now);
+    String uid = "uid" + serial++;
+    final List<String> ancestors = new ArrayList<>();
+    String site = "site of " + uid;
+    List<String> witnesses = List.of();
+    String owner = "nightly";
+    List<String> superseded = List.of();
+    String by = "";
+    long holdBytes;
+
+    Cluster(String id) {
+      store.clusterId = id;
+    }
+
+    /// The same manifests on a copy of the volumes.
+    Cluster cloned() {
+      var clone = new Cluster(store.clusterId);
+      clone.store.history.addAll(store.history);
+      clone.store.isEtcd = store.isEtcd;
+      clone.superseded = superseded;
+      clone.by = by;
+      return clone;
+    }
+
+    /// The same manifests on the newest backup.
+    Cluster restored(String id) {
+      Timeline source = new ArchiveListing(fixture.destination).find(store.clusterId).timeline();
+      Cluster copy = cloned();
+      copy.store.clusterId = id;
+      copy.ancestors.add(
+          source.id()
+              + "/"
+              + source.sequence()
+              + "/"
+              + source.revision()
+              + "/"
+              + source.revision());
+      return copy;
+    }
+
+    /// Has the name of production, in its namespace and Kubernetes.
+    Cluster atHome() {
+      site = production.site;
+      return this;
+    }
+
+    void restoreInPlace(String id, long revision) {
+      ancestors.add(store.clusterId);
+      store.clusterId = id;
+      store.forkAt(revision);
+    }
+
+    void write() {
+      store.write(List.of("k"), "v" + serial++, 0);
+    }
+
+    void live(int weeks) {
+      for (int week = 0; week < weeks; week++) {
+        fixture.now = fixture.now.plus(Duration.ofDays(7));
+        write();
+        save(Run.FULL);
+      }
+    }
+
+    BackupOutcome save(Run run) {
+      var writer = new ArchiveWriter(uid, site, witnesses, fixture.now, ancestors, superseded, by);
+      return fixture.run(
+          run,
+          new BackupRequest(
+              new BackupManifest.Labels(owner, ""), writer, false, holdBytes, 1_000, LAST_THREE),
+          store);
+    }
+
+    void supersede(String other, String own) {
+      superseded = List.of(new ArchiveListing(fixture.destination).find(other).timeline().end());
+      by = own;
+    }
+  }
+
+  @BeforeEach
+  void saveProduction() {
+    fixture = new ArchiveFixture(folder);
+    production = new Cluster("a");
+    production.live(3);
+  }
+
+  @Test
+  void drill_deletesNothing_andIdleProductionReportsIt() {
+    production.restored("d").live(12);
+    assertThat(backups("a-1")).hasSize(3);
+
+    fixture.now = Instant.EPOCH;
+    assertThat(production.save(Run.DELTA).fork())
+        .contains("copied from a-1")
+        .endsWith("--supersede=d-1/12/16 --supersede-by=a-1");
+    assertThat(production.save(Run.DELTA).unchanged()).isTrue();
+    assertThatThrownBy(() -> new ArchiveListing(fixture.destination).find(""))
+        .hasMessageContainingAll("a-1 (revision 4", "d-1 (revision 16");
+
+    production.supersede("d-1", "a-1");
+    assertThat(production.save(Run.DELTA).fork()).isEmpty();
+    assertThat(candidates()).containsExactly("a-1");
+  }
+
+  @Test
+  void drill_isNotTheNewest_whileProductionIsSilent() {
+    production.restored("d").live(1);
+    assertThat(candidates()).containsExactly("a-1", "d-1");
+  }
+
+  @Test
+  void drill_doesNotStandForADeletedOriginal() {
+    Cluster second = production.restored("b").atHome();
+    Cluster drill = production.restored("d");
+    second.save(Run.FULL);
+    drill.live(1);
+    fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/"));
+    assertThat(candidates()).containsExactly("b-1", "d-1");
+  }
+
+  @Test
+  void supersedeThatIsLeftInTheSpec_sparesLaterBackups() {
+    Cluster drill = production.restored("d");
+    drill.live(1);
+    production.supersede("d-1", "a-1");
+    assertThat(production.save(Run.DELTA).fork()).isEmpty();
+    drill.live(3);
+    production.live(12);
+    assertThat(backups("d-1")).hasSize(3);
+    assertThat(candidates()).containsExactly("a-1", "d-1");
+  }
+
+  @Test
+  void drillWithoutWrites_isPassedOver_alsoAfterADisaster() {
+    Cluster drill = production.restored("d");
+    drill.save(Run.VERIFY);
+    assertThat(production.save(Run.DELTA).fork()).isEmpty();
+    assertThat(drill.save(Run.DELTA).fork()).contains("the newest may be a-1");
+    assertThat(candidates()).containsExactly("a-1");
+
+    production.restored("b").atHome().save(Run.FULL);
+    assertThat(candidates()).containsExactly("b-1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void copyElsewhere_isRestoredOnlyByName(boolean cloned) {
+    Cluster drill = cloned ? production.cloned() : production.restored("d");
+    String wanted = cloned ? "a" : "";
+    String copy = drill.save(Run.FULL).timeline();
+    assertThat(candidates()).isEqualTo(cloned ? List.of("a-1", copy) : List.of("a-1"));
+
+    drill.live(1);
+    assertThatThrownBy(() -> newest(wanted)).hasMessageContainingAll("a-1 (", copy);
+    assertThat(newest(copy)).isEqualTo(copy);
+  }
+
+  @Test
+  void copyThatChangedOnlyAccounts_isNotPassedOver() {
+    Cluster copy = production.restored("d");
+    copy.save(Run.FULL);
+    copy.store.authRevision++;
+    copy.save(Run.DELTA);
+    copy.save(Run.VERIFY);
+
+    assertThat(production.save(Run.DELTA).fork()).contains("the newest may be d-1");
+    assertThat(copy.save(Run.DELTA).unchanged()).isTrue();
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, applied again: {1}, {2}")
+  @CsvSource({
+    "false,false,DELTA",
+    "false,false,FULL",
+    "false,true,FULL",
+    "true,false,FULL",
+    "true,true,FULL"
+  })
+  void oldVolumes_thatLackOnlyAChangeOfAccounts_areAFork(
+      boolean etcd, boolean appliedAgain, Run run) {
+    production.store.isEtcd = etcd;
+    production.store.authRevision = 5;
+    production.save(Run.VERIFY);
+    assertThat(production.save(run).timeline()).isEqualTo("a-1");
+    Cluster stale = appliedAgain ? production.cloned().atHome() : production;
+    stale.store.authRevision = 4;
+
+    assertThat(stale.save(run).fork()).contains("the newest may be a-1");
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, {1}")
+  @CsvSource({"false,DELTA", "false,FULL", "true,FULL"})
+  void oldVolumes_withOtherAccountsAtTheSameAuthRevision_areAFork(boolean etcd, Run run) {
+    production.store.isEtcd = etcd;
+    production.store.users.add("alice");
+    production.store.authRevision++;
+    assertThat(production.save(run).timeline()).isEqualTo("a-1");
+    production.store.users.clear();
+    production.store.users.add("bob");
+
+    assertThat(production.save(run).fork()).contains("the newest may be a-1");
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, applied again: {1}, {2}")
+  @CsvSource({"false,false,DELTA", "false,true,FULL", "true,false,FULL"})
+  void oldVolumes_withAHigherAuthRevision_areAFork(boolean etcd, boolean appliedAgain, Run run) {
+    production.store.isEtcd = etcd;
+    production.store.authRevision = 5;
+    production.save(run);
+    Cluster stale = appliedAgain ? production.cloned().atHome() : production;
+    stale.store.authRevision = 6;
+
+    assertThat(stale.save(run).fork()).contains("the newest may be a-1");
+  }
+
+  @Test
+  void idleStore_savesItsNewWitness_forALaterChangeOfAccounts() {
+    production.store.authRevision = 5;
+    production.save(Run.DELTA);
+    production.witnesses = List.of("restarted");
+    production.save(Run.DELTA);
+    assertThat(production.save(Run.DELTA).unchanged()).isTrue();
+    production.store.authRevision++;
+
+    assertThat(production.save(Run.DELTA))
+        .extracting(BackupOutcome::timeline, BackupOutcome::gap)
+        .containsExactly("a-1", "");
+  }
+
+  @ParameterizedTest(name = "old volumes: {0}, {1}")
+  @CsvSource({"true,DELTA,a-2", "true,FULL,a-2", "false,DELTA,a-1", "false,FULL,a-1"})
+  void equalLastChange_isNoProof(boolean old, Run run, String timeline) {
+    production.holdBytes = 1;
+    production.store.write(List.of("k"), "same", 0);
+    production.save(Run.DELTA);
+    if (old) {
+      production.store.forkAt(3);
+      production.store.write(List.of("other"), "v", 0);
+      production.store.write(List.of("k"), "same", 0);
+    }
+    production.store.compactRevision = 5;
+
+    assertThat(production.save(run).timeline()).isEqualTo(timeline);
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, {1}")
+  @CsvSource({"false,DELTA", "true,FULL"})
+  void oldVolumes_withAPutInPlaceOfACompactedDeletion_areAFork(boolean etcd, Run run) {
+    production.store.isEtcd = etcd;
+    production.store.write(List.of("deleted", "leased"), "v", 0);
+    production.store.write(List.of("deleted"), "", 0);
+    production.store.write(List.of("leased"), "", 0);
+    production.store.compactRevision = 7;
+    String saved = production.save(Run.FULL).timeline();
+    production.store.forkAt(5);
+    production.store.compactRevision = -1;
+    production.store.write(List.of("other"), "v", 0);
+    production.store.write(List.of("leased"), "", 0);
+
+    assertThat(production.save(run).timeline()).isNotEqualTo(saved);
+  }
+
+  @Test
+  void hashFromBeforeTheCompaction_isNoMismatch() {
+    production.store.isEtcd = true;
+    production.store.compactRevision = production.store.revision();
+    production.store.cachedHashes = 1;
+
+    assertThat(production.save(Run.VERIFY).backup().proof()).isNotNull();
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, {1}, compacted at {2}")
+  @CsvSource({"false,DELTA,-1", "false,FULL,-1", "true,FULL,-1", "false,DELTA,7", "true,FULL,7"})
+  void oldVolumes_onWhichTheSameLargeLeaseExpires_areAFork(boolean etcd, Run run, long compacted) {
+    List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
+    production.store.isEtcd = etcd;
+    production.store.write(leased, "v", 0);
+    production.write();
+    production.save(run);
+    production.store.write(leased, "", 0);
+    production.save(run);
+    assertThat(production.save(run).fork()).isEmpty();
+    production.store.forkAt(5);
+    production.store.write(List.of("k"), "", 0);
+    production.store.write(leased, "", 0);
+    production.store.compactRevision = compacted;
+
+    assertThat(production.save(run).fork()).contains("the newest may be a-1");
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, {1}, overwritten: {2}")
+  @CsvSource({"false,DELTA,false", "true,FULL,false", "false,DELTA,true", "false,FULL,true"})
+  void oldVolumes_thatDeletedAnotherKey_areAFork(boolean etcd, Run run, boolean overwritten) {
+    List<String> leased = IntStream.range(0, 16).mapToObj(i -> "leased" + i).toList();
+    production.store.isEtcd = etcd;
+    production.store.write(List.of("x", "y"), "v", 0);
+    production.store.write(leased, "v", 0);
+    production.write();
+    production.store.write(List.of("x"), "", 0);
+    production.store.write(leased, "", 0);
+    assertThat(production.save(run).fork()).isEmpty();
+    production.store.forkAt(7);
+    production.store.write(List.of("y"), "", 0);
+    production.store.write(leased, "", 0);
+    if (overwritten) {
+      production.store.heldFrom = 4;
+      production.store.write(List.of("x", "y"), "later", 0);
+    }
+    production.store.compactRevision = production.store.revision();
+
+    assertThat(production.save(run).fork()).contains("the newest may be a-1");
+  }
+
+  @Test
+  void otherAccountsWithAWitness_areNamedByTheGap() {
+    production.witnesses = List.of("p");
+    production.store.authRevision++;
+    production.save(Run.DELTA);
+    production.store.users.add("bob");
+
+    assertThat(production.save(Run.DELTA).gap()).contains("other users or roles");
+  }
+
+  @ParameterizedTest(name = "later writes: {0}")
+  @ValueSource(ints = {0, 1, 14})
+  void marks_thatTheirOwnRevisionReplaced_mayBeCompacted(int later) {
+    production.witnesses = List.of("p");
+    production.store.write(List.of("k", "k"), "v", 0);
+    IntStream.range(0, later).forEach(_ -> production.write());
+    production.save(Run.DELTA);
+    production.store.history.removeIf(change -> change.revision() == 5 && change.position() == 0);
+    production.store.compactRevision = 5;
+    production.write();
+
+    assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
+  }
+
+  /// Older releases of etcd drop a deletion at the compact revision.
+  @ParameterizedTest(name = "compacted at {0}")
+  @ValueSource(longs = {-1, 6})
+  void marks_thatLackTheLastDeletion_proveNoOtherChangeInItsPlace(long compactRevision) {
+    production.store.isEtcd = true;
+    production.store.write(List.of("deleted"), "v", 0);
+    production.save(Run.FULL);
+    Cluster stale = production.cloned().atHome();
+    stale.uid = production.uid;
+    production.witnesses = List.of("p");
+    production.save(Run.FULL);
+    production.store.history.removeLast();
+    production.store.compactRevision = 6;
+    production.save(Run.FULL);
+    production.witnesses = List.of();
+    assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-1");
+    stale.store.write(List.of("other"), "v", 0);
+    stale.store.compactRevision = compactRevision;
+
+    assertThat(stale.save(Run.FULL).fork()).contains("the newest may be a-1");
+  }
+
+  /// The same lease expires on old volumes too.
+  @ParameterizedTest(name = "backup compacted at {0}, old volumes at {1}")
+  @CsvSource({"6,-1", "-1,4"})
+  void marks_beforeAnEqualLastChange_areCompared(long backupCompacted, long staleCompacted) {
+    production.store.write(List.of("saved"), "v", 0);
+    production.store.write(List.of("k"), "", 0);
+    production.save(Run.DELTA);
+    production.store.compactRevision = backupCompacted;
+    production.save(Run.DELTA);
+    production.store.forkAt(4);
+    production.store.compactRevision = staleCompacted;
+    production.store.write(List.of("other"), "v", 0);
+    production.store.write(List.of("k"), "", 0);
+    production.write();
+
+    assertThat(production.save(Run.DELTA).fork()).contains("the newest may be a-1");
+  }
+
+  @Test
+  void oldVolumes_thatCompactedTheSavedRevision_areKnownByAKeyThatIsLeft() {
+    production.store.forkAt(2);
+    IntStream.range(0, 5).forEach(i -> production.store.write(List.of("k" + i), "v", 0));
+    production.store.compactRevision = production.store.revision();
+
+    assertThat(production.save(Run.DELTA).fork()).contains("the newest may be a-1");
+  }
+
+  @ParameterizedTest(name = "etcd: {0}")
+  @ValueSource(booleans = {false, true})
+  void compactedStore_continues_whileAWitnessLasts(boolean etcd) {
+    production.store.isEtcd = etcd;
+    production.witnesses = List.of("p", "q");
+    production.save(Run.VERIFY);
+    var timelines = new ArrayList<String>();
+    for (List<String> present :
+        List.of(List.of("q", "r"), List.of("r"), List.of("s"), List.of("s"))) {
+      production.witnesses = present;
+      production.write();
+      production.write();
+      production.store.compactRevision = production.store.revision();
+      timelines.add(production.save(Run.FULL).timeline());
+    }
+    assertThat(timelines).containsExactly("a-1", "a-1", "a-2", "a-2");
+  }
+
+  @ParameterizedTest(name = "hold: {0}, applied again: {1}")
+  @CsvSource({"1,false", "1,true", "0,false", "0,true"})
+  void compactedStore_needsNoWitness_onlyIfItHasAHold(long holdBytes, boolean appliedAgain) {
+    production.holdBytes = holdBytes;
+    writeDistinctKeys();
+    production.save(Run.FULL);
+    writeAndCompact();
+    production.uid = appliedAgain ? "applied again" : production.uid;
+
+    assertThat(production.save(Run.FULL).fork().isEmpty()).isEqualTo(holdBytes > 0);
+  }
+
+  @ParameterizedTest(name = "{0}, forked: {1}")
+  @CsvSource({"FULL,false", "DELTA,false", "VERIFY,false", "FULL,true"})
+  void backupWithoutAWriter_isRejected_ifTheClusterHasOne(Run run, boolean forked) {
+    if (forked) {
+      production.cloned().live(1);
+    }
+    Map<String, byte[]> before = Map.copyOf(fixture.destination.objects);
+    Cluster byHand = production.cloned();
+    byHand.uid = "";
+    byHand.write();
+
+    assertThatThrownBy(() -> byHand.save(run)).hasMessageContainingAll("a-1", "--writer");
+    assertThat(fixture.destination.objects).isEqualTo(before);
+
+    byHand.store.clusterId = "e";
+    assertThat(byHand.save(run).timeline()).isEqualTo("e-1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'',uid", "uid,''"})
+  void firstBackups_withAndWithoutAWriter_shareNoTimeline(String slow, String fast) {
+    fixture.destination.objects.clear();
+    var listing = new ArchiveListing(fixture.destination);
+    Timeline own = listing.ancestry().current("a", new ArchiveWriter(slow));
+    production.uid = fast;
+    production.save(Run.FULL);
+
+    assertThatThrownBy(() -> listing.open(own, List.of())).hasMessageContaining("a/writer");
+  }
+
+  @ParameterizedTest(name = "old volumes: {0}")
+  @CsvSource({"false,9", "true,4"})
+  void survivor_becomesTheNewest_onlyWithProof(boolean old, long newest) {
+    if (old) {
+      production.store.forkAt(2);
+    }
+    IntStream.range(0, 5).forEach(_ -> production.write());
+    production.store.compactRevision = old ? production.store.revision() : -1;
+    saveSurvivor();
+
+    assertThat(backups("a-1")).hasSize(4);
+    assertThat(fixture.restore(new RestorePoint.Newest(), "").state().revision()).isEqualTo(newest);
+  }
+
+  @Test
+  void survivor_doesNotHideDataWithoutAManifest() {
+    fixture.destination.objects.remove("a/" + backups("a-1").getLast().manifestObject());
+    production.store.forkAt(3);
+    production.write();
+    saveSurvivor();
+
+    ArchiveFixture.Restored restored = fixture.restore(new RestorePoint.Newest(), "");
+
+    assertThat(restored.state().revision()).isEqualTo(3);
+    assertThat(restored.warnings()).anyMatch(text -> text.contains("has no manifest"));
+  }
+
+  @Test
+  void survivorWithoutProof_isNamedByARestore() {
+    writeAndCompact();
+    saveSurvivor();
+
+    assertThat(fixture.restore(new RestorePoint.Newest(), "").warnings())
+        .anyMatch(text -> text.contains("-full-9-"));
+  }
+
+  @ParameterizedTest(name = "applied again: {0}")
+  @ValueSource(booleans = {false, true})
+  void survivorWithoutProof_isNotSucceededByOldVolumes(boolean appliedAgain) {
+    Cluster stale = production.cloned().atHome();
+    stale.uid = appliedAgain ? stale.uid : production.uid;
+    writeAndCompact();
+    saveSurvivor();
+
+    assertThat(stale.save(Run.DELTA).fork()).contains("the newest may be a-1");
+  }
+
+  @Test
+  void survivorWithoutProof_doesNotVouchForItsOwnVolume() {
+    production.store.forkAt(3);
+    production.write();
+    saveSurvivor();
+
+    assertThat(production.save(Run.FULL).fork()).contains("the newest may be a-1");
+  }
+
+  @ParameterizedTest(name = "lost: {0}")
+  @ValueSource(strings = {"nothing", "a-2/manifests/.*", "a-2/(?!writer).*"})
+  void hold_doesNotVouchForAForkWithTheSameRevision(String lost) {
+    production.store.forkAt(3);
+    production.write();
+    production.holdBytes = 1;
+    production.save(Run.FULL);
+    fixture.destination.objects.keySet().removeIf(name -> name.matches(lost));
+    writeAndCompact();
+    production.uid = "applied again";
+
+    assertThat(production.save(Run.FULL).fork()).contains("a-1 (");
+  }
+
+  @ParameterizedTest(name = "forked: {0}")
+  @CsvSource({"false,a-2", "true,a-3"})
+  void hold_joinsNoDeltaToAnotherHistory(boolean forked, String timeline) {
+    Cluster other = production.cloned().atHome();
+    if (forked) {
+      other.store.forkAt(3);
+      other.write();
+    }
+    other.save(Run.FULL);
+    production.uid = other.uid;
+    production.store.heldFrom = 2;
+    production.store.heldTimeline = 2;
+    writeAndCompact();
+
+    assertThat(production.save(Run.DELTA).timeline()).isEqualTo(timeline);
+  }
+
+  @Test
+  void holdOfAFailedRun_doesNotVouchForAFork() {
+    production.store.forkAt(3);
+    production.write();
+    production.uid = "applied again";
+    production.holdBytes = 1;
+    fixture.destination.maxObjects = fixture.destination.objects.size() + 2;
+    assertThatThrownBy(() -> production.save(Run.FULL)).hasMessage("full");
+    fixture.destination.maxObjects = Integer.MAX_VALUE;
+    writeAndCompact();
+
+    assertThat(production.save(Run.FULL).fork()).contains("a-1 (");
+  }
+
+  @ParameterizedTest(name = "at home: {0}")
+  @CsvSource({"false,b,a-1", "true,a,b-1"})
+  void forkThatALostManifestHides_isNamedByARestore(boolean atHome, String hidden, String found) {
+    Cluster copy = production.restored("b");
+    copy.site = atHome ? production.site : copy.site;
+    copy.save(Run.FULL);
+    copy.live(1);
+    production.live(1);
+    assertThat(candidates()).hasSize(2);
+    BackupName last = backups(hidden).getLast();
+    fixture.destination.objects.remove(hidden + "/" + last.manifestObject());
+
+    assertThat(newest("")).isEqualTo(found);
+    var listing = new ArchiveListing(fixture.destination);
+    assertThat(listing.doubts(listing.find(""), ""))
+        .anyMatch(text -> text.contains(last.dataObject()));
+    assertThat(listing.doubts(listing.find(found), found)).isEmpty();
+  }
+
+  @Test
+  void repeatedRestore_claimsNoLaterAccounts() {
+    BackupName chosen = backups("a-1").getLast();
+    production.store.authRevision++;
+    production.save(Run.DELTA);
+    fixture.timeline = "a-1";
+
+    try (WorkFolder work = WorkFolder.in(folder)) {
+      var retrieval = new Retrieval(fixture.catalog(), work, _ -> {});
+
+      assertThat(retrieval.findAgain(new RestorePoint.Newest(), chosen.toString(), 4).upTo())
+          .isEqualTo(chosen);
+      assertThat(retrieval.findAgain(new RestorePoint.Newest(), "", 3).revision()).isEqualTo(3);
+    }
+  }
+
+  @Test
+  void deletedOriginal_isMissed_unlessItWasGivenUp() {
+    production.restored("d").live(1);
+    production.ancestors.add("a-1/2/3/3");
+    production.restoreInPlace("b", 3);
+    production.live(12);
+    Ancestry all = new ArchiveListing(fixture.destination).ancestry();
+    assertThat(all.saved().map(each -> each.id() + all.missingOriginals(each)))
+        .containsExactly("b-1[]", "d-1[a-1]");
+  }
+
+  @ParameterizedTest(name = "cloned: {0}, wanted: {1}")
+  @CsvSource({"false,''", "true,''", "true,a"})
+  void leftoverDrill_isRestoredOnlyByName(boolean cloned, String wanted) {
+    Cluster drill = cloned ? production.cloned() : production.restored("d");
+    drill.live(1);
+    fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/"));
+    String copy = drill.save(Run.FULL).timeline();
+
+    assertThatThrownBy(() -> newest(wanted)).hasMessageContainingAll("a-1", copy + " (");
+    assertThat(newest(copy)).isEqualTo(copy);
+    drill.restoreInPlace("e", 2);
+    drill.live(1);
+    assertThat(newest("")).as("after a person has chosen it").isEqualTo("e-1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"same site", "superseded", "other destination"})
+  void successor_needsNoBackupOfItsOriginal(String how) {
+    Cluster copy = production.restored("b");
+    switch (how) {
+      case "same site" -> copy.site = production.site;
+      case "superseded" -> {
+        copy.live(1);
+        copy.supersede("a-1", "b-1");
+      }
+      default -> fixture.destination.objects.clear();
+    }
+    copy.live(1);
+    fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/"));
+
+    assertThat(newest("")).isEqualTo("b-1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,DELTA", "false,VERIFY", "true,FULL"})
+  void witnesses_doNotVouchForAMemberThatStartedLater(boolean etcd, Run run) {
+    production.store.isEtcd = etcd;
+    production.witnesses = List.of("p");
+    production.live(1);
+    List<BackupName> before = backups("a-1");
+    production.store.forkAt(2);
+    IntStream.range(0, 9).forEach(_ -> production.write());
+    production.store.compactRevision = production.store.revision();
+
+    production.store.startTime = Optional.of(fixture.now.plusSeconds(1));
+    assertThatThrownBy(() -> production.save(run)).hasMessageContaining("restarted");
+    production.store.startTime = Optional.empty();
+    assertThat(production.save(run).timeline()).isEqualTo("a-2");
+    assertThat(backups("a-1")).isEqualTo(before);
+  }
+
+  @Test
+  void oldVolumes_areNotProvenByABackupBeforeADamagedManifest() {
+    fixture.destination.objects.put("a/" + backups("a-1").getLast().manifestObject(), new byte[1]);
+    production.store.forkAt(3);
+    production.write();
+
+    assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-2");
+  }
+
+  @ParameterizedTest(name = "lost: {0}, {1}, applied again: {2}")
+  @CsvSource({
+    "manifests/, FULL, false",
+    "(manifests|sequence)/, FULL, false",
+    "manifests/00000003, FULL, false",
+    "manifests/00000003, DELTA, false",
+    "manifests/00000003, FULL, true"
+  })
+  void oldVolumes_doNotContinueDataWithoutAManifest(String lost, Run run, boolean appliedAgain) {
+    fixture.destination.objects.keySet().removeIf(name -> name.matches("a/" + lost + ".*"));
+    Cluster stale = appliedAgain ? production.cloned().atHome() : production;
+    stale.store.forkAt(3);
+    stale.write();
+
+    assertThat(stale.save(run).fork()).contains("the newest may be a-1");
+  }
+
+  @ParameterizedTest(name = "compacted: {0}")
+  @ValueSource(booleans = {false, true})
+  void witnessedStore_continuesDataWithoutAManifest(boolean compacted) {
+    production.witnesses = List.of("p");
+    production.live(1);
+    fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/manifests/"));
+    production.write();
+    production.write();
+    production.store.compactRevision = compacted ? production.store.revision() : -1;
+
+    assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
+  }
+
+  @Test
+  void oldVolumes_thatLackTheAccountsOfADamagedManifest_areAFork() {
+    production.store.authRevision = 5;
+    BackupName last = production.save(Run.DELTA).backup().backup();
+    fixture.destination.objects.put("a/" + last.manifestObject(), new byte[1]);
+    production.store.authRevision = 4;
+
+    assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-2");
+  }
+
+  @Test
+  void copyAtAnUnknownSite_succeedsNothing() {
+    fixture.destination.objects.clear();
+    production.site = "";
+    production.live(1);
+    production.restored("d").atHome().live(1);
+    assertThat(candidates()).containsExactly("a-1", "d-1");
+  }
+
+  @Test
+  void nameOfADeletedTimeline_isNotUsedAgain() {
+    Cluster clone = production.cloned();
+    production.restoreInPlace("b", 3);
+    production.live(1);
+    fixture.destination.objects.keySet().removeIf(name -> name.startsWith("a/"));
+    clone.store.forkAt(2);
+    clone.write();
+    String timeline = clone.save(Run.FULL).timeline();
+    production.live(12);
+    assertThat(backups(timeline)).hasSize(1);
+  }
+
+  @Test
+  void idleProduction_isNoCopyOfItsClone() {
+    Cluster drill = production.cloned();
+    drill.save(Run.FULL);
+    production.cloned().atHome().save(Run.FULL);
+    drill.live(1);
+    assertThat(candidates()).containsExactly("a-2", "a-3");
+  }
+
+  @Test
+  void reimport_becomesTheNewest_butPrunesNothing() {
+    production.restoreInPlace("b", 2);
+    production.ancestors.set(0, "a/reimported");
+    production.live(2);
+    production.restoreInPlace("c", 2);
+    production.live(2);
+    assertThat(candidates()).containsExactly("c-1");
+    assertThat(backups("a-1")).hasSize(3);
+  }
+
+  @Test
+  void backup_listsOnlyTimelines() {
+    fixture.destination.objects.put("photos/1", new byte[1]);
+    production.live(1);
+    assertThat(fixture.destination.listed).containsExactly("a/");
+  }
+
+  @Test
+  void unrelatedCluster_isNoFork() {
+    var other = new Cluster("e");
+    other.owner = "other";
+    assertThat(other.save(Run.FULL).fork()).isEmpty();
+    assertThat(new Cluster("f").save(Run.FULL).fork()).contains("--supersede=a-1/3/4 ");
+  }
+
+  @Test
+  void disasters_needNoChoice_butPruningDoes() {
+    Cluster second = production.restored("b").atHome();
+    second.live(1);
+    Cluster third = second.restored("c").atHome();
+    assertThat(third.save(Run.FULL).warnings())
+        .singleElement()
+        .asString()
+        .contains("--supersede=a-1/3/4,b-1/1/5 ");
+    assertThat(candidates()).containsExactly("c-1");
+
+    third.supersede("a-1", "c-1");
+    third.save(Run.DELTA);
+    List<BackupName> kept = backups("a-1");
+    third.restored("d").live(12);
+    assertThat(backups("a-1"))
+        .as("after a drill with the same manifests")
+        .isNotEmpty()
+        .isEqualTo(kept);
+    third.live(12);
+    assertThat(backups("a-1")).isEmpty();
+    assertThat(backups("b-1")).hasSize(1);
+  }
+
+  @Test
+  void restoreInPlace_replacesOnlyTheClustersOwnPast() {
+    Cluster clone = production.cloned();
+    production.restoreInPlace("b", 3);
+    production.restoreInPlace("c", 2);
+    production.live(1);
+    assertThat(candidates()).containsExactly("c-1");
+    assertThat(backups("a-1")).map(BackupName::revision).containsExactly(3L, 4L);
+
+    clone.restoreInPlace("e", 2);
+    clone.live(3);
+    assertThat(candidates()).containsExactly("c-1", "e-1");
+    assertThat(backups("a-1")).hasSize(2);
+  }
+
+  @ParameterizedTest(name = "etcd: {0}, applied again: {1}, writes: {2}, compacted: {3}")
+  @CsvSource({
+    "false,false,0,false",
+    "false,false,5,false",
+    "false,false,5,true",
+    "true,false,5,true",
+    "false,true,0,false",
+    "false,true,5,true",
+    "true,false,0,true",
+    "true,false,5,false",
+    "true,true,5,true"
+  })
+  void oldVolumes_areSavedBesideTheNewerBackups(
+      boolean etcd, boolean appliedAgain, int writes, boolean compacted) {
+    List<BackupName> before = backups("a-1");
+    Cluster stale = appliedAgain ? production.cloned().atHome() : production;
+    stale.store.isEtcd = etcd;
+    stale.store.forkAt(2);
+    IntStream.range(0, writes).forEach(_ -> stale.write());
+    stale.store.compactRevision = compacted ? stale.store.revision() : -1;
+
+    assertThat(stale.save(Run.DELTA).fork()).contains("the newest may be a-1");
+    stale.live(3);
+    assertThat(backups("a-1")).isEqualTo(before);
+    assertThat(candidates()).containsExactly("a-1", "a-2");
+
+    stale.ancestors.add("a-1/3/4/4");
+    stale.restoreInPlace("b", 2);
+    assertThat(stale.save(Run.FULL).fork()).as("after a restore of a-1").isEmpty();
+  }
+
+  @Test
+  void holdOfAnotherTimeline_provesNothing() {
+    Cluster stale = production.cloned().atHome();
+    stale.uid = production.uid;
+    List<String> common = IntStream.range(0, 16).mapToObj(i -> "k" + i).toList();
+    for (Cluster each : List.of(production, stale)) {
+      each.holdBytes = 1;
+      each.write();
+      each.store.write(common, "v", 0);
+      each.save(Run.DELTA);
+    }
+    writeAndCompact();
+    assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-3");
+  }
+
+  @Test
+  void oldVolumes_doNotFollowABrokenChain() {
+    new ArchiveListing(fixture.destination).find("").recordEnd(1, "a mismatch");
+    production.store.forkAt(3);
+    production.write();
+    assertThat(production.save(Run.FULL).timeline()).isEqualTo("a-2");
+  }
+
+  @ParameterizedTest(name = "etcd: {0}")
+  @ValueSource(booleans = {false, true})
+  void adoptedVolumes_continue_untilTheOriginalShowsThatItLives(boolean etcd) {
+    production.store.isEtcd = etcd;
+    production.cloned().atHome().live(4);
+    assertThat(candidates()).containsExactly("a-2");
+    assertThat(backups("a-1")).hasSize(3);
+
+    assertThat(production.save(Run.DELTA).timeline()).isEqualTo("a-1");
+    assertThat(candidates()).containsExactly("a-1", "a-2");
+  }
+
+  /// Every call fails in turn: each listing and read, and each write and deletion before and after
+  /// its effect.
+  @ParameterizedTest
+  @CsvSource({
+    "drill, a-1, 3",
+    "disaster, b-1, 3",
+    "clone, a-2, 3",
+    "stale, a-1 a-2, 3",
+    "in place, b-1, 2"
+  })
+  void failureAtAnyCall_losesNothing_andTheNextRunEndsTheSame(
+      String kind, String newest, int kept) {
+    Map<String, byte[]> before = Map.copyOf(fixture.destination.objects);
+    Cluster cluster =
+        switch (kind) {
+          case "drill" -> production.restored("d");
+          case "disaster" -> production.restored("b").atHome();
+          case "clone" -> production.cloned().atHome();
+          case "stale" -> {
+            production.store.forkAt(2);
+            yield production;
+          }
+          default -> {
+            production.restoreInPlace("b", 2);
+            yield production;
+          }
+        };
+    cluster.witnesses = List.of("p");
+    var left = new AtomicInteger(-1);
+    for (int calls = 0; left.get() < 0; calls++) {
+      fixture.destination.objects.clear();
+      fixture.destination.objects.putAll(before);
+      left.set(calls);
+      fixture.destination.atCall =
+          () -> {
+            if (left.decrementAndGet() < 0) {
+              throw new DestinationException(DestinationException.Kind.UNAVAILABLE, "down", null);
+            }
+          };
+      try {
+        cluster.save(Run.DELTA);
+      } catch (DestinationException e) {
+        assertThat(e).hasMessage("down");
+      }
+      fixture.destination.atCall = () -> {};
+      assertThat(candidates()).containsAnyOf("a-1", newest);
+      cluster.save(Run.DELTA);
+      assertThat(String.join(" ", candidates())).as("after %d calls", calls).isEqualTo(newest);
+      assertThat(backups("a-1")).hasSize(kept);
+    }
+  }
+
+  private void saveSurvivor() {
+    Path file = folder.resolve("survivor.db");
+    production.store.saveSnapshot(file);
+    fixture.timeline = "a-1";
+    var _ = fixture.saveSurvivor(fixture.catalog(), file, "ab");
+  }
+
+  /// Fills a backup's marks with changes that a compaction leaves.
+  private void writeDistinctKeys() {
+    IntStream.range(0, 16).forEach(i -> production.store.write(List.of("k" + i), "v", 0));
+  }
+
+  private void writeAndCompact() {
+    IntStream.range(0, 5).forEach(_ -> production.write());
+    production.store.compactRevision = production.store.revision();
+  }
+
+  private String newest(String wanted) {
+    return new ArchiveListing(fixture.destination).findToRestore(wanted).timeline().id();
+  }
+
+  private List<String> candidates() {
+    return new ArchiveListing(fixture.destination)
+        .ancestry().candidates().stream().map(Timeline::id).toList();
+  }
+
+  private List<BackupName> backups(String timeline) {
+    return ClusterFolder.parse(fixture.destination, timeline).orElseThrow().list().backups();
+  }
+}

@@ -1,0 +1,208 @@
+package io.kvorum.node.backup;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.backup.ModelState.Change;
+import io.kvorum.node.backup.catalog.BackupManifest;
+import io.kvorum.node.backup.catalog.ClusterFolder;
+import io.kvorum.node.backup.save.LiveStore;
+import io.kvorum.node.proto.archive.ChangesEnd;
+import io.kvorum.node.proto.archive.ChangesResponse;
+import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/// A store that follows the Archive service's contract, and forgets nothing that a test may ask.
+final class ModelStore implements LiveStore {
+
+  static final String CLUSTER_ID = "c1";
+
+  final SortedSet<Long> leases = new TreeSet<>();
+  final SortedSet<String> users = new TreeSet<>();
+
+  /// When each revision was written.
+  final NavigableMap<Long, Long> writtenMillis = new TreeMap<>();
+
+  /// Runs before each call.
+  Runnable atCall = () -> {};
+
+  List<Change> history = new ArrayList<>();
+  long compactRevision = -1;
+  long authRevision = 1;
+  long heldFrom;
+  int heldTimeline = 1;
+  String clusterId = CLUSTER_ID;
+  Optional<Instant> startTime = Optional.of(Instant.EPOCH);
+  boolean isEtcd;
+  boolean isCorrupt;
+
+  /// How many of the next hashes are from before the compaction, as etcd caches them.
+  int cachedHashes;
+
+  private final InstantSource clock;
+  private boolean hashesSnapshots;
+  private Map<Long, KvHash> snapshotHashes = Map.of();
+
+  ModelStore(InstantSource clock) {
+    this.clock = clock;
+  }
+
+  ModelState state() {
+    return new ModelState(
+        List.copyOf(history),
+        compactRevision,
+        new TreeSet<>(leases),
+        new TreeSet<>(users),
+        authRevision);
+  }
+
+  /// Writes keys in one revision. The empty value deletes them.
+  void write(List<String> keys, String value, long lease) {
+    long revision = revision() + 1;
+    for (int i = 0; i < keys.size(); i++) {
+      history.add(new Change(revision, i, keys.get(i), value, lease));
+    }
+    writtenMillis.put(revision, clock.millis());
+  }
+
+  void revoke(long lease) {
+    List<String> keys =
+        state().keysAt(revision()).values().stream()
+            .filter(change -> change.lease() == lease)
+            .map(Change::key)
+            .toList();
+    if (leases.remove(lease) && !keys.isEmpty()) {
+      write(keys, "", 0);
+    }
+  }
+
+  /// Goes back to an earlier revision with the same cluster ID, as a restore does.
+  void forkAt(long revision) {
+    history = new ArrayList<>(state().left(revision, -1));
+    writtenMillis.tailMap(revision, false).clear();
+    state().keysAt(revision).values().forEach(change -> leases.add(change.lease()));
+    leases.remove(0L);
+    compactRevision = Math.min(compactRevision, revision);
+    heldFrom = 0;
+  }
+
+  @Override
+  public BackupManifest.Origin origin() {
+    return new BackupManifest.Origin(clusterId, "3.6.0", "", 0, List.of("a"), null);
+  }
+
+  @Override
+  public Optional<Instant> startTime() {
+    return startTime;
+  }
+
+  @Override
+  public long revision() {
+    return Math.max(compactRevision, history.isEmpty() ? 1 : history.getLast().revision());
+  }
+
+  @Override
+  public void saveSnapshot(Path file) {
+    atCall.run();
+    state().write(file);
+    snapshotHashes = hashesSnapshots ? Map.of(revision(), hashOf(revision())) : Map.of();
+  }
+
+  @Override
+  public void hashSnapshots() {
+    hashesSnapshots = !isEtcd;
+  }
+
+  @Override
+  public ChangesOutcome changes(long first, long maxBytes, Predicate<ChangesResponse> receiver) {
+    atCall.run();
+    if (isEtcd) {
+      return ChangesOutcome.UNSUPPORTED;
+    }
+    if (first > revision() + 1) {
+      return ChangesOutcome.FUTURE;
+    }
+    if (!isReadable(first)) {
+      return ChangesOutcome.COMPACTED;
+    }
+    var header = ResponseHeader.newBuilder().setRevision(revision());
+    var messages = new ArrayList<>(List.of(ChangesResponse.newBuilder().setHeader(header).build()));
+    long last = first - 1;
+    long bytes = 0;
+    for (Change change : history) {
+      if (change.revision() >= first
+          && (change.revision() == last || maxBytes == 0 || bytes <= maxBytes)) {
+        last = change.revision();
+        bytes += change.row().getSerializedSize();
+        messages.add(ChangesResponse.newBuilder().addRows(change.row()).build());
+      }
+    }
+    // A member ends with an empty row if its revision is above all changes.
+    if (last < compactRevision && !history.isEmpty() && last >= history.getLast().revision()) {
+      last = compactRevision;
+      var key = ByteString.copyFrom(ByteBuffer.allocate(17).putLong(last).put((byte) '_').array());
+      messages.add(
+          ChangesResponse.newBuilder()
+              .addRows(history.getLast().row().toBuilder().setKey(key).clearValue())
+              .build());
+    }
+    var end = ChangesResponse.newBuilder().addAllRows(state().leasesAndUsers());
+    writtenMillis
+        .subMap(first - 1, true, last, true)
+        .forEach((revision, millis) ->
+            end.addClock(ClockNote.newBuilder().setRevision(revision).setUnixMillis(millis)));
+    end.setEnd(
+        ChangesEnd.newBuilder()
+            .setLastRevision(last)
+            .setCompactRevision(compactRevision)
+            .setUnixMillis(clock.millis()));
+    messages.add(end.build());
+    var _ = messages.stream().allMatch(receiver);
+    return ChangesOutcome.SENT;
+  }
+
+  private boolean isReadable(long first) {
+    return first >= compactRevision || (heldFrom > 0 && heldFrom <= first);
+  }
+
+  @Override
+  public Optional<KvHash> hash(long revision) {
+    atCall.run();
+    if (cachedHashes-- > 0) {
+      return Optional.of(new KvHash(state().compactedAt(-1).hash(revision), -1));
+    }
+    return revision < compactRevision
+        ? Optional.ofNullable(snapshotHashes.get(revision))
+        : Optional.of(hashOf(revision));
+  }
+
+  private KvHash hashOf(long revision) {
+    return new KvHash(state().hash(revision) + (isCorrupt ? 1 : 0), compactRevision);
+  }
+
+  @Override
+  public Map<Integer, Long> holds(ClusterFolder folder) {
+    return heldFrom == 0 ? Map.of() : Map.of(heldTimeline, heldFrom);
+  }
+
+  @Override
+  public void hold(ClusterFolder folder, long firstRevision, long maxBytes) {
+    atCall.run();
+    if (!isReadable(firstRevision)) {
+      throw new ArchiveException(ArchiveException.Reason.STORE_REFUSED, "compacted");
+    }
+    heldFrom = isEtcd ? 0 : firstRevision;
+    heldTimeline = folder.number();
+  }
+}

@@ -1,0 +1,112 @@
+package io.kvorum.node.backup.destination;
+
+import static io.kvorum.node.backup.destination.DestinationContract.failure;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.node.backup.destination.DestinationException.Kind;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class FolderDestinationTest implements DestinationContract {
+
+  private final Path folder;
+
+  FolderDestinationTest(@TempDir Path folder) {
+    this.folder = folder;
+  }
+
+  @Override
+  public Destination destination() {
+    return Destinations.open("file://" + folder, new S3Options(null, null, false, null, null));
+  }
+
+  @Test
+  void ofRacingWriters_oneWins() throws Exception {
+    Path file = folder.resolve("raced");
+    race(file, n -> destination().create("raced", new ByteArrayInputStream(new byte[] {n})));
+  }
+
+  @Test
+  void ofRacingWriters_oneWinsWithoutHardLinks() throws Exception {
+    Path file = folder.resolve("raced");
+    race(
+        file,
+        n ->
+            FolderDestination.renameUnlessTaken(
+                Files.write(folder.resolve(".kvorum-upload-" + n), new byte[] {n}), file));
+    assertThat(destination().list("")).extracting(StoredObject::name).containsExactly("raced");
+  }
+
+  private interface Racer {
+    boolean write(byte number) throws IOException;
+  }
+
+  private static void race(Path file, Racer racer) throws Exception {
+    try (var threads = Executors.newFixedThreadPool(8)) {
+      var writers =
+          IntStream.range(0, 8).<Callable<Boolean>>mapToObj(n -> () -> racer.write((byte) n));
+      var won = threads.invokeAll(writers.toList()).stream().map(Future::resultNow).toList();
+      assertThat(won).containsOnlyOnce(true);
+      assertThat(Files.readAllBytes(file)).containsExactly(won.indexOf(true));
+    }
+  }
+
+  @Test
+  void failedWrite_leavesNoFile() {
+    InputStream content = DestinationContract.failingAfter(1 << 20, new IOException("lost"));
+
+    assertThatThrownBy(() -> destination().create("a", content))
+        .isInstanceOf(UncheckedIOException.class);
+
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void abortUploads_removesOnlyOldUploads() throws IOException {
+    Path fresh = Files.createFile(folder.resolve(".kvorum-upload-1"));
+    Path old = Files.createFile(folder.resolve(".kvorum-upload-2"));
+    Path object = Files.createFile(folder.resolve("object"));
+    Files.setLastModifiedTime(old, FileTime.from(Instant.EPOCH));
+    Files.setLastModifiedTime(object, FileTime.from(Instant.EPOCH));
+
+    destination().abortUploads("other/", Duration.ofDays(1));
+    assertThat(old).exists();
+    destination().abortUploads("", Duration.ofDays(1));
+
+    assertThat(old).doesNotExist();
+    assertThat(fresh).exists();
+    assertThat(object).exists();
+  }
+
+  @Test
+  void fullDisk_isSaidSo() {
+    assertThatThrownBy(() -> Files.write(Path.of("/dev/full"), new byte[1]))
+        .isInstanceOfSatisfying(
+            IOException.class,
+            full ->
+                assertThat(FolderErrors.explain("write", "file:///a", full).kind())
+                    .isEqualTo(Kind.FULL));
+  }
+
+  @Test
+  void fileInPlaceOfAFolder_isNamed() throws IOException {
+    Files.createFile(folder.resolve("a"));
+
+    assertThat(failure(() -> destination().create("a/b", InputStream.nullInputStream())))
+        .hasMessageEndingWith(folder + "/a: Not a directory; check the destination's path");
+  }
+}
