@@ -23,6 +23,9 @@
     <module>node/proxy</module>
     <module>node/sim</module>
     <module>node/server</module>
+    <module>node/cli</module>
+    <module>node/agent</module>
+    <module>node/discovery</module>
     <module>node/ctl</module>
     <module>crds</module>
     <module>operator</module>
@@ -388,6 +391,21 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>node-proxy</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-agent</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-discovery</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

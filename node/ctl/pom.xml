@@ -15,14 +15,6 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-standby</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>node-backup</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
       <artifactId>node-etcdformat</artifactId>
     </dependency>
     <dependency>
@@ -36,6 +28,22 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>node-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-agent</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-discovery</artifactId>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

@@ -49,7 +49,7 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <excludeGroupIds>software.amazon.awssdk,software.amazon.eventstream,org.reactivestreams,org.apache.httpcomponents</excludeGroupIds>
-              <excludeArtifactIds>node-backup,node-client,node-ctl,slf4j-jdk14</excludeArtifactIds>
+              <excludeArtifactIds>node-backup,node-client,node-cli,node-agent,node-discovery,node-ctl,slf4j-jdk14</excludeArtifactIds>
               <prefix>lib</prefix>
               <fileSeparator>/</fileSeparator>
               <pathSeparator>:</pathSeparator>

@@ -23,6 +23,8 @@ final class NamedTests {
           "node/client",
           "node/proxy",
           "node/sim",
+          "node/agent",
+          "node/discovery",
           "node/ctl",
           "operator",
           "e2e/suite");

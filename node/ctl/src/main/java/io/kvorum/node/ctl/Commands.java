@@ -1,13 +1,11 @@
 package io.kvorum.node.ctl;
 
-import io.kvorum.node.ctl.backup.BackupCommands;
-import io.kvorum.node.ctl.command.CompletionCommand;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.command.Subcommand.Group;
+import io.kvorum.node.agent.backupjob.BackupCommands;
+import io.kvorum.node.agent.migration.MigrateCommands;
+import io.kvorum.node.cli.command.CompletionCommand;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.command.Subcommand.Group;
 import io.kvorum.node.ctl.diff.DiffCommand;
-import io.kvorum.node.ctl.discovery.DiscoveryCommand;
-import io.kvorum.node.ctl.migrate.MigrateCommands;
-import io.kvorum.node.ctl.migrate.MirrorCommand;
 import io.kvorum.node.ctl.snapshot.SnapshotCommands;
 import io.kvorum.node.ctl.v3.AuthCommands;
 import io.kvorum.node.ctl.v3.CheckCommands;
@@ -17,8 +15,10 @@ import io.kvorum.node.ctl.v3.LeaseCommands;
 import io.kvorum.node.ctl.v3.LockCommands;
 import io.kvorum.node.ctl.v3.MaintenanceCommands;
 import io.kvorum.node.ctl.v3.MemberCommands;
+import io.kvorum.node.ctl.v3.MirrorCommand;
 import io.kvorum.node.ctl.v3.TxnCommand;
 import io.kvorum.node.ctl.v3.WatchCommand;
+import io.kvorum.node.discovery.DiscoveryCommand;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,17 +1,17 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.cli.command.CommandParser;
+import io.kvorum.node.cli.command.GlobalFlags;
+import io.kvorum.node.cli.command.Help;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.ParsedCommand;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.format.OutputFormat;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.cluster.CtlConfig;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
-import io.kvorum.node.ctl.command.CommandParser;
-import io.kvorum.node.ctl.command.GlobalFlags;
-import io.kvorum.node.ctl.command.Help;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.ParsedCommand;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.format.OutputFormat;
 import io.kvorum.node.ctl.v2.V2Ctl;
 import java.io.IOException;
 import java.util.HashMap;

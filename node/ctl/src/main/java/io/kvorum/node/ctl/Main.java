@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl;
 
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.ShutdownSignals;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
+import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.net.background.BackgroundFailures;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;

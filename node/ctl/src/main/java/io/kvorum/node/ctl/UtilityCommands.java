@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl;
 
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.command.Subcommand.Group;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.snapshot.OfflineProcess;
+import io.kvorum.node.cli.command.OfflineProcess;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.command.Subcommand.Group;
+import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.ctl.snapshot.SnapshotCommands;
 import io.kvorum.node.ctl.v3.MaintenanceCommands;
 import java.util.List;

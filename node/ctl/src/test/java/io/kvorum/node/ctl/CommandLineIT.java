@@ -2,10 +2,10 @@ package io.kvorum.node.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.format.WordWrap;
 import io.kvorum.node.client.compat.GoText;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.discovery.DiscoveryCommand;
-import io.kvorum.node.ctl.format.WordWrap;
+import io.kvorum.node.discovery.DiscoveryCommand;
 import io.kvorum.testkit.Program;
 import java.time.Duration;
 import java.util.List;

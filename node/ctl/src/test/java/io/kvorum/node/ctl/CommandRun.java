@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.ExitStatus;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.testkit.EtcdServer;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -2,8 +2,8 @@ package io.kvorum.node.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.ctl.command.GlobalFlags;
-import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.cli.command.GlobalFlags;
+import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl;
 
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.format.OutputFormat;
-import io.kvorum.node.ctl.format.Printout;
+import io.kvorum.node.cli.format.OutputFormat;
+import io.kvorum.node.cli.format.Printout;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.proto.etcd.HashKVResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.StatusResponse;

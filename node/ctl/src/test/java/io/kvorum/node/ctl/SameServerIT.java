@@ -2,9 +2,9 @@ package io.kvorum.node.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.ExitStatus;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;

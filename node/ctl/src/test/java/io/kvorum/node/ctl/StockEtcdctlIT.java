@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
-import io.kvorum.node.ctl.flags.ShellWords;
+import io.kvorum.node.cli.flags.ShellWords;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;

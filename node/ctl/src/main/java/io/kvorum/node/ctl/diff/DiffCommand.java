@@ -1,6 +1,11 @@
 package io.kvorum.node.ctl.diff;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.cli.format.OutputFormat;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.keys.KeyDifference;
@@ -10,11 +15,6 @@ import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.client.keys.PutBack;
 import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.client.keys.SortedKeys;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.flags.FlagValues;
-import io.kvorum.node.ctl.format.OutputFormat;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.BackupHash;

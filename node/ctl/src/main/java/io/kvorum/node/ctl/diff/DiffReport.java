@@ -1,11 +1,11 @@
 package io.kvorum.node.ctl.diff;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.cli.format.GoJsonWriter;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.client.keys.KeyDifference;
 import io.kvorum.node.client.keys.PutBack.Fate;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.format.GoJsonWriter;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.util.Arrays;

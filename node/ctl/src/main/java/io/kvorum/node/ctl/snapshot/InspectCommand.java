@@ -1,9 +1,10 @@
 package io.kvorum.node.ctl.snapshot;
 
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.OfflineProcess;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.client.compat.CtlFailure;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,12 +1,14 @@
 package io.kvorum.node.ctl.snapshot;
 
+import io.kvorum.node.agent.download.SnapshotDownload;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.OfflineProcess;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.BackupHash;

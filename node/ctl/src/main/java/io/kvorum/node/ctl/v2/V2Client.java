@@ -1,11 +1,11 @@
 package io.kvorum.node.ctl.v2;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.cluster.CtlChannels;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;

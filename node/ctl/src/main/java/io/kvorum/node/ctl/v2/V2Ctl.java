@@ -1,12 +1,12 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.cli.command.Help;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
-import io.kvorum.node.ctl.command.Help;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.v3.MaintenanceCommands;
 import java.io.IOException;
 import java.util.ArrayDeque;

@@ -1,13 +1,13 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.cli.command.SrvEndpoints;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
+import io.kvorum.node.cli.terminal.PasswordPrompt;
 import io.kvorum.node.client.cluster.CtlConfig;
 import io.kvorum.node.client.compat.CtlFailure;
-import io.kvorum.node.ctl.command.SrvEndpoints;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.PasswordPrompt;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.flags.FlagValues;
 import java.time.Duration;
 import java.util.List;
 

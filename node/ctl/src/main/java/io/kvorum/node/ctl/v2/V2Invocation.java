@@ -1,10 +1,10 @@
 package io.kvorum.node.ctl.v2;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.CtlFailure;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.flags.FlagValues;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

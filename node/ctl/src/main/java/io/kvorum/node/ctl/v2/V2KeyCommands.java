@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.CtlFailure;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.v2.V2Client.Request;
 import java.io.IOException;
 import java.util.LinkedHashMap;

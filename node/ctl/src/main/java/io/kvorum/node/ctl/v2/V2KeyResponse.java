@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.v2;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.format.GoJsonWriter;
+import io.kvorum.node.cli.format.GoJsonWriter;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.net.json.JsonTrees;
 import org.jspecify.annotations.Nullable;
 

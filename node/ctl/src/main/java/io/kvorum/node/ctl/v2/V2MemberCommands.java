@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.v2;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.GoText;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.v2.V2Client.Request;
 import io.kvorum.node.ctl.v3.MemberCommands;
 import io.kvorum.node.net.json.JsonTrees;

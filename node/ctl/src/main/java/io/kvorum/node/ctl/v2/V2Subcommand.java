@@ -1,8 +1,8 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.client.compat.CtlFailure;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.flags.FlagSpec;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,13 +1,13 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.terminal.ChildProcess;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
+import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.compat.GoText;
-import io.kvorum.node.ctl.console.ChildProcess;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.console.ShutdownSignals;
-import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.v2.V2Client.Request;
 import java.io.IOException;
 import java.util.LinkedHashMap;

@@ -1,6 +1,10 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.MetricProbe;
@@ -8,10 +12,6 @@ import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.client.keys.RemoteStore;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;

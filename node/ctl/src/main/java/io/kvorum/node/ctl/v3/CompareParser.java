@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.v3;
 
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.cli.flags.QuotedString;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.GoText;
-import io.kvorum.node.ctl.flags.FlagValues;
-import io.kvorum.node.ctl.flags.QuotedString;
 import io.kvorum.node.proto.etcd.Compare;
 import org.jspecify.annotations.Nullable;
 

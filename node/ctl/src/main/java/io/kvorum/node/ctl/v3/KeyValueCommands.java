@@ -1,14 +1,14 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.client.keys.KeySpan;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.flags.FlagValues;
-import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;

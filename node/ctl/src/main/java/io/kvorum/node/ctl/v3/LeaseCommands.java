@@ -1,12 +1,12 @@
 package io.kvorum.node.ctl.v3;
 
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.compat.GoText;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;

@@ -2,13 +2,13 @@ package io.kvorum.node.ctl.v3;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;

@@ -1,13 +1,13 @@
 package io.kvorum.node.ctl.v3;
 
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.format.Printout;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.GoText;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberAddRequest;

@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.compat.CtlFailure;
-import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import java.io.IOException;

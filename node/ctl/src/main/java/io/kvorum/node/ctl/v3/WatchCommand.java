@@ -1,16 +1,16 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.cli.command.CommandParser;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.ParsedCommand;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.cli.flags.ShellWords;
+import io.kvorum.node.cli.terminal.LineReader;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.keys.KeySpan;
-import io.kvorum.node.ctl.command.CommandParser;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.ParsedCommand;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.LineReader;
-import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.flags.FlagValues;
-import io.kvorum.node.ctl.flags.ShellWords;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.kvorum.node.ctl.v3;
 
+import io.kvorum.node.cli.terminal.ChildProcess;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.GoText;
-import io.kvorum.node.ctl.console.ChildProcess;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;
 import java.util.List;

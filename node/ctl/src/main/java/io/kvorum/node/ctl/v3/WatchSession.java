@@ -1,16 +1,16 @@
 package io.kvorum.node.ctl.v3;
 
 import io.grpc.Status;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.format.Printout;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.keys.FlowControlledWatch;
 import io.kvorum.node.client.keys.FlowControlledWatch.Delivery;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
-import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;

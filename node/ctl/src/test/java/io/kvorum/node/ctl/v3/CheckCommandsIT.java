@@ -2,15 +2,15 @@ package io.kvorum.node.ctl.v3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.cli.command.CommandParser;
+import io.kvorum.node.cli.command.GlobalFlags;
+import io.kvorum.node.cli.command.Invocation;
+import io.kvorum.node.cli.command.ParsedCommand;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.terminal.Console;
+import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.ctl.CommandRun;
-import io.kvorum.node.ctl.command.CommandParser;
-import io.kvorum.node.ctl.command.GlobalFlags;
-import io.kvorum.node.ctl.command.Invocation;
-import io.kvorum.node.ctl.command.ParsedCommand;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.Console;
-import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.testkit.EtcdServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,0 +1,183 @@
+package io.kvorum.node.agent.backupjob;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.destination.DestinationException;
+import io.kvorum.node.cli.command.OfflineProcess;
+import io.kvorum.node.cli.command.SecondClusterFlags;
+import io.kvorum.node.cli.command.Subcommand;
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.net.json.JsonTrees;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// `restore`: gets one file from a [RestoreSource], and has the member's program restore it.
+final class ArchiveRestore {
+
+  private static final List<FlagSpec> PASSED_ON =
+      Stream.of(
+              OfflineProcess.RESTORE_FLAGS,
+              List.of(
+                  FlagSpec.number(
+                      "bump-from",
+                      "with --bump-revision: count from this revision if it is higher"),
+                  FlagSpec.text(
+                      "operator-password-file", "", "give root and the operator this password"),
+                  FlagSpec.toggle(
+                      "drop-managed-users", "drop the users that the operator has made"),
+                  FlagSpec.text("declared-users", "", "count these users as the operator's"),
+                  FlagSpec.toggle("fence", "reject writes, as the source of a cut-over does"),
+                  FlagSpec.toggle(
+                      "if-missing",
+                      "succeed if this member is restored already; redo an unfinished restore")))
+          .flatMap(List::stream)
+          .toList();
+
+  static final Subcommand RESTORE =
+      Subcommand.of(
+              "restore SOURCE",
+              "create a new member's data directory from backups",
+              ArchiveRun.action(ArchiveRestore::restore),
+              FlagSpec.number("revision", "restore this revision instead of the newest"),
+              FlagSpec.text("time", "", "restore the last revision up to this time (RFC 3339)"),
+              FlagSpec.text(
+                  "backup", "", "restore this backup; with a revision or time, its chain"),
+              ArchiveFlags.CLUSTER_ID,
+              FlagSpec.toggle("from-data-dir", "SOURCE is the data directory of a stopped member"),
+              FlagSpec.text("expect-cluster-id", "", "with --from-data-dir: refuse other clusters"),
+              FlagSpec.text("save-to", "", "with --from-data-dir: first save it in this archive"),
+              FlagSpec.toggle(
+                  "from-store", "SOURCE is the endpoints of a running store; creates a standby"),
+              FlagSpec.number("max-bytes", "with --from-store: refuse a larger store"),
+              FlagSpec.toggle(
+                  "or-empty", "create an empty store if the archive was read and is empty"),
+              FlagSpec.text(
+                  "save-first",
+                  "",
+                  "first add a full or delta backup of --endpoints to the archive"),
+              FlagSpec.text("owner", "", "with --save-first: the owner of that backup"),
+              FlagSpec.text(
+                  "for-etcd",
+                  "",
+                  "also save DATA-DIR.db for etcdutl, and move this directory aside"),
+              ArchiveFlags.WRITER,
+              ArchiveFlags.WITNESSES,
+              ArchiveFlags.WITNESSED_AT,
+              ArchiveFlags.WORK_DIR)
+          .withFlags(SecondClusterFlags.accessFlags("source-", "the source"))
+          .withFlags(PASSED_ON)
+          .withFlags(ArchiveFlags.COMMON)
+          .withDetails(
+              """
+              SOURCE is the URI that `backup` was given, or one file or object that etcd or Kvorum
+              saved. It restores keys, history, leases, users and roles. For several members, run
+              it for each with the same --revision or --backup. A new --initial-cluster-token gives
+              the cluster a new ID.
+                restore s3://backups/demo --data-dir demo.etcd
+                restore /backups --time 2027-03-01T09:30:00Z --data-dir demo.etcd
+                restore old.etcd --from-data-dir --data-dir new.etcd
+
+              If an object is damaged, it fails and names the newest revision that it can restore.
+              """);
+
+  private ArchiveRestore() {}
+
+  private static ArchiveReport restore(ArchiveRun run) throws IOException {
+    var report = new ArchiveReport();
+    try (RestoreSource source = RestoreSource.of(run)) {
+      ObjectNode restored = alreadyRestored(run).orElse(null);
+      if (restored == null) {
+        if (run.flags().values().isSet("save-first")) {
+          BackupCommands.saveFirst(run, run.flags().values().text("save-first").equals("delta"));
+        }
+        long beganNanos = System.nanoTime();
+        restored = restoreFile(run, source.fetch(report), source);
+        long millis = Duration.ofNanos(System.nanoTime() - beganNanos).toMillis();
+        report.put("restoreSeconds", millis / 1_000.0);
+      } else {
+        describeAgain(source, restored, report);
+      }
+      long revision = JsonTrees.number(restored, "backupRevision");
+      if (run.flags().values().isSet("for-etcd")) {
+        if (restored.has("fenced")) {
+          throw ArchiveFlags.invalid(
+              "a cut-over has fenced this cluster, and etcd would start without the fence; use its successor");
+        }
+        prepareForEtcd(run);
+      }
+      if (report.json().has("ancestor")) {
+        // The source does not know by how much the revision was raised.
+        report.put(
+            "ancestor",
+            JsonTrees.text(report.json(), "ancestor")
+                + "/"
+                + JsonTrees.number(restored, "revision"));
+      }
+      report.put("revision", revision);
+      report.put("clusterID", JsonTrees.text(restored, "clusterID"));
+      report.put("keys", JsonTrees.number(restored, "keys"));
+      report.put("leases", JsonTrees.number(restored, "leases"));
+      report.say(
+          "Restored revision %d with %s keys and %s leases. The new cluster's ID is %s."
+              .formatted(
+                  revision,
+                  JsonTrees.number(restored, "keys"),
+                  JsonTrees.number(restored, "leases"),
+                  JsonTrees.text(restored, "clusterID")));
+      return report;
+    }
+  }
+
+  /// Restores a file that does not exist. That finds a finished restore, wrong flags and a
+  /// directory that is in use, all before a long download.
+  private static Optional<ObjectNode> alreadyRestored(ArchiveRun run) {
+    String nothing = run.work().newPath("nothing.db").toString();
+    try {
+      return Optional.of(new MemberProgram(run).call(PASSED_ON, "restore-snapshot", nothing));
+    } catch (ArchiveException e) {
+      if (e.reason() != Reason.NO_BACKUP) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private static ObjectNode restoreFile(ArchiveRun run, Path file, RestoreSource source) {
+    run.progress("restoring");
+    try {
+      return new MemberProgram(run)
+          .call(PASSED_ON, "restore-snapshot", file.toString(), source.migrationFlag());
+    } catch (ArchiveException e) {
+      throw e.reason() == Reason.DAMAGED
+          ? new ArchiveException(Reason.DAMAGED, e.text().replace(file.toString(), source.uri()), e)
+          : e;
+    }
+  }
+
+  /// The data directory is what counts, so a source that is gone by now is no failure.
+  private static void describeAgain(
+      RestoreSource source, ObjectNode restored, ArchiveReport report) {
+    report.say("The data directory holds this restore already.");
+    try {
+      source.describe(JsonTrees.number(restored, "backupRevision"), report);
+    } catch (ArchiveException | DestinationException e) {
+      report.warn(List.of("the source cannot be read any more: " + e.getMessage()));
+    }
+  }
+
+  /// etcdutl refuses a directory that exists, such as that of an interrupted run.
+  private static void prepareForEtcd(ArchiveRun run) throws IOException {
+    String data = run.flags().values().text("data-dir");
+    new MemberProgram(run).save(Path.of(data), Path.of(data + ".db"));
+    Path target = Path.of(run.flags().values().text("for-etcd"));
+    if (Files.exists(target)) {
+      Files.move(target, Path.of(target + "." + System.currentTimeMillis()));
+    }
+  }
+}

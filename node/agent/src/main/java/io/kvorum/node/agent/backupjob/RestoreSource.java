@@ -1,0 +1,421 @@
+package io.kvorum.node.agent.backupjob;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.io.ByteStreams;
+import io.kvorum.node.agent.migration.ImportSource;
+import io.kvorum.node.backup.ArchiveException;
+import io.kvorum.node.backup.ArchiveException.Reason;
+import io.kvorum.node.backup.ProgressStream;
+import io.kvorum.node.backup.catalog.Ancestor;
+import io.kvorum.node.backup.catalog.Ancestry;
+import io.kvorum.node.backup.catalog.ArchiveListing;
+import io.kvorum.node.backup.catalog.ArchiveWriter;
+import io.kvorum.node.backup.catalog.BackupName;
+import io.kvorum.node.backup.catalog.Catalog;
+import io.kvorum.node.backup.catalog.Timeline;
+import io.kvorum.node.backup.destination.Destination;
+import io.kvorum.node.backup.destination.DestinationException;
+import io.kvorum.node.backup.restore.ChainTarget;
+import io.kvorum.node.backup.restore.RestorePoint;
+import io.kvorum.node.backup.restore.Retrieval;
+import io.kvorum.node.backup.save.SurvivorCopy;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.etcdformat.BackupFile;
+import io.kvorum.node.etcdformat.SyncingOutput;
+import io.kvorum.node.net.json.JsonTrees;
+import io.kvorum.node.standby.StoreFailure;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+
+/// Where a restore gets its file from.
+sealed interface RestoreSource extends AutoCloseable {
+
+  /// The flags that only an archive can follow.
+  List<String> ARCHIVE_FLAGS = List.of("revision", "time", "backup");
+
+  String uri();
+
+  /// Returns a local file in etcd's format, and reports where it comes from.
+  Path fetch(ArchiveReport report);
+
+  /// Reports where a finished restore came from, without fetching it again.
+  void describe(long revision, ArchiveReport report);
+
+  @Override
+  default void close() {}
+
+  /// After [#fetch]: the flag of `restore-snapshot` that gives the store its part in a live
+  /// migration.
+  default String migrationFlag() {
+    return "--standby-of=";
+  }
+
+  /// Tells by the flags and the address what the source is.
+  static RestoreSource of(ArchiveRun run) {
+    String source = run.uri();
+    if (run.flags().values().on("from-store")) {
+      refuse(run, ARCHIVE_FLAGS, "an archive, not a running store");
+      return new FromStore(run);
+    }
+    if (run.flags().values().on("from-data-dir")) {
+      refuse(run, ARCHIVE_FLAGS, "an archive, not a data directory");
+      return new FromDataDirectory(run, local(source));
+    }
+    refuse(run, List.of("expect-cluster-id", "save-to"), "--from-data-dir");
+    if (isInBucket(source) && source.endsWith(".db")) {
+      refuse(run, ARCHIVE_FLAGS, "an archive, not one object");
+      return new FromObject(run);
+    }
+    if (!source.startsWith("s3://") && Files.isRegularFile(local(source))) {
+      refuse(run, ARCHIVE_FLAGS, "an archive, not one file");
+      return new FromFile(local(source));
+    }
+    return new FromArchive(run, point(run.flags()), run.flags().open(source));
+  }
+
+  /// Whether an address could be that of an object.
+  private static boolean isInBucket(String source) {
+    return source.matches("s3://[^/]+/.*[^/]");
+  }
+
+  private static Path local(String source) {
+    return Path.of(source.replaceFirst("^file://", "")).toAbsolutePath();
+  }
+
+  private static void refuse(ArchiveRun run, List<String> flags, String needed) {
+    for (String flag : flags) {
+      if (run.flags().values().isSet(flag)) {
+        throw ArchiveFlags.invalid("--%s needs %s".formatted(flag, needed));
+      }
+    }
+  }
+
+  private static RestorePoint point(ArchiveFlags flags) {
+    FlagValues values = flags.values();
+    if (values.isSet("revision")) {
+      if (values.isSet("time") || values.number("revision") < 1) {
+        throw ArchiveFlags.invalid("--revision must be at least 1, and excludes --time");
+      }
+      return new RestorePoint.AtRevision(values.number("revision"));
+    }
+    try {
+      return values.isSet("time")
+          ? new RestorePoint.AtTime(OffsetDateTime.parse(values.text("time")).toInstant())
+          : new RestorePoint.Newest();
+    } catch (DateTimeParseException _) {
+      throw ArchiveFlags.invalid(
+          "--time must be like 2027-03-01T09:30:00Z or 2027-03-01T10:30:00+01:00, not \"%s\""
+              .formatted(values.text("time")));
+    }
+  }
+
+  /// Full backups and deltas.
+  record FromArchive(ArchiveRun run, RestorePoint point, Destination destination)
+      implements RestoreSource {
+
+    @Override
+    public String uri() {
+      return destination.uri("");
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      if (run.flags().values().on("or-empty")
+          && destination.list("").stream()
+              .noneMatch(object -> object.name().matches(".*(/(full|delta|manifests)/.*|\\.db)"))) {
+        return fetchEmpty(report);
+      }
+      Catalog catalog;
+      try {
+        catalog = catalog(report);
+      } catch (ArchiveException e) {
+        return fetchObject(e, report);
+      }
+      var retrieval = new Retrieval(catalog, run.work(), run::progress);
+      ChainTarget target = retrieval.find(point, run.flags().backupName("backup"));
+      if (!run.flags().values().isSet("bump-from")) {
+        long bump = run.flags().count("bump-revision");
+        Retrieval.requireSufficientBump(catalog, target.revision(), bump);
+      }
+      Retrieval.Retrieved retrieved = retrieval.retrieve(target);
+      put(report, catalog, retrieved.route().all().getLast(), target);
+      report.warn(retrieval.warnings());
+      return retrieved.file();
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      Catalog catalog = catalog(report);
+      var retrieval = new Retrieval(catalog, run.work(), run::progress);
+      ChainTarget target = retrieval.findAgain(point, run.flags().backupName("backup"), revision);
+      report.warn(retrieval.warnings());
+      BackupName last =
+          target.plannedRoute().map(route -> route.all().getLast()).orElse(target.upTo());
+      put(report, catalog, last, target);
+    }
+
+    private Path fetchEmpty(ArchiveReport report) {
+      Path file = run.work().newPath("empty.db");
+      try {
+        BackupFile.writeEmpty(file);
+      } catch (IOException e) {
+        throw ArchiveException.of(file, e);
+      }
+      report.put("uri", "nothing: " + uri() + " was empty");
+      return file;
+    }
+
+    /// An object's name need not end in `.db`, so it is tried if there is no archive.
+    private Path fetchObject(ArchiveException noArchive, ArchiveReport report) {
+      if (noArchive.reason() != Reason.NO_BACKUP
+          || !isInBucket(run.uri())
+          || ARCHIVE_FLAGS.stream().anyMatch(run.flags().values()::isSet)
+          || !destination.list("").isEmpty()) {
+        throw noArchive;
+      }
+      try {
+        return new FromObject(run).fetch(report);
+      } catch (ArchiveException e) {
+        throw e.reason() == Reason.NO_BACKUP ? noArchive : e;
+      }
+    }
+
+    private Catalog catalog(ArchiveReport report) {
+      run.progress("listing " + uri());
+      String wanted = run.flags().clusterId("cluster-id");
+      var listing = new ArchiveListing(destination);
+      Catalog catalog = listing.findToRestore(wanted);
+      report.warn(listing.doubts(catalog, wanted));
+      return catalog;
+    }
+
+    private static void put(
+        ArchiveReport report, Catalog catalog, BackupName last, ChainTarget target) {
+      report.put("sourceClusterID", catalog.folder().clusterId());
+      // A verification or a survivor's copy may have added an older state after the newest.
+      long sequence =
+          catalog.backups().stream()
+              .filter(name -> !name.isAfter(target.upTo()))
+              .mapToLong(BackupName::sequence)
+              .max()
+              .orElseThrow();
+      report.put(
+          "ancestor", catalog.folder().timeline() + "/" + sequence + "/" + target.revision());
+      report.put(
+          "earlierTimelines",
+          catalog.timeline().ancestors().stream()
+              .map(Ancestor::timeline)
+              .limit(Ancestry.MAX_SHOWN)
+              .collect(Collectors.joining(",")));
+      report.put("uri", catalog.folder().uri(last.dataObject()));
+      report.put("time", target.time().toString());
+    }
+
+    @Override
+    public void close() {
+      destination.close();
+    }
+  }
+
+  /// A local file that etcd or Kvorum saved.
+  record FromFile(Path file) implements RestoreSource {
+
+    @Override
+    public String uri() {
+      return "file://" + file;
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      report.put("uri", uri());
+      return file;
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      report.put("uri", uri());
+    }
+  }
+
+  /// Such a file in a bucket.
+  record FromObject(ArchiveRun run) implements RestoreSource {
+
+    @Override
+    public String uri() {
+      return run.uri();
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      run.progress("downloading " + uri());
+      Path file = run.work().newPath("object.db");
+      int slash = uri().lastIndexOf('/');
+      try (Destination folder = run.flags().open(uri().substring(0, slash));
+          InputStream in = folder.read(uri().substring(slash + 1))) {
+        try (OutputStream out = SyncingOutput.to(file)) {
+          // The object's size is not known.
+          for (long mebibytes = 0;
+              ByteStreams.limit(in, 1 << 20).transferTo(out) > 0;
+              mebibytes++) {
+            run.progress("downloading %s: %d MiB".formatted(uri(), mebibytes));
+          }
+        }
+      } catch (IOException e) {
+        throw ArchiveException.of(file, e);
+      } catch (DestinationException e) {
+        throw e.kind() == DestinationException.Kind.MISSING
+            ? new ArchiveException(Reason.NO_BACKUP, uri() + " does not exist; check its name", e)
+            : e;
+      }
+      report.put("uri", uri());
+      return file;
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      report.put("uri", uri());
+    }
+  }
+
+  /// The data directory of a member that does not run.
+  record FromDataDirectory(ArchiveRun run, Path directory) implements RestoreSource {
+    private static final String ETCD_DATABASE = "member/snap/db";
+
+    @Override
+    public String uri() {
+      return "file://" + directory;
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      String expected = run.flags().clusterId("expect-cluster-id");
+      Path file = run.work().newPath("survivor.db");
+      ObjectNode saved =
+          isOfEtcd()
+              ? copyOfEtcd(file, expected)
+              : new MemberProgram(run).saveSnapshot(directory, file);
+      String clusterId = JsonTrees.text(saved, "clusterID");
+      if (!expected.isEmpty() && !expected.equals(clusterId)) {
+        throw ArchiveFlags.invalid(
+            "%s belongs to cluster %s, not %s; choose a member of that cluster"
+                .formatted(directory, clusterId, expected));
+      }
+      put(report, saved);
+      String saveTo = run.flags().values().text("save-to");
+      if (!saveTo.isEmpty()) {
+        run.progress("uploading to " + saveTo);
+        try (Destination destination = run.flags().open(saveTo)) {
+          var listing = new ArchiveListing(destination);
+          Timeline own =
+              listing
+                  .ancestry()
+                  .current(clusterId, new ArchiveWriter(run.flags().values().text("writer")));
+          String uri =
+              SurvivorCopy.upload(
+                  listing.open(own, own.ancestors()),
+                  run.work(),
+                  file,
+                  JsonTrees.text(saved, "sha256"),
+                  Instant.now(),
+                  run::progress);
+          report.put("uri", uri);
+          report.say("Saved the member's data at " + uri);
+        }
+      }
+      return file;
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      put(report, new MemberProgram(run).inspect(directory));
+    }
+
+    private boolean isOfEtcd() {
+      return Files.exists(directory.resolve(ETCD_DATABASE));
+    }
+
+    /// etcd's database does not tell its cluster's ID.
+    private ObjectNode copyOfEtcd(Path file, String clusterId) {
+      try {
+        BackupFile.addHash(Files.copy(directory.resolve(ETCD_DATABASE), file));
+        ObjectNode saved = JsonTrees.newObject();
+        saved.put("clusterID", clusterId);
+        saved.put(
+            "sha256", String.valueOf(Files.getLastModifiedTime(directory.resolve(ETCD_DATABASE))));
+        return saved;
+      } catch (IOException e) {
+        throw ArchiveException.of(file, e);
+      }
+    }
+
+    @Override
+    public String migrationFlag() {
+      return "--copy-of=" + (isOfEtcd() ? "" : directory);
+    }
+
+    private void put(ArchiveReport report, ObjectNode member) {
+      report.put("sourceClusterID", JsonTrees.text(member, "clusterID"));
+      report.put("uri", uri());
+      report.put("time", member.has("time") ? JsonTrees.text(member, "time") : "");
+    }
+  }
+
+  /// A running etcd or Kvorum, which is only read.
+  final class FromStore implements RestoreSource {
+    private final ArchiveRun run;
+    private long clusterId;
+
+    FromStore(ArchiveRun run) {
+      this.run = run;
+    }
+
+    @Override
+    public String uri() {
+      return run.uri();
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      Path file = run.work().newPath("source.db");
+      IntConsumer percent = ProgressStream.begin(run::progress, "reading a snapshot of the source");
+      try {
+        clusterId =
+            new ImportSource(run.invocation())
+                .download(file, run.flags().count("max-bytes"), percent);
+      } catch (StoreFailure e) {
+        throw new ArchiveException(
+            e.kind() == StoreFailure.Kind.REJECTED
+                ? Reason.SOURCE_REJECTED
+                : Reason.SOURCE_UNAVAILABLE,
+            e.text(),
+            e);
+      } catch (CtlFailure e) {
+        throw new ArchiveException(Reason.SOURCE_REJECTED, e.text(), e);
+      } catch (IOException e) {
+        throw ArchiveException.of(file, e);
+      }
+      describe(0, report);
+      return file;
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      report.put("uri", uri());
+    }
+
+    @Override
+    public String migrationFlag() {
+      return "--standby-of=" + Long.toHexString(clusterId);
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package io.kvorum.node.cli.command;
+
+import io.kvorum.node.cli.flags.FlagSpec;
+import io.kvorum.node.cli.flags.FlagValues;
+import io.kvorum.node.client.ClientEndpoint;
+import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.compat.CtlFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/// The flags for a second cluster, such as `--source-cacert` or `--dest-user`.
+public final class SecondClusterFlags {
+
+  private SecondClusterFlags() {}
+
+  /// The TLS and user flags. `whose` names the cluster in their help.
+  public static List<FlagSpec> accessFlags(String prefix, String whose) {
+    return List.of(
+        FlagSpec.text(
+            prefix + "cacert", "", "verify " + whose + " with these CA certificates (PEM)"),
+        FlagSpec.text(prefix + "cert", "", "client certificate for " + whose + " (PEM)"),
+        FlagSpec.text(prefix + "key", "", "private key of that certificate (PEM)"),
+        FlagSpec.toggleOn(
+            prefix + "insecure-transport",
+            "use TLS with " + whose + " only for https endpoints or with TLS flags"),
+        FlagSpec.toggle(
+            prefix + "insecure-skip-tls-verify", "do not verify the certificate of " + whose),
+        FlagSpec.text(prefix + "user", "", "name[:password] for " + whose),
+        FlagSpec.text(prefix + "password", "", "password of that user"),
+        FlagSpec.text(prefix + "password-file", "", "file with that password"));
+  }
+
+  public static CtlConfig settings(
+      Invocation invocation, String prefix, List<ClientEndpoint> endpoints) throws CtlFailure {
+    FlagValues flags = invocation.flags();
+    return invocation
+        .settings()
+        .forCluster(
+            endpoints,
+            new CtlConfig.Tls(
+                flags.text(prefix + "cert"),
+                flags.text(prefix + "key"),
+                flags.text(prefix + "cacert"),
+                flags.on(prefix + "insecure-skip-tls-verify"),
+                !flags.on(prefix + "insecure-transport"),
+                ""),
+            new CtlConfig.Credentials(flags.text(prefix + "user"), password(flags, prefix)));
+  }
+
+  private static String password(FlagValues flags, String prefix) throws CtlFailure {
+    String file = flags.text(prefix + "password-file");
+    try {
+      return file.isEmpty()
+          ? flags.text(prefix + "password")
+          : Files.readString(Path.of(file)).replaceFirst("\n$", "");
+    } catch (IOException e) {
+      throw CtlFailure.badArguments("cannot read --%spassword-file: %s".formatted(prefix, e));
+    }
+  }
+}

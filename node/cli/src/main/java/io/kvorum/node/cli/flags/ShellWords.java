@@ -1,0 +1,47 @@
+package io.kvorum.node.cli.flags;
+
+import io.kvorum.node.client.compat.CtlFailure;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Splits a line into words as a shell does: spaces separate, quotes group, and double quotes allow
+/// escapes. Text is raw, one character per byte.
+public final class ShellWords {
+
+  private ShellWords() {}
+
+  public static List<String> split(String line) throws CtlFailure {
+    var words = new ArrayList<String>();
+    int at = 0;
+    while (at < line.length()) {
+      char c = line.charAt(at);
+      if (Character.isWhitespace(c)) {
+        at++;
+      } else if (c == '\'') {
+        int end = line.indexOf('\'', at + 1);
+        if (end < 0) {
+          throw CtlFailure.invalidInput(
+              "no closing ' in: " + FlagValues.bytes(line).toStringUtf8());
+        }
+        words.add(line.substring(at + 1, end));
+        at = end + 1;
+      } else if (c == '"') {
+        QuotedString quoted = QuotedString.read(line, at);
+        if (quoted == null) {
+          throw CtlFailure.invalidInput(
+              "malformed quoted string in: " + FlagValues.bytes(line).toStringUtf8());
+        }
+        words.add(quoted.text());
+        at = quoted.end();
+      } else {
+        int end = at;
+        while (end < line.length() && !Character.isWhitespace(line.charAt(end))) {
+          end++;
+        }
+        words.add(line.substring(at, end));
+        at = end;
+      }
+    }
+    return words;
+  }
+}

@@ -1,5 +1,0 @@
-/// Flag definitions and values, and the quoting rules for commands read from standard input.
-@NullMarked
-package io.kvorum.node.ctl.flags;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// The output formats of `--write-out`. They match etcdctl's byte for byte.
-@NullMarked
-package io.kvorum.node.ctl.format;
-
-import org.jspecify.annotations.NullMarked;
