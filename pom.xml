@@ -15,7 +15,8 @@
     <module>node/core</module>
     <module>node/net</module>
     <module>node/client</module>
-    <module>node/runtime</module>
+    <module>node/config</module>
+    <module>node/transport</module>
     <module>node/storage</module>
     <module>node/etcdformat</module>
     <module>node/backup</module>
@@ -365,7 +366,7 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>node-runtime</artifactId>
+        <artifactId>node-transport</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -406,6 +407,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>node-discovery</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-config</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -15,7 +15,11 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-runtime</artifactId>
+      <artifactId>node-transport</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-config</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -23,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-runtime</artifactId>
+      <artifactId>node-transport</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
@@ -36,6 +36,10 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>node-proxy</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-config</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -93,9 +93,9 @@ final class LayersTest {
   void httpRoutes_cannotBypassTheAccountOfMemory() {
     classes()
         .that()
-        .implement("io.kvorum.node.runtime.http.HttpRequestHandler")
+        .implement("io.kvorum.node.transport.http.HttpRequestHandler")
         .should()
-        .beAssignableTo("io.kvorum.node.runtime.http.BufferedBody")
+        .beAssignableTo("io.kvorum.node.transport.http.BufferedBody")
         .orShould()
         .haveSimpleName("GatewayCall")
         .check(ALL);
@@ -112,7 +112,7 @@ final class LayersTest {
   void internalsOfGrpcAndNetty_areUsedByOnePackage() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("io.kvorum.node.runtime.internals")
+        .resideOutsideOfPackage("io.kvorum.node.transport.internals")
         .should()
         .dependOnClassesThat()
         .haveNameMatching(INTERNALS)

@@ -16,7 +16,8 @@ final class NamedTests {
       List.of(
           "node/core",
           "node/server",
-          "node/runtime",
+          "node/config",
+          "node/transport",
           "node/storage",
           "node/etcdformat",
           "node/backup",

@@ -1,6 +1,6 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.config.StartFailure;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;

@@ -1,15 +1,15 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.ProxyConfigReader;
 import io.kvorum.node.proxy.ProxyLauncher;
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.ProxyConfigReader;
-import io.kvorum.node.runtime.logging.Logs;
-import io.kvorum.node.runtime.process.ProcessExit;
-import io.kvorum.node.runtime.process.Signals;
 import io.kvorum.node.server.member.RunningMember;
 import io.kvorum.node.server.member.StopReasons;
 import io.kvorum.node.server.offline.OfflineCommands;
 import io.kvorum.node.server.peer.GrpcClusterProbe;
+import io.kvorum.node.transport.logging.Logs;
+import io.kvorum.node.transport.process.ProcessExit;
+import io.kvorum.node.transport.process.Signals;
 import java.security.Security;
 import java.util.List;
 

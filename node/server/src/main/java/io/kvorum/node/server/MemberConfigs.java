@@ -1,12 +1,12 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.Url;
-import io.kvorum.node.runtime.config.Version;
-import io.kvorum.node.runtime.port.Listener;
-import io.kvorum.node.runtime.tls.NodeTls;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.Url;
+import io.kvorum.node.config.Version;
 import io.kvorum.node.server.bootstrap.Bootstrap;
 import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.transport.port.Listener;
+import io.kvorum.node.transport.tls.NodeTls;
 import java.net.URI;
 import java.util.Optional;
 

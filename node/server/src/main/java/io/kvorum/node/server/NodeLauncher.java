@@ -1,16 +1,16 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.runtime.config.ConfigNotice;
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.NodeConfigReader;
-import io.kvorum.node.runtime.config.NodeConfigReader.Request;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.runtime.logging.Logs;
-import io.kvorum.node.runtime.process.ProcessExit;
-import io.kvorum.node.runtime.process.Signals;
+import io.kvorum.node.config.ConfigNotice;
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.NodeConfigReader;
+import io.kvorum.node.config.NodeConfigReader.Request;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.server.member.Member;
 import io.kvorum.node.server.peer.ClusterProbe;
+import io.kvorum.node.transport.logging.Logs;
+import io.kvorum.node.transport.process.ProcessExit;
+import io.kvorum.node.transport.process.Signals;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,13 +1,13 @@
 package io.kvorum.node.server;
 
 import io.grpc.ServerServiceDefinition;
-import io.kvorum.node.runtime.http.HttpCall;
-import io.kvorum.node.runtime.http.HttpPages;
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.process.SystemdNotify;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.front.ClientFront;
 import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.transport.http.HttpCall;
+import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.process.SystemdNotify;
 import java.util.List;
 import java.util.function.Predicate;
 

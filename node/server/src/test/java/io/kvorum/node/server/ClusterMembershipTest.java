@@ -6,6 +6,8 @@ import static io.kvorum.node.server.Calls.put;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.Retention;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberListRequest;
@@ -14,8 +16,6 @@ import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.stage.MemberEvents.StopReason;
 import io.kvorum.testkit.Await;

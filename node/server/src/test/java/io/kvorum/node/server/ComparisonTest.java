@@ -5,6 +5,7 @@ import static io.kvorum.node.server.Calls.put;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.proto.etcd.AlarmMember;
@@ -12,7 +13,6 @@ import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
-import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;

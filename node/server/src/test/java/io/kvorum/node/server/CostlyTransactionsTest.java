@@ -8,7 +8,7 @@ import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;

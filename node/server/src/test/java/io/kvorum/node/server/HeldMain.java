@@ -1,7 +1,7 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.runtime.process.ProcessExit;
 import io.kvorum.node.storage.rocksdb.RocksStore;
+import io.kvorum.node.transport.process.ProcessExit;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;

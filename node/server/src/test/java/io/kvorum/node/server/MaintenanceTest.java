@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.Retention;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmRequest.AlarmAction;
@@ -22,8 +24,6 @@ import io.kvorum.node.proto.etcd.DowngradeResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;

@@ -5,11 +5,11 @@ import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.snapshot.StateFolder;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.storage.rocksdb.RocksStore;

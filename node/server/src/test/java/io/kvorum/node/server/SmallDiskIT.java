@@ -8,13 +8,13 @@ import static io.kvorum.node.server.Calls.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.Retention;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.TxnRequest;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.Retention;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
 import java.io.IOException;

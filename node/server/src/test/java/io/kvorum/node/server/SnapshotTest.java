@@ -5,11 +5,11 @@ import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.Retention;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;

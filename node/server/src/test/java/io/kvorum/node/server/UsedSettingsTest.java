@@ -2,9 +2,10 @@ package io.kvorum.node.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.ProxyConfig;
 import io.kvorum.node.proxy.grpc.GrpcProxy;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.ProxyConfig;
+import io.kvorum.node.transport.tls.NodeTls;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
@@ -24,8 +25,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Every setting in the configuration is read by the member, a proxy or the runtime. The test reads
-/// the compiled classes.
+/// Every setting in the configuration is read by the member, a proxy or the transport. The test
+/// reads the compiled classes.
 final class UsedSettingsTest {
 
   private static final String PACKAGE = NodeConfig.class.getPackageName().replace('.', '/') + "/";
@@ -33,7 +34,7 @@ final class UsedSettingsTest {
   @Test
   void configuration_isReadByThoseItIsFor() throws Exception {
     Set<String> read = new TreeSet<>();
-    for (Class<?> ofModule : List.of(NodeConfig.class, GrpcProxy.class, Main.class)) {
+    for (Class<?> ofModule : List.of(NodeTls.class, GrpcProxy.class, Main.class)) {
       Path code = Path.of(ofModule.getProtectionDomain().getCodeSource().getLocation().toURI());
       try (FileSystem jar = Files.isDirectory(code) ? null : FileSystems.newFileSystem(code)) {
         read.addAll(referredTo(jar == null ? code : jar.getPath("/")));

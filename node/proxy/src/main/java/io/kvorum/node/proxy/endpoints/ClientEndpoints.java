@@ -1,12 +1,12 @@
 package io.kvorum.node.proxy.endpoints;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
+import io.kvorum.node.config.Endpoint;
+import io.kvorum.node.config.ProxyConfig;
 import io.kvorum.node.net.dns.ClientSrvRecords;
 import io.kvorum.node.net.dns.ClientSrvRecords.Service;
-import io.kvorum.node.runtime.config.Endpoint;
-import io.kvorum.node.runtime.config.ProxyConfig;
-import io.kvorum.node.runtime.tls.ClientTls;
+import io.kvorum.node.transport.tls.ClientTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

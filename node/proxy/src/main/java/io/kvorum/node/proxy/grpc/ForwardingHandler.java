@@ -9,7 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponsePieces;
 import io.netty.buffer.Unpooled;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -18,7 +18,7 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.lock.LockGrpc;
-import io.kvorum.node.runtime.rpc.Methods;
+import io.kvorum.node.transport.rpc.Methods;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;

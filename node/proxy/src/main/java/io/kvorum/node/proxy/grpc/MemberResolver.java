@@ -2,8 +2,8 @@ package io.kvorum.node.proxy.grpc;
 
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
+import io.kvorum.node.config.Endpoint;
 import io.kvorum.node.net.dns.HostNameResolver;
-import io.kvorum.node.runtime.config.Endpoint;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;

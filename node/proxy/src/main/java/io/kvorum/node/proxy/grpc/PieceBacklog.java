@@ -1,7 +1,7 @@
 package io.kvorum.node.proxy.grpc;
 
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.ConnectionMemory;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 

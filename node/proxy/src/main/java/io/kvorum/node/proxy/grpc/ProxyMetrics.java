@@ -1,10 +1,10 @@
 package io.kvorum.node.proxy.grpc;
 
-import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.metrics.GrpcMetrics;
-import io.kvorum.node.runtime.metrics.MetricsPage;
-import io.kvorum.node.runtime.metrics.MetricsText;
-import io.kvorum.node.runtime.metrics.ProcessMetrics;
+import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.metrics.GrpcMetrics;
+import io.kvorum.node.transport.metrics.MetricsPage;
+import io.kvorum.node.transport.metrics.MetricsText;
+import io.kvorum.node.transport.metrics.ProcessMetrics;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;

@@ -5,7 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.KVGrpc;
-import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ClientMemory;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;

@@ -1,17 +1,17 @@
 package io.kvorum.node.proxy.grpc;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.NameResolverRegistry;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.config.Endpoint;
+import io.kvorum.node.config.ProxyConfig;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.runtime.config.Endpoint;
-import io.kvorum.node.runtime.config.ProxyConfig;
-import io.kvorum.node.runtime.port.EventLoops;
-import io.kvorum.node.runtime.tls.ClientTls;
+import io.kvorum.node.transport.port.EventLoops;
+import io.kvorum.node.transport.tls.ClientTls;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;

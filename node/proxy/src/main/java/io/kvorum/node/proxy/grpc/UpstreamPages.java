@@ -1,11 +1,11 @@
 package io.kvorum.node.proxy.grpc;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.config.Endpoint;
+import io.kvorum.node.config.ProxyConfig;
 import io.kvorum.node.net.dns.Hosts;
-import io.kvorum.node.runtime.config.Endpoint;
-import io.kvorum.node.runtime.config.ProxyConfig;
-import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.tls.ClientTls;
+import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.tls.ClientTls;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

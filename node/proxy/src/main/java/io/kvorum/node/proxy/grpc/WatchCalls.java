@@ -3,7 +3,7 @@ package io.kvorum.node.proxy.grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
-import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ClientMemory;
 
 /// Accepts `Watch` calls and hands their events to the hub thread.
 final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {

@@ -1,7 +1,7 @@
 package io.kvorum.node.proxy.tcp;
 
+import io.kvorum.node.config.Endpoint;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints.Preferred;
-import io.kvorum.node.runtime.config.Endpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

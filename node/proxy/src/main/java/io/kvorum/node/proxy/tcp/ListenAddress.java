@@ -1,6 +1,6 @@
 package io.kvorum.node.proxy.tcp;
 
-import io.kvorum.node.runtime.config.Endpoint;
+import io.kvorum.node.config.Endpoint;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

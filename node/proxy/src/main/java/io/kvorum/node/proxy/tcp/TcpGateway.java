@@ -1,14 +1,14 @@
 package io.kvorum.node.proxy.tcp;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
+import io.kvorum.node.config.Endpoint;
+import io.kvorum.node.config.ProxyConfig;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints;
 import io.kvorum.node.proxy.endpoints.ClientEndpoints.Preferred;
-import io.kvorum.node.runtime.config.Endpoint;
-import io.kvorum.node.runtime.config.ProxyConfig;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.runtime.port.EventLoops;
+import io.kvorum.node.transport.port.EventLoops;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;

@@ -1,8 +1,8 @@
 package io.kvorum.node.proxy.v2;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.runtime.config.StartFailure;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -10,7 +10,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
-import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ClientMemory;
 import io.netty.channel.embedded.EmbeddedChannel;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.kvorum.node.proxy.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;
 import java.util.List;

@@ -28,7 +28,7 @@ import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
-import io.kvorum.node.runtime.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponsePieces;
 import io.kvorum.testkit.Loopback;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,7 +2,7 @@ package io.kvorum.node.proxy.tcp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.config.Endpoint;
+import io.kvorum.node.config.Endpoint;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;

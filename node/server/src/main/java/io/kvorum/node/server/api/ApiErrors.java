@@ -5,7 +5,7 @@ import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.MembershipRefusal;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 
 /// Maps the core's failures to the errors that clients see. No other class does.
 public final class ApiErrors {

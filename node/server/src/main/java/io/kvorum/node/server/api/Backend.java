@@ -5,9 +5,9 @@ import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Share;
 import java.util.function.Supplier;
 
 /// What a client's call needs to be read or submitted, and answered. Its methods can be called from

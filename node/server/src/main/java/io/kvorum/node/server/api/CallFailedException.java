@@ -1,6 +1,6 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 
 /// Carries an [ApiError] through a future.
 public final class CallFailedException extends RuntimeException {

@@ -5,7 +5,7 @@ import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Identity;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

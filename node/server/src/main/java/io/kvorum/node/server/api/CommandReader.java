@@ -14,7 +14,7 @@ import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.ArrayList;
 import java.util.List;
 

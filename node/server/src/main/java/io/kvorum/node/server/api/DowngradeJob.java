@@ -4,7 +4,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.DowngradeRequest;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

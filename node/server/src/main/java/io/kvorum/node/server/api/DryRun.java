@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.runtime.limits.Upload;
+import io.kvorum.node.transport.limits.Upload;
 import java.util.stream.Stream;
 
 /// Performs the reads of a write before it is proposed. Once it is in the log, it can neither be

@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.transport.limits.Reservation;
 import org.jspecify.annotations.Nullable;
 
 /// A client's position between two pages of a range. It retains the view that the pages come from,

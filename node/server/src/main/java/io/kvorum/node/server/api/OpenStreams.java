@@ -2,8 +2,8 @@ package io.kvorum.node.server.api;
 
 import io.grpc.Context;
 import io.grpc.Status;
-import io.kvorum.node.runtime.internals.CurrentExecutor;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.internals.CurrentExecutor;
+import io.kvorum.node.transport.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.Map;

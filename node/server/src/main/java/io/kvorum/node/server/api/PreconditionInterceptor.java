@@ -10,12 +10,12 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
-import io.kvorum.node.runtime.internals.RawMetadata;
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.runtime.rpc.Methods;
-import io.kvorum.node.runtime.rpc.StreamRefusal;
 import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.transport.internals.RawMetadata;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.rpc.ApiError;
+import io.kvorum.node.transport.rpc.Methods;
+import io.kvorum.node.transport.rpc.StreamRefusal;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 

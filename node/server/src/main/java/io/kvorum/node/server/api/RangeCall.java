@@ -12,8 +12,8 @@ import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.runtime.limits.Reservation;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.rpc.ApiError;
 import org.jspecify.annotations.Nullable;
 
 /// A call of `KV.Range`.

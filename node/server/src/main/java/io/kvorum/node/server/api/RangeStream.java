@@ -10,7 +10,7 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RangeStreamResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Streams a range in chunks, all at the revision of the first.

@@ -1,12 +1,12 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.runtime.limits.Amounts;
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.limits.FairQueue;
-import io.kvorum.node.runtime.limits.Reservation;
-import io.kvorum.node.runtime.limits.Share;
-import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.server.stage.WaitingRequests;
+import io.kvorum.node.transport.limits.Amounts;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.FairQueue;
+import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.port.LoopRounds;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;

@@ -6,12 +6,12 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
-import io.kvorum.node.runtime.limits.Reservation;
-import io.kvorum.node.runtime.limits.Share;
-import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 

@@ -2,8 +2,8 @@ package io.kvorum.node.server.auth;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
-import io.kvorum.node.runtime.limits.FairQueue;
-import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.transport.limits.FairQueue;
+import io.kvorum.node.transport.limits.Share;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.HashSet;

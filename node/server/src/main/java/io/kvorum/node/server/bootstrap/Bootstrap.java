@@ -1,13 +1,12 @@
 package io.kvorum.node.server.bootstrap;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
-import io.kvorum.node.runtime.config.DiscoveryConfig;
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.runtime.config.Url;
-import io.kvorum.node.runtime.logging.RateLimitedLog;
+import io.kvorum.node.config.DiscoveryConfig;
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.config.Url;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
@@ -16,6 +15,7 @@ import io.kvorum.node.server.discovery.SrvDiscovery;
 import io.kvorum.node.server.discovery.TokenDiscovery;
 import io.kvorum.node.server.peer.ClusterProbe.Answer;
 import io.kvorum.node.server.peer.DescribedCluster;
+import io.kvorum.node.transport.logging.RateLimitedLog;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

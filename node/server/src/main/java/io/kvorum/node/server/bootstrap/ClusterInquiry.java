@@ -1,9 +1,9 @@
 package io.kvorum.node.server.bootstrap;
 
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.config.Url;
 import io.kvorum.node.net.limits.CpuLimit;
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.server.peer.ClusterProbe.Answer;
 import java.net.URI;
 import java.time.Duration;

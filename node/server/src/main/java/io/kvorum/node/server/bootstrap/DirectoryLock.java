@@ -1,6 +1,6 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.config.StartFailure;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.bootstrap;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
-import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.config.Url;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.config.Url;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

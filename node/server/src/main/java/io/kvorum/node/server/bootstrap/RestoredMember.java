@@ -1,6 +1,6 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.config.Url;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;

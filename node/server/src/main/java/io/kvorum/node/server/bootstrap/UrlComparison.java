@@ -1,6 +1,6 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.config.Url;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

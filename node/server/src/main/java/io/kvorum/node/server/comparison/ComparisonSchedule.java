@@ -1,8 +1,8 @@
 package io.kvorum.node.server.comparison;
 
+import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.HashScope;
-import io.kvorum.node.runtime.config.NodeConfig;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

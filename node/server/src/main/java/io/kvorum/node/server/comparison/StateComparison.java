@@ -1,5 +1,6 @@
 package io.kvorum.node.server.comparison;
 
+import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -11,7 +12,6 @@ import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.net.background.BackgroundFailures;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.Proposer;

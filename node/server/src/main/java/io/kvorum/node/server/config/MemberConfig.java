@@ -1,9 +1,9 @@
 package io.kvorum.node.server.config;
 
-import io.kvorum.node.runtime.config.AuthSettings;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.tls.PeerTls;
-import io.kvorum.node.runtime.tls.ServerTls;
+import io.kvorum.node.config.AuthSettings;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.transport.tls.PeerTls;
+import io.kvorum.node.transport.tls.ServerTls;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;

@@ -1,5 +1,5 @@
 /// [MemberConfig]: a member's validated settings and its identity. The flags are declared in
-/// `io.kvorum.node.runtime.config`.
+/// `io.kvorum.node.config`.
 @NullMarked
 package io.kvorum.node.server.config;
 

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.discovery;
 
-import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.config.Url;
 import java.util.List;
 
 /// A member that takes part in discovery.

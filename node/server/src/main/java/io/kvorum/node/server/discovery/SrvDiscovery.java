@@ -1,12 +1,12 @@
 package io.kvorum.node.server.discovery;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
+import io.kvorum.node.config.DiscoveryConfig;
+import io.kvorum.node.config.Url;
 import io.kvorum.node.net.dns.SrvAnswer;
 import io.kvorum.node.net.dns.SrvLookup;
 import io.kvorum.node.net.dns.SrvTarget;
-import io.kvorum.node.runtime.config.DiscoveryConfig;
-import io.kvorum.node.runtime.config.Url;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

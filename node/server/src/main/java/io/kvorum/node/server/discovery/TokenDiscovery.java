@@ -1,11 +1,11 @@
 package io.kvorum.node.server.discovery;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
-import io.kvorum.node.runtime.config.DiscoveryConfig;
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.config.DiscoveryConfig;
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.config.Url;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

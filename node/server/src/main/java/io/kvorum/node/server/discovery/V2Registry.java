@@ -1,12 +1,12 @@
 package io.kvorum.node.server.discovery;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.config.DiscoveryConfig;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.runtime.config.DiscoveryConfig;
 import java.io.IOException;
 import java.net.ProxySelector;
 import java.net.URI;

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.discovery;
 
-import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static io.kvorum.node.config.StartFailure.configuration;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -13,6 +13,8 @@ import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.config.DiscoveryConfig;
+import io.kvorum.node.config.Url;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
@@ -28,9 +30,7 @@ import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
-import io.kvorum.node.runtime.config.DiscoveryConfig;
-import io.kvorum.node.runtime.config.Url;
-import io.kvorum.node.runtime.tls.ClientTls;
+import io.kvorum.node.transport.tls.ClientTls;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.kvorum.node.server.front;
 
 import io.grpc.ServerServiceDefinition;
-import io.kvorum.node.runtime.http.HttpCall;
-import io.kvorum.node.runtime.http.HttpPages;
-import io.kvorum.node.runtime.limits.ClientMemory;
 import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.transport.http.HttpCall;
+import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.limits.ClientMemory;
 import java.util.List;
 import java.util.function.Predicate;
 

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.runtime.http.HttpCall;
+import io.kvorum.node.transport.http.HttpCall;
 import java.util.List;
 import java.util.Map;
 

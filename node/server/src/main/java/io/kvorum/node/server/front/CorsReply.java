@@ -1,8 +1,8 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.http.HttpReply;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.http.HttpReply;
+import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;

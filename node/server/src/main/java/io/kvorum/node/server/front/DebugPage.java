@@ -1,7 +1,7 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.transport.http.HttpAnswer;
 
 /// `/debug/vars`: a few process and Raft figures, under the names that Go programs use.
 final class DebugPage {

@@ -1,11 +1,11 @@
 package io.kvorum.node.server.front;
 
 import io.kvorum.node.core.json.JsonText;
-import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.server.metrics.HealthCounts;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.LocalStatus.Probe;
+import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.http.HttpCall;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 

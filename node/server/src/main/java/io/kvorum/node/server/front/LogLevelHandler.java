@@ -1,10 +1,10 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.runtime.config.NodeConfig.Logging.Level;
-import io.kvorum.node.runtime.http.BufferedBody;
-import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.http.HttpReply;
-import io.kvorum.node.runtime.logging.Logs;
+import io.kvorum.node.config.NodeConfig.Logging.Level;
+import io.kvorum.node.transport.http.BufferedBody;
+import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.http.HttpReply;
+import io.kvorum.node.transport.logging.Logs;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;

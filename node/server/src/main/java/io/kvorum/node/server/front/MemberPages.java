@@ -1,15 +1,15 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.runtime.config.Version;
-import io.kvorum.node.runtime.http.CleanPath;
-import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.http.HttpCall;
-import io.kvorum.node.runtime.http.HttpPages;
-import io.kvorum.node.runtime.metrics.MetricsText;
+import io.kvorum.node.config.Version;
 import io.kvorum.node.server.gateway.JsonGateway;
 import io.kvorum.node.server.metrics.HealthCounts;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.v2.V2Api;
+import io.kvorum.node.transport.http.CleanPath;
+import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.http.HttpCall;
+import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.metrics.MetricsText;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

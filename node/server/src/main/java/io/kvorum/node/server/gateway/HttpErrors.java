@@ -3,7 +3,7 @@ package io.kvorum.node.server.gateway;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.node.core.json.JsonText;
-import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.transport.http.HttpAnswer;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
 /// Maps a gRPC status to an HTTP error. The bodies have the fields of all etcd versions since 3.4,

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.gateway;
 
-import io.kvorum.node.runtime.rpc.Methods;
+import io.kvorum.node.transport.rpc.Methods;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -18,7 +18,7 @@ import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Optional;
 
 /// The Election service. The owner of the oldest key under a name is the leader while its lease

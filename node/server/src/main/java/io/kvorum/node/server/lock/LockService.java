@@ -6,7 +6,7 @@ import io.kvorum.node.proto.lock.LockRequest;
 import io.kvorum.node.proto.lock.LockResponse;
 import io.kvorum.node.proto.lock.UnlockRequest;
 import io.kvorum.node.proto.lock.UnlockResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Optional;
 
 /// The Lock service. The owner of the oldest key under a name holds the lock while its lease lives.

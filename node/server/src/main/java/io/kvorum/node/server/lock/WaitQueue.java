@@ -18,8 +18,8 @@ import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
-import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.watch.LocalWatch;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Optional;
 
 /// The queue for one lock or election. Each waiter has a key under `<name>/`, named after its

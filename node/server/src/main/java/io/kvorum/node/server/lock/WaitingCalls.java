@@ -6,12 +6,12 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.runtime.limits.Amounts;
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.limits.Share;
-import io.kvorum.node.runtime.limits.Upload;
-import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.OpenStreams;
+import io.kvorum.node.transport.limits.Amounts;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Upload;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Objects;
 
 /// Runs long-blocking calls, each on its own virtual thread. The thread is interrupted when the

@@ -2,10 +2,10 @@ package io.kvorum.node.server.maintenance;
 
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.UnaryCall;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;

@@ -1,10 +1,10 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.config.Retention;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.Proposer;

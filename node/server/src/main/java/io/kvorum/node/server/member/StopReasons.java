@@ -1,15 +1,15 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.RefusedLogException;
 import io.kvorum.node.core.raft.LostEntriesException;
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.runtime.limits.OversizedEntries;
 import io.kvorum.node.server.stage.MemberEvents.StopReason;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
+import io.kvorum.node.transport.limits.OversizedEntries;
 import java.io.UncheckedIOException;
 
 /// Maps a stage's failure to the reason for which the member stops.

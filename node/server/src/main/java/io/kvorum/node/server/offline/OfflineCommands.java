@@ -1,8 +1,8 @@
 package io.kvorum.node.server.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.runtime.config.ExitCode;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;

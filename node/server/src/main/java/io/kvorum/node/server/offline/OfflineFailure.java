@@ -2,8 +2,8 @@ package io.kvorum.node.server.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.member.StopReasons;
 import java.nio.charset.StandardCharsets;

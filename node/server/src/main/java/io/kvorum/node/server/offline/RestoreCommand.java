@@ -1,9 +1,9 @@
 package io.kvorum.node.server.offline;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.config.Url;
 import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
 import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.bootstrap.RestoredMember;

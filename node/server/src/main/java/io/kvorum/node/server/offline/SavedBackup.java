@@ -1,10 +1,10 @@
 package io.kvorum.node.server.offline;
 
+import io.kvorum.node.config.Version;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.SyncingOutput;
 import io.kvorum.node.etcdformat.bolt.BoltImage;
-import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.server.backup.Backups;
 import io.kvorum.node.server.snapshot.StateFolder;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.offline;
 
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.server.bootstrap.AtomicFile;
 import io.kvorum.node.server.bootstrap.RestoredMember;
 import io.kvorum.node.server.member.StopReasons;

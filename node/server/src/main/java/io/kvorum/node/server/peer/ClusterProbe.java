@@ -1,6 +1,6 @@
 package io.kvorum.node.server.peer;
 
-import io.kvorum.node.runtime.tls.PeerTls;
+import io.kvorum.node.transport.tls.PeerTls;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;

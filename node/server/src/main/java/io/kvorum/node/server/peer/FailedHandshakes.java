@@ -1,6 +1,6 @@
 package io.kvorum.node.server.peer;
 
-import io.kvorum.node.runtime.tls.ServerTls;
+import io.kvorum.node.transport.tls.ServerTls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

@@ -6,7 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.runtime.tls.PeerTls;
+import io.kvorum.node.transport.tls.PeerTls;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;

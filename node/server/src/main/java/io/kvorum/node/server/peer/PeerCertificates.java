@@ -3,7 +3,7 @@ package io.kvorum.node.server.peer;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
-import io.kvorum.node.runtime.tls.ServerTls;
+import io.kvorum.node.transport.tls.ServerTls;
 import javax.net.ssl.SSLSession;
 
 /// Checks each peer's certificate again after the handshake. A rejected connection stays open, but

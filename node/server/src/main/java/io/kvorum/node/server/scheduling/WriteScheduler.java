@@ -1,8 +1,8 @@
 package io.kvorum.node.server.scheduling;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.runtime.limits.FairQueue;
-import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.transport.limits.FairQueue;
+import io.kvorum.node.transport.limits.Share;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -1,5 +1,7 @@
 package io.kvorum.node.server.space;
 
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.Retention;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -8,9 +10,6 @@ import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.Retention;
-import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.scheduling.Allowance;
 import io.kvorum.node.server.scheduling.WriteScheduler;
@@ -19,6 +18,7 @@ import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.Proposer;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.storage.disk.DiskSpace;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;

@@ -2,7 +2,7 @@ package io.kvorum.node.server.stage;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.kvorum.node.core.health.Readings;
-import io.kvorum.node.runtime.limits.Traffic;
+import io.kvorum.node.transport.limits.Traffic;
 import java.lang.management.ManagementFactory;
 
 /// Measures what a member's health is judged by. The log stage times its own syncs, so a busy Raft

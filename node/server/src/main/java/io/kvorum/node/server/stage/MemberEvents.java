@@ -1,6 +1,6 @@
 package io.kvorum.node.server.stage;
 
-import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.transport.limits.Share;
 import java.util.function.Supplier;
 
 /// What a member reports to its process. The stages call it, so its methods must not block.

@@ -6,8 +6,8 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Caller;
-import io.kvorum.node.runtime.internals.CurrentExecutor;
-import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.transport.internals.CurrentExecutor;
+import io.kvorum.node.transport.limits.Reservation;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -77,7 +77,7 @@ public abstract class PendingCall implements Caller {
     return true;
   }
 
-  /// The [io.kvorum.node.runtime.limits.Share#group] in whose turn it is answered.
+  /// The [io.kvorum.node.transport.limits.Share#group] in whose turn it is answered.
   protected Object group() {
     return "";
   }

@@ -3,7 +3,7 @@ package io.kvorum.node.server.v2;
 import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.V2Refusal;
-import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.transport.http.HttpAnswer;
 import java.util.List;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.watch;
 
 import io.grpc.Status;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 
 /// Every reason why a member refuses or ends a watch. `WatchEndsIT` needs a case for each.
 ///

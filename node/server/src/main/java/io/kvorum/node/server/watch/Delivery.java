@@ -1,9 +1,9 @@
 package io.kvorum.node.server.watch;
 
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.runtime.limits.Share;
-import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.server.watch.WatchStream.Parcel;
+import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;

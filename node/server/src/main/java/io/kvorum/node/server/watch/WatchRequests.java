@@ -2,9 +2,9 @@ package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Login;
 import io.kvorum.node.server.watch.Watcher.Place;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -14,12 +14,12 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest.FilterType;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
-import io.kvorum.node.runtime.internals.CurrentExecutor;
-import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.EncodedMarshaller;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.stage.LatestView;
+import io.kvorum.node.transport.internals.CurrentExecutor;
+import io.kvorum.node.transport.rpc.ApiError;
 
 /// The gRPC Watch service. It reads the next request only when the stream has room for a response,
 /// so responses cannot pile up for a client that never reads.

@@ -1,11 +1,11 @@
 package io.kvorum.node.server.watch;
 
 import io.grpc.Status;
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.limits.ConnectionMemory;
-import io.kvorum.node.runtime.limits.Reservation;
-import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.server.api.Login;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Share;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.Collection;

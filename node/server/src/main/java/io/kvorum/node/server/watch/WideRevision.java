@@ -1,6 +1,6 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.transport.limits.Reservation;
 import java.util.ArrayList;
 import java.util.List;
 

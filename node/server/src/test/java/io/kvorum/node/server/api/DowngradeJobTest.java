@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.proto.etcd.DowngradeRequest;
 import io.kvorum.node.proto.etcd.DowngradeRequest.DowngradeAction;
-import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.transport.rpc.ApiError;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -3,7 +3,7 @@ package io.kvorum.node.server.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Metadata;
-import io.kvorum.node.runtime.internals.RawMetadata;
+import io.kvorum.node.transport.internals.RawMetadata;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package io.kvorum.node.server.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.limits.ClientMemory;
-import io.kvorum.node.runtime.limits.Reservation;
-import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.limits.Share;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

@@ -3,6 +3,8 @@ package io.kvorum.node.server.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.node.config.SignMethod;
+import io.kvorum.node.config.TokenSpec;
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.Committed;
@@ -14,8 +16,6 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.net.tls.Pem;
-import io.kvorum.node.runtime.config.SignMethod;
-import io.kvorum.node.runtime.config.TokenSpec;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

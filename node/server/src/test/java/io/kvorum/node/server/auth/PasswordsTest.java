@@ -2,7 +2,7 @@ package io.kvorum.node.server.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.transport.limits.Share;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;

@@ -2,7 +2,7 @@ package io.kvorum.node.server.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.limits.ClientMemory;
+import io.kvorum.node.transport.limits.ClientMemory;
 import org.junit.jupiter.api.Test;
 
 final class BackupCallTest {

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.NodeConfigReader;
-import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.NodeConfigReader;
+import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.node.server.peer.ClusterProbe.Answer;

@@ -2,9 +2,9 @@ package io.kvorum.node.server.comparison;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.config.NodeConfig.Comparisons;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.HashScope;
-import io.kvorum.node.runtime.config.NodeConfig.Comparisons;
 import java.time.Duration;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;

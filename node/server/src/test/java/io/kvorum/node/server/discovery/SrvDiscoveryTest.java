@@ -3,10 +3,10 @@ package io.kvorum.node.server.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.node.config.DiscoveryConfig;
+import io.kvorum.node.config.Url;
 import io.kvorum.node.net.dns.SrvAnswer;
 import io.kvorum.node.net.dns.SrvTarget;
-import io.kvorum.node.runtime.config.DiscoveryConfig;
-import io.kvorum.node.runtime.config.Url;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

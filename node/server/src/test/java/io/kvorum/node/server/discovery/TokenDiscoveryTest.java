@@ -2,9 +2,9 @@ package io.kvorum.node.server.discovery;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.runtime.config.DiscoveryConfig;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.config.DiscoveryConfig;
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.config.Url;
 import io.kvorum.testkit.Loopback;
 import java.net.URI;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.NodeConfigReader;
-import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.runtime.port.ClientTimeouts;
-import io.kvorum.node.runtime.port.EarlySockets;
-import io.kvorum.node.runtime.port.EventLoops;
-import io.kvorum.node.runtime.tls.NodeTls;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.NodeConfigReader;
 import io.kvorum.node.server.metrics.MemberMetrics;
+import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.port.ClientTimeouts;
+import io.kvorum.node.transport.port.EarlySockets;
+import io.kvorum.node.transport.port.EventLoops;
+import io.kvorum.node.transport.tls.NodeTls;
 import io.kvorum.testkit.Loopback;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.kvorum.node.server.front;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.rpc.Methods;
+import io.kvorum.node.transport.rpc.Methods;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Loopback;
@@ -50,7 +50,7 @@ final class HttpCallersIT {
   void everyPath_isInTheScript() throws IOException {
     var paths = new TreeSet<String>();
     Methods.all().forEach(method -> method.jsonPaths().forEach(path -> paths.add("/v3/" + path)));
-    for (String module : List.of("runtime", "server", "proxy")) {
+    for (String module : List.of("transport", "server", "proxy")) {
       try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
         for (Path file : files.filter(Files::isRegularFile).toList()) {
           String source = Files.readString(file);

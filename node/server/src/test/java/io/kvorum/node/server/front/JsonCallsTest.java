@@ -3,7 +3,7 @@ package io.kvorum.node.server.front;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.port.ClientTimeouts;
+import io.kvorum.node.transport.port.ClientTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.runtime.port.Listener;
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.transport.port.Listener;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;

@@ -8,7 +8,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
-import io.kvorum.node.runtime.port.ClientTimeouts;
+import io.kvorum.node.transport.port.ClientTimeouts;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;

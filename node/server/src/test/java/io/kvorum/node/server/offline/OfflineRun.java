@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.node.config.ExitCode;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.runtime.config.ExitCode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

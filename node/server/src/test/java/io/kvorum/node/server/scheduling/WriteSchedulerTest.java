@@ -2,10 +2,10 @@ package io.kvorum.node.server.scheduling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.server.scheduling.WriteCost.Kind;
 import io.kvorum.node.server.scheduling.WriteScheduler.Offer;
 import io.kvorum.node.server.scheduling.WriteScheduler.Ticket;
+import io.kvorum.node.transport.limits.Share;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,11 +2,11 @@ package io.kvorum.node.server.space;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.runtime.limits.Share;
 import io.kvorum.node.server.scheduling.Allowance;
 import io.kvorum.node.server.scheduling.WriteCost;
 import io.kvorum.node.server.scheduling.WriteScheduler;
 import io.kvorum.node.storage.disk.DiskSpace;
+import io.kvorum.node.transport.limits.Share;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.runtime.port.LoopRounds;
+import io.kvorum.node.transport.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.local.LocalIoHandler;

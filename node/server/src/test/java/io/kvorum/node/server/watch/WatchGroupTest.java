@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Context;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.limits.Share;
+import io.kvorum.node.transport.limits.Share;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -7,7 +7,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.limits.Reservation;
+import io.kvorum.node.transport.limits.Reservation;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;

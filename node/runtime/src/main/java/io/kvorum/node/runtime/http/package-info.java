@@ -1,5 +1,0 @@
-/// HTTP requests and responses, independent of the protocol version.
-@NullMarked
-package io.kvorum.node.runtime.http;
-
-import org.jspecify.annotations.NullMarked;

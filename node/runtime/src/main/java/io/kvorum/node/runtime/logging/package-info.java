@@ -1,5 +1,0 @@
-/// Log formats, levels and outputs.
-@NullMarked
-package io.kvorum.node.runtime.logging;
-
-import org.jspecify.annotations.NullMarked;

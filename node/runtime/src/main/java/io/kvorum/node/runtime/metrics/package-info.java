@@ -1,5 +1,0 @@
-/// The Prometheus page, and the metrics of gRPC calls and of the process.
-@NullMarked
-package io.kvorum.node.runtime.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Signals, the exit of the process, and the readiness notification for systemd.
-@NullMarked
-package io.kvorum.node.runtime.process;
-
-import org.jspecify.annotations.NullMarked;

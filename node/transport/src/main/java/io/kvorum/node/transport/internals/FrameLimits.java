@@ -1,0 +1,196 @@
+package io.kvorum.node.transport.internals;
+
+import io.grpc.ServerCredentials;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalNettyServerCredentials;
+import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.NettyServerBuilder;
+import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.ssl.SslContext;
+import io.netty.util.AsciiString;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Limits the event loop time that an HTTP/2 connection can use.
+///
+/// The connection runs in time slices. It is closed if it floods the server with settings changes,
+/// each of which visits all its streams, or with calls that it cancels at once.
+public final class FrameLimits extends Http2FrameListenerDecorator {
+
+  private static final int WINDOW_SECONDS = 10;
+
+  /// Clients that estimate bandwidth change their window a few times. Others never do.
+  private static final int MAX_SETTINGS = 100;
+
+  /// More than a client resets when it cancels all its watches at once.
+  private static final int MAX_RESETS = 20_000;
+
+  /// A generous estimate of the memory of an idle stream.
+  private static final int STREAM_BYTES = 32 * 1024;
+
+  private static final int HEADER_BYTES = 64;
+
+  /// The flow-control window of a whole connection, however small that of its streams is.
+  private static final int CONNECTION_WINDOW_BYTES = 1 << 20;
+
+  private final Function<ChannelHandlerContext, ChannelHandler> timeSlices;
+  private final Http2Connection connection;
+
+  /// The stream property that releases its charge.
+  private final Http2Connection.PropertyKey refund;
+
+  private boolean begun;
+  private long windowNanos;
+  private int settingsInWindow;
+
+  private FrameLimits(
+      GrpcHttp2ConnectionHandler handler,
+      Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
+    super(handler.decoder().frameListener());
+    this.timeSlices = timeSlices;
+    connection = handler.connection();
+    refund = connection.newKey();
+    connection.addListener(
+        new Http2ConnectionAdapter() {
+          @Override
+          public void onStreamClosed(Http2Stream stream) {
+            if (stream.getProperty(refund) instanceof Runnable charged) {
+              charged.run();
+            }
+          }
+        });
+  }
+
+  /// Limits the resets and concurrent calls of a port's connections. A small heap lowers the call
+  /// limit.
+  public static NettyServerBuilder limit(NettyServerBuilder port, int calls) {
+    long room = Runtime.getRuntime().maxMemory() / STREAM_BYTES;
+    return port.maxConcurrentCallsPerConnection((int) Math.min(calls, room))
+        .maxRstFramesPerWindow(MAX_RESETS, WINDOW_SECONDS);
+  }
+
+  /// Applies the limits to a new connection.
+  ///
+  /// @param timeSlices creates the handler that passes input on in time slices
+  static void install(
+      GrpcHttp2ConnectionHandler handler,
+      Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
+    handler.decoder().frameListener(new FrameLimits(handler, timeSlices));
+  }
+
+  /// Returns the credentials for a gRPC-only port with these limits.
+  ///
+  /// @param tls null for plaintext only
+  /// @param plain whether plaintext is also accepted
+  public static ServerCredentials credentials(
+      @Nullable SslContext tls,
+      boolean plain,
+      int maxMessageBytes,
+      Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
+    ProtocolNegotiator usual =
+        tls == null
+            ? InternalProtocolNegotiators.serverPlaintext()
+            : InternalProtocolNegotiators.serverTls(tls);
+    return InternalNettyServerCredentials.create(
+        new ProtocolNegotiator() {
+          @Override
+          public AsciiString scheme() {
+            return usual.scheme();
+          }
+
+          @Override
+          public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
+            // Members never wait for memory. The port has an account of its own.
+            MessageLengths.install(handler, maxMessageBytes, false);
+            install(handler, timeSlices);
+            return tls != null && plain
+                ? new PlainOrTls(handler, usual)
+                : usual.newHandler(handler);
+          }
+
+          @Override
+          public void close() {
+            usual.close();
+          }
+        });
+  }
+
+  /// Netty's decoder reports all headers through this overload.
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int streamDependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean endStream)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    if (stream != null && stream.getProperty(refund) == null) {
+      ConnectionMemory account = ConnectionMemory.of(ctx.channel());
+      long headBytes = bytesOf(headers);
+      account.sawHead(headBytes);
+      long bytes = ConnectionMemory.CALL_BYTES + headBytes;
+      account.keep(bytes);
+      account.received(bytes);
+      stream.<Runnable>setProperty(refund, () -> account.keep(-bytes));
+    }
+    super.onHeadersRead(
+        ctx, streamId, headers, streamDependency, weight, exclusive, padding, endStream);
+  }
+
+  private static long bytesOf(Http2Headers headers) {
+    // gRPC keeps these two apart from the others. An HTTP route keeps decoded copies of the path.
+    long bytes = 3 * length(headers.path()) + length(headers.authority());
+    for (var header : headers) {
+      bytes += HEADER_BYTES + header.getKey().length() + header.getValue().length();
+    }
+    return bytes;
+  }
+
+  private static long length(@Nullable CharSequence text) {
+    return text == null ? 0 : text.length();
+  }
+
+  /// Installs the handlers on the first SETTINGS frame, which precedes all expensive frames.
+  @Override
+  public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
+      throws Http2Exception {
+    if (!begun) {
+      begun = true;
+      ctx.pipeline().addBefore(ctx.name(), null, timeSlices.apply(ctx));
+      ctx.pipeline().addLast(ConnectionMemory.of(ctx.channel()));
+      Http2LocalFlowController windows = connection.local().flowController();
+      Http2Stream all = connection.connectionStream();
+      windows.incrementWindowSize(
+          all, Math.max(0, CONNECTION_WINDOW_BYTES - windows.initialWindowSize(all)));
+    }
+    long now = System.nanoTime();
+    if (now - windowNanos > WINDOW_SECONDS * 1_000_000_000L) {
+      windowNanos = now;
+      settingsInWindow = 0;
+    }
+    if (++settingsInWindow > MAX_SETTINGS) {
+      throw Http2Exception.connectionError(
+          Http2Error.ENHANCE_YOUR_CALM,
+          "more than %d settings in %d seconds",
+          MAX_SETTINGS,
+          WINDOW_SECONDS);
+    }
+    super.onSettingsRead(ctx, settings);
+  }
+}

@@ -1,0 +1,508 @@
+package io.kvorum.node.transport.limits;
+
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.transport.logging.RateLimitedLog;
+import io.netty.channel.Channel;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/// The one account of the memory that a process holds for its clients, whatever their protocol.
+///
+/// | memory | examples | when it is short |
+/// |---|---|---|
+/// | reserved | a large request; a response that is being built | the work waits for its turn |
+/// | unsent | responses and events that a client has not taken | a connection that takes none is closed |
+/// | kept | streams, small requests, watchers, leases | less is left for the other two |
+///
+/// Small work needs no reservation, so it never waits. If there is so much of it that the account
+/// is overdrawn by a third, the tenant that holds most loses a connection. All methods are
+/// thread-safe.
+public final class ClientMemory {
+  /// A connection may always reserve this much in all, so a modest client waits for nobody.
+  public static final long FREE_BYTES = 64 << 10;
+
+  /// Work is refused when it has waited this long. kube-apiserver gives its requests as long.
+  public static final Duration MAX_WAIT = Duration.ofMinutes(1);
+
+  /// When work has waited this long, stalled connections are closed sooner.
+  private static final Duration URGENT_WAIT = Duration.ofSeconds(15);
+
+  /// The heap that a process needs for its own work.
+  private static final long OWN_BYTES = 46 << 20;
+
+  /// A connection that holds no more than this is not to blame for an overdraft.
+  private static final long MODEST_BYTES = 512 << 10;
+
+  /// See [#hasItsShare].
+  private static final int SHARES = 64;
+
+  private static final long CHECK_MILLIS = 100;
+
+  private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("front"));
+  private final long capacity;
+  private final LongSupplier nanos;
+  private final Executor later;
+  final HeapBreaker breaker;
+  private final List<LongSupplier> keptByOthers = new CopyOnWriteArrayList<>();
+  private final ConnectionMemory own = new ConnectionMemory(this, null);
+
+  /// This object's lock guards the fields below, and the reported figures of each connection.
+  private final LinkedHashSet<ConnectionMemory> connections = new LinkedHashSet<>();
+
+  private final FairQueue<Reservation> line = new FairQueue<>(Reservation::wanted);
+
+  /// The same reservations, oldest first.
+  private final LinkedHashSet<Reservation> waiting = new LinkedHashSet<>();
+
+  /// Those of them that are too large just now, or whose connections have their share. They hold up
+  /// nobody.
+  private final LinkedHashSet<Reservation> parked = new LinkedHashSet<>();
+
+  /// What tells the work that has got memory in the current [#change].
+  private final List<Runnable> granted = new ArrayList<>();
+
+  /// The reserved and unsent bytes, by [Share#group].
+  private final Amounts inTransit = new Amounts();
+
+  /// The group that holds most of the room while another has waited long. It gets no more.
+  private @Nullable Object blocking;
+
+  private long reserved;
+  private long unsent;
+  private long kept;
+
+  /// What slow connections held at the last check; 0 while no work waits.
+  private long slow;
+
+  /// When the line last moved, or began.
+  private long lineMovedNanos;
+
+  /// Whether the line has stood still for [#URGENT_WAIT], and has not been empty since.
+  private boolean isStuck;
+
+  private long closedConnections;
+  private boolean isCheckScheduled;
+  private volatile boolean full;
+
+  /// @param capacity in bytes
+  public ClientMemory(long capacity) {
+    this(capacity, HeapBreaker.disabled());
+  }
+
+  private ClientMemory(long capacity, HeapBreaker breaker) {
+    this(
+        capacity,
+        System::nanoTime,
+        check ->
+            Timers.forClient(
+                GlobalEventExecutor.INSTANCE, CHECK_MILLIS, TimeUnit.MILLISECONDS, check),
+        breaker);
+  }
+
+  /// @param later runs the next check of waiting work, after a pause
+  ClientMemory(long capacity, LongSupplier nanos, Executor later, HeapBreaker breaker) {
+    this.breaker = breaker;
+    this.capacity = capacity;
+    this.nanos = nanos;
+    this.later = later;
+  }
+
+  /// Returns an account of half of the heap. A byte may be on the heap and in a network buffer at
+  /// once, and the JVM allows as much for those buffers as for the heap.
+  public static ClientMemory ofHeap(int maxMessageBytes) {
+    long heap = Runtime.getRuntime().maxMemory();
+    long half = (heap - OWN_BYTES) / 2;
+    // A larger request takes the whole account, and so has the heap to itself.
+    long request = Math.min(maxMessageBytes, RequestLimit.OF_PROCESS.replicatedBytes());
+    return new ClientMemory(
+        Math.max(half, Upload.COPIES * request),
+        new HeapBreaker(heap, LiveHeap::bytesIfAbove, System::nanoTime));
+  }
+
+  public long capacity() {
+    return capacity;
+  }
+
+  /// Counts memory that belongs to no connection. Its owner keeps it below half of the capacity.
+  public void count(LongSupplier keptBytes) {
+    keptByOthers.add(keptBytes);
+  }
+
+  /// Starts counting for a newly accepted connection.
+  public void open(Channel channel) {
+    var connection = new ConnectionMemory(this, channel);
+    channel.attr(ConnectionMemory.OF_CHANNEL).set(connection);
+    channel.pipeline().addFirst(Traffic.OF_PROCESS);
+    synchronized (this) {
+      connections.add(connection);
+    }
+    channel.closeFuture().addListener(_ -> change(() -> forget(connection)));
+  }
+
+  /// The connection of the current gRPC call. Callers in this process share one.
+  public ConnectionMemory current() {
+    ConnectionMemory connection = ConnectionMemory.OF_CALL.get();
+    return connection == null ? own : connection;
+  }
+
+  /// The share of the current gRPC call.
+  public Share currentShare() {
+    Share share = Share.OF_CALL.get();
+    return share == null ? current().share() : share;
+  }
+
+  /// The account at one moment. The first three are in bytes.
+  ///
+  /// @param waiting how many reservations wait
+  /// @param closed how many connections were closed for their memory so far
+  public record Usage(long reserved, long unsent, long kept, int waiting, long closed) {}
+
+  public synchronized Usage usage() {
+    return new Usage(reserved, unsent, allKept(), waiting.size(), closedConnections);
+  }
+
+  public synchronized boolean isAmple() {
+    return reserved + unsent <= room() / 4;
+  }
+
+  boolean isFull() {
+    return full;
+  }
+
+  long now() {
+    return nanos.getAsLong();
+  }
+
+  private long allKept() {
+    long bytes = kept;
+    for (LongSupplier other : keptByOthers) {
+      bytes += other.getAsLong();
+    }
+    return bytes;
+  }
+
+  /// The memory for reserved and unsent bytes. Work goes on however much is kept.
+  synchronized long room() {
+    return Math.max(capacity - allKept(), capacity / 4);
+  }
+
+  /// The largest reservation. It fits even beside small work and slow clients.
+  synchronized long largest() {
+    return Math.max(room() - slow, room() / 8) / 8 * 7;
+  }
+
+  // ---- Reservations
+
+  /// @param hadTurn whether the work may pass those that wait
+  synchronized boolean maybeTake(Reservation work, long bytes, boolean hadTurn) {
+    ConnectionMemory connection = work.connection;
+    boolean taken =
+        !connection.isGone
+            && (isFree(connection, bytes)
+                || ((hadTurn || line.size() == 0)
+                    && fits(bytes)
+                    && !hasItsShare(connection)
+                    && !work.share.group().equals(blocking))
+                || fitsReserve(work.share, bytes));
+    if (taken) {
+      take(work, bytes);
+    }
+    return taken;
+  }
+
+  private static boolean isFree(ConnectionMemory connection, long bytes) {
+    return connection.reserved + connection.reportedUnsent + bytes <= FREE_BYTES;
+  }
+
+  /// Whatever the heaviest tenant and callers without a user hold, the other users together may
+  /// have an eighth of the room. So they do not wait until those clients read.
+  private boolean fitsReserve(Share share, long bytes) {
+    if (!share.isProven()) {
+      return false;
+    }
+    Object heaviest = inTransit.largestExcept(Share.UNPROVEN);
+    long ofUsers = inTransit.total() - inTransit.of(Share.UNPROVEN);
+    long exempt = ofUsers == 0 || heaviest.equals(share.group()) ? 0 : inTransit.of(heaviest);
+    return ofUsers - exempt + bytes <= room() / 8;
+  }
+
+  /// Once half of the room is used, a connection's backlog may grow only to a small part of what is
+  /// left. However slow some clients are, there is then room for the others.
+  private boolean hasItsShare(ConnectionMemory connection) {
+    long free = room() - reserved - unsent;
+    return free < room() / 2
+        && connection.reportedUnsent + connection.reservedForPieces
+            > Math.max(FREE_BYTES, free / SHARES);
+  }
+
+  private boolean fits(long bytes) {
+    return reserved + unsent + bytes <= room();
+  }
+
+  synchronized void take(Reservation work, long bytes) {
+    ConnectionMemory connection = work.connection;
+    connection.reservedForPieces += work.isForPieces ? bytes : 0;
+    connection.reserved += bytes;
+    inTransit.add(work.share.group(), bytes);
+    reserved += bytes;
+    Invariant.check(connection.reserved >= 0, "memory is given back once", bytes);
+  }
+
+  /// Whether a reservation would be too large even if all other clients left.
+  synchronized boolean isEverTooLarge(long bytes) {
+    return bytes > Math.max(capacity - allKept() + kept, capacity / 4) / 8 * 7;
+  }
+
+  void enqueue(Reservation reservation) {
+    if (!reservation.connection.isGone && fitsReserve(reservation.share, reservation.wanted())) {
+      take(reservation, reservation.wanted());
+      granted.add(reservation.grant(reservation.wanted()));
+    } else if (!reservation.connection.isGone) {
+      waiting.add(reservation);
+      if (mustStandAside(reservation)) {
+        parked.add(reservation);
+      } else {
+        line.add(reservation.share, reservation);
+      }
+    }
+  }
+
+  private boolean mustStandAside(Reservation reservation) {
+    return hasItsShare(reservation.connection)
+        || reservation.share.group().equals(blocking)
+        || (reservation.leastBytes() > largest() && !reservation.waitedForRoom);
+  }
+
+  private void maybeUnpark(Reservation reservation) {
+    if (!mustStandAside(reservation)) {
+      parked.remove(reservation);
+      line.add(reservation.share, reservation);
+    }
+  }
+
+  void dequeue(Reservation reservation) {
+    if (waiting.remove(reservation) && !parked.remove(reservation)) {
+      line.cancel(reservation.share, reservation);
+    }
+  }
+
+  /// Makes a change under the lock. Then grants what has come to fit, and tells those outside it.
+  void change(Runnable change) {
+    List<Runnable> told;
+    synchronized (this) {
+      boolean wasEmpty = line.size() == 0;
+      change.run();
+      int passed = granted.size();
+      for (Reservation next = line.peek(); next != null; next = line.peek()) {
+        if (mustStandAside(next)) {
+          line.cancel(next.share, next);
+          parked.add(next);
+          continue;
+        }
+        long bytes = Math.min(next.wanted(), largest());
+        if (!maybeTake(next, bytes, true) && !next.connection.isGone) {
+          break;
+        }
+        waiting.remove(line.remove());
+        if (!next.connection.isGone) {
+          granted.add(next.grant(bytes));
+        }
+      }
+      if (line.size() > 0 && (wasEmpty || granted.size() > passed)) {
+        lineMovedNanos = now();
+      }
+      isStuck &= line.size() > 0;
+      full = !fits(0);
+      slow = waiting.isEmpty() ? 0 : slow;
+      blocking = waiting.isEmpty() ? null : blocking;
+      if (!waiting.isEmpty() && !isCheckScheduled) {
+        isCheckScheduled = true;
+        later.execute(this::check);
+      }
+      told = List.copyOf(granted);
+      granted.clear();
+    }
+    told.forEach(Runnable::run);
+  }
+
+  /// Refuses work that has waited too long, and makes room for the rest.
+  private void check() {
+    var refused = new ArrayList<Runnable>();
+    change(() -> {
+      isCheckScheduled = false;
+      long now = now();
+      isStuck |= line.size() > 0 && now - lineMovedNanos >= URGENT_WAIT.toNanos();
+      for (Reservation overdue :
+          waiting.stream()
+              .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
+              .toList()) {
+        overdue
+            .refuse()
+            .ifPresent(refusal -> {
+              dequeue(overdue);
+              refused.add(refusal);
+            });
+      }
+      blocking = blockingGroup(now);
+      for (Reservation large : List.copyOf(parked)) {
+        large.waitedForRoom =
+            large.leastBytes() > largest() && now - large.sinceNanos() >= MAX_WAIT.toNanos();
+        maybeUnpark(large);
+      }
+      if (!waiting.isEmpty()) {
+        closeStalled(now - waiting.getFirst().sinceNanos() >= URGENT_WAIT.toNanos());
+      }
+      slow = heldBySlowClients();
+      if (blocking != null) {
+        // The room that was just made must not go back to that group at the next check.
+        List.copyOf(parked).forEach(this::maybeUnpark);
+      }
+    });
+    refused.forEach(Runnable::run);
+  }
+
+  /// Work that waits for its own client, or has no proven user, is no reason to stop a group.
+  private @Nullable Object blockingGroup(long now) {
+    Object heaviest = inTransit.largest();
+    boolean blocks =
+        inTransit.of(heaviest) > room() / 2
+            && waiting.stream()
+                .takeWhile(each -> now - each.sinceNanos() >= URGENT_WAIT.toNanos())
+                .anyMatch(each ->
+                    each.share.isProven()
+                        && !each.share.group().equals(heaviest)
+                        && !hasItsShare(each.connection));
+    return blocks ? heaviest : null;
+  }
+
+  /// A connection with waiting pieces counts too, because it fills again what it frees.
+  private long heldBySlowClients() {
+    return Stream.concat(
+            connections.stream().filter(each -> each.progress.isSlow()),
+            waiting.stream().filter(each -> each.isForPieces).map(each -> each.connection))
+        .distinct()
+        .mapToLong(ConnectionMemory::inTransit)
+        .sum();
+  }
+
+  /// Stalled connections may keep a quarter of the room, if all waiting work fits beside them. A
+  /// client that works through its own buffers looks stalled from here.
+  private void closeStalled(boolean isUrgent) {
+    List<ConnectionMemory> stalled =
+        connections.stream()
+            .filter(each ->
+                each.progress.isStalled(isUrgent)
+                    || (isStuck && each.progress.isCrawling())
+                    || (each.share().group().equals(blocking) && each.progress.isSlow()))
+            .sorted(Comparator.comparingLong(ConnectionMemory::blocked).reversed())
+            .toList();
+    long room = room();
+    long wanted = waiting.stream().mapToLong(Reservation::wanted).max().orElse(0);
+    long excess =
+        stalled.stream().mapToLong(ConnectionMemory::blocked).sum()
+            - Math.clamp((room - wanted) / 2, room / 16, room / 4);
+    for (int i = 0; excess > 0; i++) {
+      excess -= stalled.get(i).blocked();
+      close(stalled.get(i), "it has stopped reading or sending while others wait");
+    }
+  }
+
+  // ---- Connections
+
+  /// Takes a connection's newest figures.
+  void report(ConnectionMemory connection, long keptNow, long unsentNow) {
+    change(() -> {
+      if (!connection.isGone) {
+        boolean hadItsShare = !parked.isEmpty() && hasItsShare(connection);
+        set(connection, keptNow, unsentNow);
+        if (hadItsShare && !hasItsShare(connection)) {
+          parked.stream()
+              .filter(each -> each.connection.equals(connection))
+              .findFirst()
+              .ifPresent(this::maybeUnpark);
+        }
+      }
+      while (unsent + allKept() > capacity / 3 * 4 && kept + unsent > capacity / 3) {
+        closeHeaviestOrNewest();
+      }
+    });
+  }
+
+  /// Closes the connections of the senders that the breaker has just blocked.
+  void closeBlocked() {
+    change(() ->
+        connections.stream()
+            .filter(each -> breaker.blocks(each.sender()))
+            .toList()
+            .forEach(each ->
+                close(
+                    each, "the heap is nearly full, and no other client has sent as much lately")));
+  }
+
+  /// If no connection holds much, there are too many. Those that were there first then stay.
+  private void closeHeaviestOrNewest() {
+    var weights = new Amounts();
+    connections.forEach(each -> weights.add(each.reportedGroup, Math.max(1, (long) each.weight())));
+    Object group = weights.largest();
+    List<ConnectionMemory> suspects =
+        connections.stream().filter(each -> each.reportedGroup.equals(group)).toList();
+    ConnectionMemory heaviest =
+        Collections.max(suspects, Comparator.comparingDouble(ConnectionMemory::weight));
+    if (heaviest.weight() > MODEST_BYTES) {
+      close(heaviest, "no other holds as much");
+    } else {
+      double least = Math.min(heaviest.weight(), ConnectionMemory.STEP_BYTES);
+      close(
+          suspects.reversed().stream()
+              .filter(each -> each.weight() >= least)
+              .findFirst()
+              .orElse(heaviest),
+          "it is the newest of too many");
+    }
+  }
+
+  private void set(ConnectionMemory connection, long keptNow, long unsentNow) {
+    kept += keptNow - connection.reportedKept;
+    unsent += unsentNow - connection.reportedUnsent;
+    inTransit.add(connection.reportedGroup, -connection.reportedUnsent);
+    connection.reportedGroup = connection.share().group();
+    inTransit.add(connection.reportedGroup, unsentNow);
+    connection.reportedKept = keptNow;
+
+    connection.reportedUnsent = unsentNow;
+  }
+
+  private void forget(ConnectionMemory connection) {
+    set(connection, 0, 0);
+    connection.isGone = true;
+    connections.remove(connection);
+  }
+
+  private void close(ConnectionMemory connection, String why) {
+    log.warn(
+        ("closing the connection of %s: it holds %d KiB of the %d MiB that all clients share, and %s;"
+                + " fix that client or raise the memory limit")
+            .formatted(
+                connection.share(),
+                (connection.reportedKept + connection.inTransit()) >> 10,
+                capacity >> 20,
+                why));
+    closedConnections++;
+    forget(connection);
+    connection.close();
+  }
+}

@@ -1,0 +1,413 @@
+package io.kvorum.node.transport.limits;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.kvorum.node.net.background.Timers;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufHolder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.util.AttributeKey;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// One connection's part of [ClientMemory]. Its figures change on the connection's event loop. As a
+/// handler in the pipeline, it counts what is written until the socket has taken it.
+public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
+  /// How a gRPC server finds the connection of a call, and how the call's handler does.
+  public static final Attributes.Key<ConnectionMemory> OF_TRANSPORT =
+      Attributes.Key.create("memory");
+
+  public static final Context.Key<ConnectionMemory> OF_CALL = Context.key("memory");
+
+  static final AttributeKey<ConnectionMemory> OF_CHANNEL =
+      AttributeKey.valueOf(ConnectionMemory.class, "memory");
+
+  /// The memory of a call, without its headers and its request.
+  public static final int CALL_BYTES = 6 << 10;
+
+  /// Smaller changes are not reported, so that most requests avoid the shared lock.
+  static final long STEP_BYTES = 16 << 10;
+
+  private static final long INPUT_STEP_BYTES = 64 << 10;
+
+  /// Longer writes are split, so that a slow client's progress shows.
+  private static final int SLICE_BYTES = 128 << 10;
+
+  /// Thousands of clients may be stalled for days.
+  private static final long STALLED_TICK_MILLIS = 1_000;
+
+  private static final long RETRY_MILLIS = 10;
+  private static final long KEPT_BYTES_PER_MILLI = 64 << 10;
+
+  final ClientMemory memory;
+  private final @Nullable Channel channel;
+
+  private final Share alone = Share.of(this);
+  private final Share unproven;
+
+  /// The share of the last call with a proven user.
+  private volatile @Nullable Share proven;
+
+  private volatile Share share;
+
+  private volatile long largestHeadBytes;
+
+  /// The input that the breaker has yet to count. A new connection counts as one step.
+  private long uncountedInput = INPUT_STEP_BYTES;
+
+  private long kept;
+  private long unsent;
+
+  /// The same at the last report.
+  private long lastKept;
+
+  private long lastUnsent;
+
+  /// Reserved for requests that have not arrived completely.
+  private long awaited;
+
+  /// See [#owe].
+  private long owed;
+
+  /// The reservations of requests that have arrived, and whose streams are open.
+  private int arrivedRequests;
+
+  /// The part of `kept` that is no reason to close this connection.
+  private final AtomicLong excused = new AtomicLong();
+
+  final ClientProgress progress = new ClientProgress();
+  private boolean isTicking;
+  private long tickBeganNanos;
+
+  /// Whether `kept` may include a part of a large request.
+  private volatile boolean isUploading;
+
+  /// Guarded by the account's lock.
+  long reserved;
+
+  long reservedForPieces;
+  long reportedKept;
+
+  /// The [Share#group] for which `reportedUnsent` counts.
+  Object reportedGroup = "";
+
+  volatile long reportedUnsent;
+  boolean isGone;
+
+  /// @param channel null for callers in this process
+  ConnectionMemory(ClientMemory memory, @Nullable Channel channel) {
+    this.memory = memory;
+    this.channel = channel;
+    unproven = Share.ofAddress(remote(), this);
+    share = unproven;
+  }
+
+  /// Equal for all connections from one IP address.
+  public Object host() {
+    return unproven.owner();
+  }
+
+  /// Whom the [HeapBreaker] blames: the proven tenant or user, else the address.
+  Object sender() {
+    Share now = share;
+    return now.isProven() ? now.owner() : host();
+  }
+
+  /// Counts input for the [HeapBreaker]. Closes the connection if its sender is blocked.
+  public void received(long bytes) {
+    if (memory.breaker.blocks(sender())) {
+      close();
+      return;
+    }
+    uncountedInput += bytes;
+    if (uncountedInput >= INPUT_STEP_BYTES) {
+      if (memory.breaker.received(sender(), uncountedInput)) {
+        memory.closeBlocked();
+      }
+      uncountedInput = 0;
+    }
+  }
+
+  /// Returns the memory of a connection that a [ConnectionLimit] has accepted.
+  public static ConnectionMemory of(Channel connection) {
+    return connection.attr(OF_CHANNEL).get();
+  }
+
+  /// Whose turn it takes to read this connection: that of its calls' owner. It is its address's
+  /// until one is known, and if there are several, as behind a proxy. Thread-safe.
+  public Share share() {
+    return share;
+  }
+
+  /// Notes a call while auth is off, and returns its share.
+  public Share calledWithoutAuth() {
+    share = alone;
+    return alone;
+  }
+
+  /// Notes a call while auth is on, and returns its share.
+  ///
+  /// @param user empty unless it is proven
+  public Share calledBy(String user, String tenant) {
+    Share last = proven;
+    if (user.isEmpty()) {
+      share = last == null ? unproven : share;
+      return unproven;
+    }
+    Share next =
+        last != null && last.user().equals(user) && last.tenant().equals(tenant)
+            ? last
+            : Share.ofUser(user, tenant, this);
+    proven = next;
+    share =
+        last == null || share.user().equals(user) || share.owner().equals(next.owner())
+            ? next
+            : unproven;
+    return next;
+  }
+
+  /// Returns an empty reservation in the connection's share. Thread-safe.
+  public Reservation reservation() {
+    return reservation(share);
+  }
+
+  /// Returns an empty reservation in a call's share. Thread-safe.
+  public Reservation reservation(Share ofCall) {
+    return new Reservation(this, ofCall);
+  }
+
+  /// Whether even small writes should wait: memory is short, and this connection has a backlog.
+  /// Thread-safe.
+  public boolean isCongested() {
+    return memory.isFull() && reportedUnsent > ClientMemory.FREE_BYTES;
+  }
+
+  /// Whether memory may be spent on speed, because most of it is free. Thread-safe.
+  public boolean isMemoryAmple() {
+    return memory.isAmple();
+  }
+
+  /// How much of this a response may hold just to be faster. Its client may turn out to be slow.
+  public long affordable(long bytes) {
+    return isMemoryAmple() ? Math.min(bytes, memory.capacity() / 16) : ClientMemory.FREE_BYTES;
+  }
+
+  /// Whether the client has stopped, as judged when others cannot wait much longer. Thread-safe.
+  public boolean isStalled() {
+    return progress.isStalled(true);
+  }
+
+  /// Null for callers in this process.
+  public @Nullable SocketAddress remote() {
+    return channel == null ? null : channel.remoteAddress();
+  }
+
+  public ByteBufAllocator allocator() {
+    return channel == null ? ByteBufAllocator.DEFAULT : channel.alloc();
+  }
+
+  /// Counts memory that needs no reservation. A negative number releases it.
+  public void keep(long bytes) {
+    kept += bytes;
+    changed();
+  }
+
+  /// Notes the memory of a call's headers.
+  public void sawHead(long bytes) {
+    if (bytes > largestHeadBytes) {
+      largestHeadBytes = bytes;
+    }
+  }
+
+  /// The most that one of its calls holds beside its request. A queue that keeps cancelled calls
+  /// must count this, because the connection no longer does. Thread-safe.
+  public long callBytes() {
+    return CALL_BYTES + largestHeadBytes;
+  }
+
+  void excuse(long bytes) {
+    excused.addAndGet(bytes);
+  }
+
+  /// Counts reserved memory that the client has yet to fill. A negative number ends that.
+  void expect(long bytes) {
+    awaited += bytes;
+    isUploading = awaited > 0;
+    changed();
+  }
+
+  /// Counts a request that keeps its reservation until it is answered. -1 ends that.
+  void countArrived(int requests) {
+    arrivedRequests += requests;
+    changed();
+  }
+
+  /// Counts the length of a response that keeps a reservation until its last piece is taken. The
+  /// client's pace is judged by all of it. A negative number ends that.
+  public void owe(long bytes) {
+    owed += bytes;
+    followStall();
+  }
+
+  /// Notes that the client has sent or taken bytes.
+  void moved(long bytes) {
+    progress.moved(bytes, unsent + awaited + owed);
+  }
+
+  /// A short response that is not taken keeps its request's memory, or its own.
+  private boolean isClientsTurn() {
+    return unsent + awaited >= STEP_BYTES || (unsent > 0 && (arrivedRequests > 0 || owed > 0));
+  }
+
+  private void tick() {
+    isTicking = false;
+    progress.tick();
+    if (hasJustMoved()) {
+      moved(0);
+    }
+    followStall();
+  }
+
+  /// On a slow link a write or a frame takes many seconds, so this asks the kernel. It sends data
+  /// only while the client's TCP and HTTP/2 windows let it.
+  private boolean hasJustMoved() {
+    if (!(channel instanceof EpollSocketChannel socket) || !socket.isOpen()) {
+      return false;
+    }
+    var tcp = socket.tcpInfo();
+    long millis = TimeUnit.NANOSECONDS.toMillis(memory.now() - tickBeganNanos);
+    return (unsent > 0 && tcp.lastDataSent() <= millis)
+        || (awaited > 0 && tcp.lastDataRecv() <= millis);
+  }
+
+  private void followStall() {
+    if (!isClientsTurn()) {
+      if (owed == 0) {
+        progress.endTurn();
+      }
+    } else if (!isTicking && channel != null && channel.isOpen()) {
+      isTicking = true;
+      tickBeganNanos = memory.now();
+      schedule(
+          this::tick, progress.isStalled(false) ? STALLED_TICK_MILLIS : ClientProgress.TICK_MILLIS);
+    }
+  }
+
+  private void changed() {
+    followStall();
+    if (Math.abs(kept - lastKept) >= STEP_BYTES
+        || Math.abs(unsent - lastUnsent) >= STEP_BYTES
+        || (unsent == 0 && lastUnsent > 0)) {
+      lastKept = kept;
+      lastUnsent = unsent;
+      memory.report(this, kept, unsent);
+    }
+  }
+
+  /// Writes a buffer in slices, and counts it until the last one is written.
+  ///
+  /// @param writer writes one slice; the promise that it is given with the last is `written`
+  public void write(
+      ByteBuf bytes, ChannelPromise written, BiConsumer<ByteBuf, ChannelPromise> writer) {
+    countUntil(written, bytes.capacity(), (bytes.readableBytes() - 1) % SLICE_BYTES + 1);
+    while (bytes.readableBytes() > SLICE_BYTES) {
+      // If a slice fails, the last one fails too.
+      writer.accept(
+          bytes.readRetainedSlice(SLICE_BYTES),
+          written.channel().newPromise().addListener(_ -> moved(SLICE_BYTES)));
+    }
+    writer.accept(bytes, written);
+  }
+
+  private void countUntil(ChannelPromise written, long bytes, long movedAtLast) {
+    unsent += bytes;
+    changed();
+    var _ =
+        written.addListener(_ -> {
+          moved(movedAtLast);
+          unsent -= bytes;
+          changed();
+        });
+  }
+
+  @Override
+  public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+    ChannelPromise written = promise.unvoid();
+    if (message instanceof ByteBuf bytes) {
+      write(
+          bytes,
+          written,
+          (slice, done) -> {
+            var _ = ctx.write(slice, done);
+          });
+      return;
+    }
+    if (message instanceof ByteBufHolder frame) {
+      countUntil(written, frame.content().capacity(), frame.content().capacity());
+    }
+    var _ = ctx.write(message, written);
+  }
+
+  /// Runs a task on the connection's event loop, after the writes that are queued there.
+  public void execute(Runnable task) {
+    try {
+      (channel == null ? ImmediateEventExecutor.INSTANCE : channel.eventLoop()).execute(task);
+    } catch (RejectedExecutionException _) {
+      // The process is ending.
+    }
+  }
+
+  /// Runs a task on the connection's event loop after a delay.
+  public Timers.Timer schedule(Runnable task, long millis) {
+    return Timers.forClient(
+        channel == null ? GlobalEventExecutor.INSTANCE : channel.eventLoop(),
+        millis,
+        TimeUnit.MILLISECONDS,
+        task);
+  }
+
+  /// Runs another attempt at a request that has met a full queue. The more requests the connection
+  /// has open, the later that is, so that each connection makes about as many attempts.
+  public void retry(Runnable attempt) {
+    execute(() -> schedule(attempt, RETRY_MILLIS + kept / KEPT_BYTES_PER_MILLI));
+  }
+
+  // ---- For the account, under its lock
+
+  long inTransit() {
+    return reserved + reportedUnsent;
+  }
+
+  /// What its stall keeps from the others.
+  long blocked() {
+    return inTransit() + (isUploading ? reportedKept : 0);
+  }
+
+  /// How much closing this connection would help.
+  double weight() {
+    return reportedKept - excused.get() + reportedUnsent * progress.blame();
+  }
+
+  /// Bypasses the handlers, which would wait for the streams to end.
+  void close() {
+    Channel open = Objects.requireNonNull(channel);
+    execute(() -> open.unsafe().close(open.voidPromise()));
+  }
+
+  @Override
+  public String toString() {
+    return channel == null ? "this process" : String.valueOf(remote()).replaceFirst("^/", "");
+  }
+}

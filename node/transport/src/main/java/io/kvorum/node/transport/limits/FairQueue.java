@@ -1,0 +1,161 @@
+package io.kvorum.node.transport.limits;
+
+import io.kvorum.node.core.invariant.Invariant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
+import java.util.TreeSet;
+import java.util.WeakHashMap;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/// A queue that shares out bytes or time: equally among owners, and each owner's part equally among
+/// its connections. The items of one [Share] keep their order. Cheap items of others overtake
+/// costly ones, but not for ever. This is weighted fair queueing (Demers, Keshav and Shenker, 1989)
+/// on two levels. It is not thread-safe.
+public final class FairQueue<T> {
+  private final ToLongFunction<T> cost;
+
+  /// Each item keeps its share, and so the weak keys of its lanes.
+  private final Level<Level<SequencedMap<T, Share>>> owners = new Level<>();
+
+  private static final class Lane<C> implements Comparable<Lane<C>> {
+    final C content;
+
+    /// What the lane has got before its first item, and after it.
+    long start;
+
+    long finish;
+    long number;
+    long lastSpent;
+    int size;
+
+    Lane(C content) {
+      this.content = content;
+    }
+
+    @Override
+    public int compareTo(Lane<C> other) {
+      return finish == other.finish
+          ? Long.compare(number, other.number)
+          : Long.compare(finish, other.finish);
+    }
+  }
+
+  /// Lanes that take turns.
+  private static final class Level<C> {
+    /// An idle lane stays, so that it does not look new when it returns.
+    final Map<Object, Lane<C>> lanes = new WeakHashMap<>(2);
+
+    /// The lanes that have items.
+    final TreeSet<Lane<C>> order = new TreeSet<>();
+
+    /// What a lane would have got by now if it had always had items.
+    long due;
+
+    long numbers;
+    int size;
+
+    C first() {
+      return order.first().content;
+    }
+
+    void chargeFirst() {
+      Lane<C> lane = order.first();
+      long part = Math.ceilDiv(lane.finish - lane.start, order.size());
+      due = Math.max(due, Math.min(due + part, lane.finish));
+      lane.start = lane.finish;
+    }
+
+    void lineUp(Lane<C> lane, int added, long firstCost) {
+      if (lane.size == 0) {
+        // Idle time pays for the last item, which may only have met a pause of the process.
+        lane.start = Math.max(lane.start, due - lane.lastSpent);
+      } else {
+        order.remove(lane);
+      }
+      size += added;
+      lane.size += added;
+      if (lane.size > 0) {
+        lane.finish = lane.start + firstCost + lane.lastSpent;
+        lane.number = added > 0 && lane.size > 1 ? lane.number : numbers++;
+        order.add(lane);
+      }
+    }
+  }
+
+  /// @param cost an item's cost, as far as it is known beforehand
+  public FairQueue(ToLongFunction<T> cost) {
+    this.cost = cost;
+  }
+
+  /// Adds an item that is not in the queue.
+  public void add(Share share, T item) {
+    Invariant.check(lane(share).content.put(item, share) == null, "an item is queued once");
+    lineUp(share, 1);
+  }
+
+  /// Returns the item whose turn it is, or null if the queue is empty.
+  public @Nullable T peek() {
+    return size() == 0 ? null : owners.first().first().firstEntry().getKey();
+  }
+
+  /// Removes the item whose turn it is, and counts its cost.
+  public T remove() {
+    owners.chargeFirst();
+    owners.first().chargeFirst();
+    Map.Entry<T, Share> first = owners.first().first().pollFirstEntry();
+    lineUp(first.getValue(), -1);
+    return first.getKey();
+  }
+
+  /// Removes an item without counting it.
+  public void cancel(Share share, T item) {
+    if (lane(share).content.remove(item) != null) {
+      lineUp(share, -1);
+    }
+  }
+
+  /// Reports what an item has turned out to cost. The next ones are taken to cost the same.
+  public void spent(Share share, long amount) {
+    owner(share).lastSpent = amount;
+    lane(share).lastSpent = amount;
+    lineUp(share, 0);
+  }
+
+  public int size() {
+    return owners.size;
+  }
+
+  /// The number of an owner's items from one connection.
+  public int size(Share share) {
+    return lane(share).size;
+  }
+
+  /// The number of an owner's items from all its connections.
+  public int sizeOfOwner(Share share) {
+    return owner(share).size;
+  }
+
+  private Lane<Level<SequencedMap<T, Share>>> owner(Share share) {
+    return owners.lanes.computeIfAbsent(share.owner(), _ -> new Lane<>(new Level<>()));
+  }
+
+  private Lane<SequencedMap<T, Share>> lane(Share share) {
+    return owner(share)
+        .content
+        .lanes
+        .computeIfAbsent(share.connection(), _ -> new Lane<>(LinkedHashMap.newLinkedHashMap(1)));
+  }
+
+  private void lineUp(Share share, int added) {
+    var owner = owner(share);
+    var lane = lane(share);
+    owner.content.lineUp(lane, added, lane.content.isEmpty() ? 0 : firstCost(lane.content));
+    owners.lineUp(owner, added, owner.content.size == 0 ? 0 : firstCost(owner.content.first()));
+  }
+
+  private long firstCost(SequencedMap<T, Share> items) {
+    return cost.applyAsLong(items.firstEntry().getKey());
+  }
+}

@@ -1,0 +1,259 @@
+package io.kvorum.node.transport.limits;
+
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/// Memory from [ClientMemory] for one piece of work. It grows with the work. If it cannot, the work
+/// drops what it has, waits for its turn and starts again. So no work holds memory while it waits.
+///
+/// One thread at a time does the work, and any thread may close the reservation.
+public final class Reservation implements ResponseBudget, AutoCloseable {
+  /// Work up to this size takes nothing from the account, and does not contend for its lock.
+  public static final int SMALL_BYTES = 8 << 10;
+
+  private static final long MAX_STEP_BYTES = 1 << 20;
+
+  /// A larger read would delay other calls, and most clients would reject its response.
+  private static final long MAX_BYTES = 512 << 20;
+
+  /// Work of unknown size asks for this many times what it had come to.
+  private static final int GROWTH = 4;
+
+  final ConnectionMemory connection;
+  final Share share;
+  private final ClientMemory memory;
+
+  /// The size of the work so far.
+  private long needed;
+
+  private long limit = Long.MAX_VALUE;
+
+  /// The account's lock guards changes of the fields below.
+  private final AtomicLong granted = new AtomicLong();
+
+  private volatile @Nullable Wait wait;
+  private volatile boolean closed;
+  private volatile boolean hadTurn;
+  private volatile boolean isKnownToAccount;
+  private long sinceNanos;
+
+  /// Whether other clients have left too little room for as long as work waits.
+  volatile boolean waitedForRoom;
+
+  volatile boolean isForPieces;
+
+  private record Wait(
+      long leastBytes, long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {}
+
+  Reservation(ConnectionMemory connection, Share share) {
+    this.share = share;
+    this.connection = connection;
+    this.memory = connection.memory;
+  }
+
+  /// Refuses work beyond this size, even if there is memory for it.
+  public Reservation upTo(long maxBytes) {
+    limit = maxBytes;
+    return this;
+  }
+
+  public Share share() {
+    return share;
+  }
+
+  public long needed() {
+    return needed;
+  }
+
+  public boolean exceededLimit() {
+    return needed > limit;
+  }
+
+  /// Whether waiting is of no use, because the work would not fit even alone.
+  public boolean isTooLarge() {
+    return needed > MAX_BYTES
+        || (waitedForRoom ? needed > memory.largest() : memory.isEverTooLarge(needed));
+  }
+
+  public boolean isWaiting() {
+    return wait != null;
+  }
+
+  /// Whether it has had its turn, and has not used it.
+  public boolean isUnused() {
+    return hadTurn && needed == 0;
+  }
+
+  @Override
+  public boolean maybeTake(long bytes) {
+    needed += bytes;
+    if (needed > Math.min(MAX_BYTES, limit)) {
+      return false;
+    }
+    long lacking = needed - granted.get();
+    return needed <= SMALL_BYTES
+        || lacking <= 0
+        || maybeGrow(lacking + Math.min(granted.get(), MAX_STEP_BYTES))
+        || maybeGrow(lacking);
+  }
+
+  private boolean maybeGrow(long bytes) {
+    isKnownToAccount = true;
+    synchronized (memory) {
+      boolean grown = !closed && wait == null && memory.maybeTake(this, bytes, hadTurn);
+      granted.addAndGet(grown ? bytes : 0);
+      return grown;
+    }
+  }
+
+  /// Like [#maybeTake], but takes back what does not fit.
+  public boolean maybeAdd(long bytes) {
+    boolean taken = maybeTake(bytes);
+    needed -= taken ? 0 : bytes;
+    return taken;
+  }
+
+  /// Counts memory that exists already, whether or not it fits.
+  public void add(long bytes) {
+    needed += bytes;
+    if (needed > Math.max(SMALL_BYTES, granted.get())) {
+      isKnownToAccount = true;
+      synchronized (memory) {
+        if (!closed) {
+          memory.take(this, needed - granted.get());
+          granted.set(needed);
+        }
+      }
+    }
+  }
+
+  /// Gives back what it has beyond this size.
+  public void shrinkTo(long bytes) {
+    memory.change(() -> {
+      long spare = Math.max(0, granted.get() - bytes);
+      memory.take(this, -spare);
+      granted.addAndGet(-spare);
+    });
+  }
+
+  /// Like [#await], for work that has not fitted and whose whole size is unknown.
+  public void awaitMore(Runnable onTurn, @Nullable Runnable onDeadline) {
+    await(new Wait(needed, Math.max(GROWTH * needed, MAX_STEP_BYTES), onTurn, onDeadline));
+  }
+
+  /// Gives back what it has, and waits for this many bytes, or for the most that one piece of work
+  /// can get. One of the callbacks then runs on the connection's event loop, unless the reservation
+  /// or the connection is closed first.
+  ///
+  /// @param onDeadline runs after [ClientMemory#MAX_WAIT]; null to wait without a deadline
+  public void await(long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {
+    await(new Wait(0, bytes, onTurn, onDeadline));
+  }
+
+  /// Like [#await], for a message that is then sent whatever was granted. The little that slow
+  /// clients leave is not enough: the overdraft would close them.
+  public void awaitWhole(long bytes, Runnable onTurn, @Nullable Runnable onDeadline) {
+    await(new Wait(Math.min(bytes, memory.room() / 4 * 3), bytes, onTurn, onDeadline));
+  }
+
+  private void await(Wait next) {
+    needed = 0;
+    isKnownToAccount = true;
+    memory.change(() -> {
+      giveBack();
+      if (!closed) {
+        wait = next;
+        sinceNanos = memory.now();
+        memory.enqueue(this);
+      }
+    });
+  }
+
+  /// Forgets the work so far. It keeps the memory only if it has waited for it.
+  public void startAgain() {
+    needed = 0;
+    if (!hadTurn) {
+      release();
+    }
+  }
+
+  /// Gives back what it has, and stops waiting.
+  public void reset() {
+    needed = 0;
+    release();
+  }
+
+  /// Like [#reset], before the next piece of a response. That counts as the connection's backlog at
+  /// once, or a slow client's streams would all get memory before the first has written.
+  public void resetForPiece() {
+    reset();
+    isForPieces = true;
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    release();
+  }
+
+  /// Closes it once the connection counts what was just written to it.
+  public void closeAfterWrite() {
+    if (isKnownToAccount) {
+      connection.execute(this::close);
+    }
+  }
+
+  private void release() {
+    if (isKnownToAccount) {
+      memory.change(this::giveBack);
+    }
+  }
+
+  // ---- Under the account's lock
+
+  private void giveBack() {
+    memory.dequeue(this);
+    memory.take(this, -granted.get());
+    wait = null;
+    granted.set(0);
+    hadTurn = false;
+  }
+
+  long wanted() {
+    return Objects.requireNonNull(wait).bytes();
+  }
+
+  long leastBytes() {
+    return Objects.requireNonNull(wait).leastBytes();
+  }
+
+  long sinceNanos() {
+    return sinceNanos;
+  }
+
+  /// Returns what tells the work.
+  Runnable grant(long bytes) {
+    Runnable onTurn = Objects.requireNonNull(wait).onTurn();
+    granted.set(bytes);
+    hadTurn = true;
+    wait = null;
+    return unlessClosed(onTurn);
+  }
+
+  /// Returns what tells the work; empty if it has no deadline.
+  Optional<Runnable> refuse() {
+    return Optional.ofNullable(Objects.requireNonNull(wait).onDeadline()).map(this::unlessClosed);
+  }
+
+  private Runnable unlessClosed(Runnable callback) {
+    return () ->
+        connection.execute(() -> {
+          if (!closed) {
+            callback.run();
+          }
+        });
+  }
+}

@@ -1,0 +1,65 @@
+package io.kvorum.node.transport.limits;
+
+import io.grpc.Context;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/// Whose turn a piece of work takes. Owners get equal shares, and so do the connections of one
+/// owner. More connections therefore get a client nothing.
+///
+/// | caller | owner |
+/// |---|---|
+/// | a tenant's user, proven by token or certificate | the tenant |
+/// | another proven user | the user |
+/// | not proven, as in a login | its IP address |
+/// | anybody, while auth is off | its connection |
+///
+/// @param owner equal owners are the same object, so that they can be weak keys
+/// @param user empty if none is proven
+/// @param tenant the tenant's prefix; empty if there is none
+public record Share(Object owner, Object connection, String user, String tenant) {
+  /// Unset while auth is off. [ClientMemory#currentShare] covers that too.
+  public static final Context.Key<Share> OF_CALL = Context.key("share");
+
+  /// The [#group] of all callers without a proven user.
+  static final Object UNPROVEN = "";
+
+  /// The share of a connection, or of the process's own work, that is its own owner.
+  public static Share of(Object owner) {
+    return new Share(owner, owner, "", "");
+  }
+
+  public static Share ofUser(String user, String tenant, Object connection) {
+    String owner = tenant.isEmpty() ? "user " + user : "tenant " + tenant;
+    return new Share(owner.intern(), connection, user, tenant);
+  }
+
+  static Share ofAddress(@Nullable SocketAddress remote, Object connection) {
+    return remote instanceof InetSocketAddress address
+        ? new Share(address.getHostString().intern(), connection, "", "")
+        : of(connection);
+  }
+
+  /// The owner, for work that is done for many connections at once. All callers without a proven
+  /// user are one group.
+  public Object group() {
+    return isProven() ? owner : UNPROVEN;
+  }
+
+  public boolean isProven() {
+    return !user.isEmpty();
+  }
+
+  /// Adds the client to a log line's fields.
+  public LoggingEventBuilder addTo(LoggingEventBuilder line) {
+    return line.addKeyValue("user", user).addKeyValue("remote", connection::toString);
+  }
+
+  /// Names the client for a log line.
+  @Override
+  public String toString() {
+    return user.isEmpty() ? connection.toString() : "user " + user + " at " + connection;
+  }
+}

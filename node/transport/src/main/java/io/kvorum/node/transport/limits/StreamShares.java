@@ -1,0 +1,26 @@
+package io.kvorum.node.transport.limits;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+
+/// Divides a limit among busy streams: by owner, then by connection, then by stream. Thread-safe.
+public final class StreamShares {
+  /// Each owner's streams, by connection.
+  private final Map<Object, Amounts> owners = new HashMap<>();
+
+  /// Counts a stream that has become busy. -1 ends that.
+  public synchronized void count(Share share, int streams) {
+    Amounts connections = owners.computeIfAbsent(share.owner(), _ -> new Amounts());
+    connections.add(share.connection(), streams);
+    if (connections.total() == 0) {
+      owners.remove(share.owner());
+    }
+  }
+
+  /// A busy stream's part of a limit. It may be 0.
+  public synchronized int partOf(int limit, Share share) {
+    Amounts connections = Objects.requireNonNull(owners.get(share.owner()));
+    return (int) (limit / owners.size() / connections.keys() / connections.of(share.connection()));
+  }
+}

@@ -1,0 +1,168 @@
+package io.kvorum.node.transport.limits;
+
+import io.kvorum.node.net.background.Timers;
+import org.jspecify.annotations.Nullable;
+
+/// The memory of one request while it arrives, and until it is answered. A small request is only
+/// counted. A large one has a reservation, and stays unread while it waits for that. It is confined
+/// to the connection's event loop.
+///
+/// A request that arrives slowly yields its reservation, and only what has come is counted. It
+/// needs a new one before it is parsed.
+public final class Upload {
+  /// A request is in memory as it was received, parsed, proposed and applied.
+  public static final int COPIES = 4;
+
+  /// A call may stay open for ever, as for a lock. After this time its request is only counted.
+  private static final long RESERVED_MILLIS = 10_000;
+
+  private final ConnectionMemory connection;
+  private @Nullable Reservation reservation;
+  private Timers.@Nullable Timer expiry;
+  private Timers.@Nullable Timer pardon;
+  private Timers.@Nullable Timer paceCheck;
+  private long length;
+  private long kept;
+  private long awaited;
+
+  /// The part of `kept` that is the member's fault, because it is slow to answer.
+  private long excused;
+
+  public Upload(ConnectionMemory connection) {
+    this.connection = connection;
+  }
+
+  /// Whether the request may be read now, if it has up to this length. If not, one of the callbacks
+  /// runs later, unless it is released first.
+  public boolean mayRead(long maxLength, Runnable onTurn, Runnable onDeadline) {
+    if (maxLength <= Reservation.SMALL_BYTES || reservation != null) {
+      return reservation == null || awaited > 0;
+    }
+    long bytes = COPIES * maxLength;
+    expect(0);
+    Reservation room = connection.reservation();
+    reservation = room;
+    if (room.maybeTake(bytes)) {
+      granted(bytes);
+      return true;
+    }
+    room.await(
+        bytes,
+        () -> {
+          granted(bytes);
+          onTurn.run();
+        },
+        onDeadline);
+    return false;
+  }
+
+  private void granted(long bytes) {
+    keep(0);
+    expect(bytes);
+    checkPaceLater();
+  }
+
+  private void checkPaceLater() {
+    long least = length + awaited / COPIES / 10;
+    paceCheck =
+        connection.schedule(
+            () -> {
+              if (length >= least) {
+                checkPaceLater();
+              } else {
+                closeReservation();
+                keep(length);
+              }
+            },
+            ClientProgress.SLOW_TICKS * ClientProgress.TICK_MILLIS);
+  }
+
+  /// Whether it must pass [#mayRead] again before it is completed.
+  public boolean hasYielded() {
+    return reservation == null && awaited > 0;
+  }
+
+  private void endArrival() {
+    if (paceCheck != null) {
+      paceCheck.cancel();
+      paceCheck = null;
+      expect(0);
+    }
+  }
+
+  private void closeReservation() {
+    if (reservation != null) {
+      reservation.close();
+      reservation = null;
+    }
+  }
+
+  private void expect(long bytes) {
+    connection.expect(bytes - awaited);
+    awaited = bytes;
+  }
+
+  private void keep(long bytes) {
+    connection.keep(bytes - kept);
+    kept = bytes;
+  }
+
+  /// Counts a piece of the request.
+  public void arrived(long bytes) {
+    length += bytes;
+    if (awaited > 0) {
+      connection.moved(COPIES * bytes);
+    }
+    if (awaited == 0 || hasYielded()) {
+      keep(kept + bytes);
+    }
+  }
+
+  /// The client has done its part.
+  public void completed() {
+    if (reservation != null && expiry == null) {
+      if (COPIES * length < awaited) {
+        reservation.shrinkTo(COPIES * length);
+      }
+      endArrival();
+      connection.countArrived(1);
+      expiry = connection.schedule(this::expire, RESERVED_MILLIS);
+    }
+  }
+
+  private void expire() {
+    long bytes = length;
+    release();
+    excuse(bytes);
+    keep(bytes);
+    pardon = connection.schedule(() -> excuse(0), ClientMemory.MAX_WAIT.toMillis());
+  }
+
+  private void excuse(long bytes) {
+    connection.excuse(bytes - excused);
+    excused = bytes;
+  }
+
+  /// The received bytes that are counted here already.
+  public long reservedBytes() {
+    return reservation == null && !hasYielded() ? 0 : length;
+  }
+
+  /// Gives the memory back. The next request can follow.
+  public void release() {
+    length = 0;
+    keep(0);
+    if (pardon != null) {
+      pardon.cancel();
+      pardon = null;
+      excuse(0);
+    }
+    endArrival();
+    closeReservation();
+    if (expiry != null) {
+      connection.countArrived(-1);
+      expiry.cancel();
+      expiry = null;
+    }
+  }
+}

@@ -1,0 +1,254 @@
+package io.kvorum.node.transport.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
+import ch.qos.logback.core.encoder.Encoder;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.net.background.BackgroundFailures;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.logging.LogManager;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+import org.slf4j.bridge.SLF4JBridgeHandler;
+import org.slf4j.helpers.BasicMarkerFactory;
+
+/// Configures logging from the flags. Nothing is logged before that.
+public final class Logs {
+
+  /// Gives a line the level `fatal`, which SLF4J lacks. Start scripts wait for it.
+  public static final Marker FATAL = new BasicMarkerFactory().getMarker("FATAL");
+
+  private static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
+
+  /// These loggers warn with a stack trace about things that any client can repeat at will:
+  /// disconnecting during a response, or sending an oversized or unknown-compressed message.
+  static final List<String> NOISY =
+      List.of(
+          "io.grpc.netty.NettyServerHandler",
+          "io.grpc.netty.NettyServerStream",
+          "io.grpc.internal.AbstractServerStream",
+          // Logs every failed lookup. The caller already logs it once.
+          "io.grpc.internal.ManagedChannelImpl");
+
+  /// Netty and gRPC catch what their tasks and handlers throw, and tell only these loggers.
+  static final List<String> TASK_FAILURES =
+      List.of(
+          "io.grpc.internal.SerializeReentrantCallsDirectExecutor",
+          "io.netty.util.concurrent.AbstractEventExecutor",
+          "io.netty.util.concurrent.GlobalEventExecutor",
+          "io.netty.util.concurrent.DefaultPromise");
+
+  private static final String JOURNAL = "systemd/journal";
+  private static final String JOURNAL_SOCKET = "/run/systemd/journal/socket";
+
+  private static final List<LogQueue> QUEUES = new CopyOnWriteArrayList<>();
+
+  /// Guards the two fields below. Nobody holds it while waiting for an output.
+  private static final ReentrantLock ORDER = new ReentrantLock();
+
+  /// Set for the threads whose lines are dropped, and for those that they start.
+  private static final InheritableThreadLocal<BooleanSupplier> MUTED =
+      new InheritableThreadLocal<>();
+
+  private static boolean isEnding;
+  private static boolean hasEnded;
+
+  private Logs() {}
+
+  /// Opens the outputs and sets the level.
+  public static void configure(NodeConfig.Logging logging) {
+    var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+    root.detachAndStopAllAppenders();
+    for (String output : new LinkedHashSet<>(logging.outputs())) {
+      root.addAppender(appender(context, logging.console(), output));
+    }
+    Level level = level(logging.level());
+    root.setLevel(level);
+    limitLibraryLogs(context, level);
+    reportFatalTaskFailures(context);
+  }
+
+  static void reportFatalTaskFailures(LoggerContext context) {
+    var reporter =
+        new UnsynchronizedAppenderBase<ILoggingEvent>() {
+          @Override
+          protected void append(ILoggingEvent event) {
+            if (event.getThrowableProxy() instanceof ThrowableProxy thrown
+                && BackgroundFailures.isFatal(thrown.getThrowable())) {
+              BackgroundFailures.report(thrown.getThrowable());
+            }
+          }
+        };
+    reporter.start();
+    for (String name : TASK_FAILURES) {
+      context.getLogger(name).setLevel(Level.WARN);
+      context.getLogger(name).addAppender(reporter);
+    }
+  }
+
+  /// Logs to standard error if logging is not configured yet, for failures before the flags are
+  /// read.
+  public static void openIfClosed() {
+    var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    if (!context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).iteratorForAppenders().hasNext()) {
+      configure(new NodeConfig.Logging(NodeConfig.Logging.Level.INFO, false, List.of("stderr")));
+    }
+  }
+
+  /// Drops the lines of this thread and of all that it starts, while the condition holds.
+  public static void muteWhile(BooleanSupplier condition) {
+    MUTED.set(condition);
+  }
+
+  /// Whether this thread's lines are dropped.
+  public static boolean isMuted() {
+    BooleanSupplier condition = MUTED.get();
+    return condition != null && condition.getAsBoolean();
+  }
+
+  /// Changes the log level.
+  public static void setLevel(NodeConfig.Logging.Level level) {
+    var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(level));
+  }
+
+  /// Runs `lastLine` and drops all that is logged afterwards. People and Kubernetes look for the
+  /// reason of an exit in the last line, but other threads log until the process ends.
+  public static void endWith(Runnable lastLine) {
+    ORDER.lock();
+    try {
+      hasEnded = true;
+      isEnding = true;
+      lastLine.run();
+    } finally {
+      isEnding = false;
+      ORDER.unlock();
+    }
+  }
+
+  /// Waits until the outputs have taken all lines.
+  ///
+  /// @param nanos how long to wait for ordinary lines
+  /// @param reasonNanos how long to wait for those of [#endWith]
+  public static void flush(long nanos, long reasonNanos) {
+    long start = System.nanoTime();
+    try {
+      for (LogQueue queue : QUEUES) {
+        queue.awaitEmpty(start + nanos);
+        queue.keepOnlyReason();
+      }
+      for (LogQueue queue : QUEUES) {
+        queue.awaitEmpty(start + reasonNanos);
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /// How many lines the outputs could not take.
+  public static long droppedLines() {
+    return LogQueue.DROPPED.sum();
+  }
+
+  private static Output appender(LoggerContext context, boolean console, String output) {
+    var lines = new LineEncoder(console);
+    LogQueue queue = LogQueue.start(output, stream(output));
+    QUEUES.add(queue);
+    var appender = new Output(output.equals(JOURNAL) ? new JournalEncoder(lines) : lines, queue);
+    appender.setContext(context);
+    appender.start();
+    return appender;
+  }
+
+  /// Encodes each line on the thread that logs it, and queues it unless the log has ended.
+  private static final class Output extends UnsynchronizedAppenderBase<ILoggingEvent> {
+    private final Encoder<ILoggingEvent> encoder;
+    private final LogQueue queue;
+    private final RepeatedLines repeated = new RepeatedLines();
+
+    Output(Encoder<ILoggingEvent> encoder, LogQueue queue) {
+      this.encoder = encoder;
+      this.queue = queue;
+    }
+
+    @Override
+    protected void append(ILoggingEvent event) {
+      if (isMuted()) {
+        return;
+      }
+      // The thread that logs the reason of an exit holds the lock.
+      if (!ORDER.isHeldByCurrentThread() && !repeated.admits(event, System.nanoTime())) {
+        LogQueue.DROPPED.increment();
+        return;
+      }
+      byte[] line = encoder.encode(event);
+      ORDER.lock();
+      try {
+        if (isEnding || !hasEnded) {
+          queue.add(line, isEnding);
+        }
+      } finally {
+        ORDER.unlock();
+      }
+    }
+  }
+
+  private static OutputStream stream(String output) {
+    return switch (output) {
+      case "default", "stderr", "/dev/stderr" -> new FileOutputStream(FileDescriptor.err);
+      case "stdout", "/dev/stdout" -> new FileOutputStream(FileDescriptor.out);
+      case JOURNAL -> {
+        if (!Files.exists(Path.of(JOURNAL_SOCKET))) {
+          throw StartFailure.configuration(
+              "cannot write the log to %s (--log-outputs): there is no %s"
+                  .formatted(JOURNAL, JOURNAL_SOCKET));
+        }
+        yield new JournalStream(JOURNAL_SOCKET);
+      }
+      case String file -> {
+        try {
+          yield new FileOutputStream(file, true);
+        } catch (IOException e) {
+          throw StartFailure.configuration(
+              "cannot write the log to " + file + " (--log-outputs): " + e.getMessage());
+        }
+      }
+    };
+  }
+
+  private static Level level(NodeConfig.Logging.Level level) {
+    return switch (level) {
+      case DEBUG -> Level.DEBUG;
+      case INFO -> Level.INFO;
+      case WARN -> Level.WARN;
+      case ERROR, FATAL -> Level.ERROR;
+    };
+  }
+
+  /// Limits libraries to warnings and errors, and routes `java.util.logging`, which gRPC uses, to
+  /// SLF4J.
+  private static void limitLibraryLogs(LoggerContext context, Level level) {
+    Level libraries = level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN;
+    LIBRARIES.forEach(library -> context.getLogger(library).setLevel(libraries));
+    NOISY.forEach(logger -> context.getLogger(logger).setLevel(Level.ERROR));
+    LogManager.getLogManager().reset();
+    java.util.logging.Logger.getLogger("").setLevel(java.util.logging.Level.WARNING);
+    SLF4JBridgeHandler.install();
+  }
+}

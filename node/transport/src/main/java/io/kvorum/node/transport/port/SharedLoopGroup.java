@@ -1,0 +1,48 @@
+package io.kvorum.node.transport.port;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
+
+/// An event loop that connections share with Raft, and a second one for a crowd. The second one's
+/// thread starts with its first connection.
+///
+/// A request on the shared loop reaches Raft without waking a thread. But Raft waits while the
+/// connections take their turns, see [LoopRounds], so their number is limited.
+final class SharedLoopGroup extends MultiThreadIoEventLoopGroup {
+
+  /// Bounds the work that no turn counts, such as decrypting and writing.
+  static final int MAX_SHARING_CONNECTIONS = 128;
+
+  private final IoEventLoop shared = super.next();
+  private final IoEventLoop overflow = super.next();
+  private final Semaphore places = new Semaphore(MAX_SHARING_CONNECTIONS);
+
+  SharedLoopGroup(ThreadFactory threads, IoHandlerFactory transport) {
+    super(2, threads, transport);
+  }
+
+  IoEventLoop shared() {
+    return shared;
+  }
+
+  @Override
+  @SuppressWarnings("deprecation") // Netty's ServerBootstrap registers its connections this way.
+  public ChannelFuture register(Channel channel) {
+    if (!places.tryAcquire()) {
+      return overflow.register(channel);
+    }
+    var _ = channel.closeFuture().addListener(_ -> places.release());
+    return shared.register(channel);
+  }
+
+  /// Returns the shared loop, which also accepts the connections.
+  @Override
+  public IoEventLoop next() {
+    return shared;
+  }
+}

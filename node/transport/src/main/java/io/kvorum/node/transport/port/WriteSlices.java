@@ -1,0 +1,98 @@
+package io.kvorum.node.transport.port;
+
+import io.kvorum.node.transport.limits.Share;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.PendingWriteQueue;
+import java.nio.channels.ClosedChannelException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Limits how much output a connection encrypts and sends in one turn of its event loop. The rest
+/// waits here until the other connections have had their turn, so a large response does not delay
+/// their watch events. [TimeSlices] does the same for input.
+///
+/// Waiting bytes count against the channel's writability. HTTP/2 therefore holds back further data,
+/// and can still put a small response between the frames of a large one.
+final class WriteSlices extends ChannelOutboundHandlerAdapter {
+
+  /// Encrypting and sending this much takes about a millisecond.
+  static final int TURN_BYTES = 256 * 1024;
+
+  /// Not null while the next turn is scheduled.
+  private @Nullable PendingWriteQueue waiting;
+
+  /// Bytes passed on since the last pause.
+  private int written;
+
+  private final Supplier<Share> share;
+
+  WriteSlices(Supplier<Share> share) {
+    this.share = share;
+  }
+
+  @Override
+  public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+    var bytes = (ByteBuf) message;
+    while (bytes.readableBytes() > TURN_BYTES) {
+      // If a slice fails, the connection closes and the last slice fails too.
+      writeSlice(ctx, bytes.readRetainedSlice(TURN_BYTES), ctx.newPromise());
+    }
+    writeSlice(ctx, bytes, promise);
+  }
+
+  private void writeSlice(ChannelHandlerContext ctx, ByteBuf slice, ChannelPromise promise) {
+    if (waiting != null) {
+      waiting.add(slice, promise);
+      return;
+    }
+    written += slice.readableBytes();
+    if (written >= TURN_BYTES) {
+      waiting = new PendingWriteQueue(ctx);
+      scheduleTurn(ctx);
+    }
+    var _ = ctx.write(slice, promise);
+  }
+
+  private void scheduleTurn(ChannelHandlerContext ctx) {
+    LoopRounds rounds = LoopRounds.ofResponses(ctx.executor());
+    rounds.enqueue(share.get(), () -> rounds.runCharged(() -> takeTurn(ctx)));
+  }
+
+  private void takeTurn(ChannelHandlerContext ctx) {
+    PendingWriteQueue queue = waiting;
+    if (queue == null) {
+      return;
+    }
+    written = 0;
+    while (written < TURN_BYTES && queue.current() instanceof ByteBuf slice) {
+      written += slice.readableBytes();
+      var _ = queue.removeAndWrite();
+    }
+    if (written < TURN_BYTES) {
+      waiting = null;
+    } else {
+      scheduleTurn(ctx);
+    }
+    ctx.flush();
+  }
+
+  /// Output that was written before the close must not be lost.
+  @Override
+  public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
+    if (waiting != null) {
+      var _ = waiting.removeAndWriteAll();
+      ctx.flush();
+    }
+    var _ = ctx.close(promise);
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext ctx) {
+    if (waiting != null) {
+      waiting.removeAndFailAll(new ClosedChannelException());
+    }
+  }
+}

@@ -1,0 +1,147 @@
+package io.kvorum.node.transport.process;
+
+import io.kvorum.node.config.ExitCode;
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.transport.logging.Logs;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/// Exits the process without depending on any other thread.
+///
+/// The JVM's exit, `halt` included, runs the exit handlers of native libraries. RocksDB's handler
+/// waits for its threads, and one of them may be waiting to enter the JVM. That deadlock would keep
+/// the ports and the data directory locked. So this class calls `_exit` directly. Everything that
+/// must be durable is already on disk.
+public final class ProcessExit {
+
+  private static final Logger LOG = LoggerFactory.getLogger("node");
+
+  /// The time limit for a graceful shutdown. It is below Kubernetes' default grace period of 30 s.
+  private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(25);
+
+  /// How long an exit waits for a slow reader of the log, unless a failure's reason is unwritten.
+  private static final long FINAL_LOG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /// Set for a JVM that writes a start-up cache during its normal exit. `_exit` is still looked up,
+  /// so that the cache includes the lookup.
+  private static final String JVM_ENDS = "kvorum.jvm-ends";
+
+  /// A process that a signal ends exits with this plus the signal's number.
+  private static final int SIGNAL_BASE = 128;
+
+  /// Kubernetes shows the last 2,048 bytes of a failed container's log. The whole line must fit.
+  private static final int MAX_REASON_LENGTH = 1_200;
+
+  private static final int RESERVE_BYTES = 1 << 20;
+
+  private ProcessExit() {}
+
+  /// Sets the handler of uncaught failures. A full heap leaves it no room to log or even to exit,
+  /// so some is set aside. If it fails anyway, the process ends.
+  public static void onUncaught(Consumer<Throwable> handler) {
+    var reserve = new AtomicReference<byte @Nullable []>(new byte[RESERVE_BYTES]);
+    Thread.setDefaultUncaughtExceptionHandler((_, failure) -> {
+      reserve.set(null);
+      try {
+        handler.accept(failure);
+      } catch (OutOfMemoryError _) {
+        exit(ExitCode.OUT_OF_MEMORY.code());
+      } catch (Throwable _) {
+        exit(ExitCode.INTERNAL.code());
+      }
+    });
+  }
+
+  /// Ends the process at once, with the exit code of a signal.
+  public static void bySignal(int signal) {
+    now(SIGNAL_BASE + signal);
+  }
+
+  /// Bounds the graceful stop that a first signal asks for. A second signal stops at once.
+  public static void onStopSignal(boolean first, int signal) {
+    if (!first) {
+      now(SIGNAL_BASE + signal, "received a second signal; stopping immediately");
+    }
+    atLatest(ExitCode.FATAL);
+  }
+
+  /// Ends the log with one short line that says why the process ends and what to do. It also sets
+  /// an exit deadline, so that nothing can block the exit, not even a stalled log reader.
+  public static ExitCode logReason(StartFailure failure) {
+    ExitCode code = failure.exitCode();
+    atLatest(code);
+    String why = String.valueOf(failure.getMessage()).replaceAll("\\s+", " ");
+    Logs.endWith(() -> {
+      if (failure.getCause() != null) {
+        LOG.error("stopping because of an error", failure.getCause());
+      }
+      LoggingEventBuilder line = LOG.atError().addKeyValue("exit-code", code.code());
+      if (code.code() != 0) {
+        line = line.addMarker(Logs.FATAL);
+      }
+      (code.remedy().isEmpty() ? line : line.addKeyValue("what-to-do", code.remedy()))
+          .log(why.substring(0, Math.min(why.length(), MAX_REASON_LENGTH)));
+    });
+    return code;
+  }
+
+  /// Ends the process as soon as the log is written.
+  public static void now(int code) {
+    Logs.flush(FINAL_LOG_TIMEOUT_NANOS, CLOSING_NANOS);
+    exit(code);
+  }
+
+  @SuppressWarnings("restricted") // The launcher lets this program call native code.
+  private static void exit(int code) {
+    try {
+      Linker linker = Linker.nativeLinker();
+      MethodHandle exit =
+          linker.downcallHandle(
+              linker.defaultLookup().findOrThrow("_exit"),
+              FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT));
+      if (!Boolean.getBoolean(JVM_ENDS)) {
+        exit.invokeExact(code);
+      }
+    } catch (Throwable unavailable) {
+      // The function is missing, or there is no memory to look it up. Fall back to halt.
+      LOG.warn("the JVM ends this process", unavailable);
+      Logs.flush(FINAL_LOG_TIMEOUT_NANOS, 0);
+    } finally {
+      Runtime.getRuntime().halt(code);
+    }
+  }
+
+  /// Logs the reason and exits, even if the log is stuck.
+  static void now(int code, String why) {
+    try {
+      LOG.warn(why);
+      Logs.flush(FINAL_LOG_TIMEOUT_NANOS, 0);
+    } finally {
+      exit(code);
+    }
+  }
+
+  /// Exits with this code if the process is still running after the shutdown time limit.
+  private static void atLatest(ExitCode code) {
+    long deadline = System.nanoTime() + CLOSING_NANOS;
+    Thread.ofPlatform()
+        .daemon()
+        .name("stop-watch")
+        .start(() -> {
+          while (System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(deadline - System.nanoTime());
+          }
+          now(code.code(), "graceful shutdown took too long; stopping immediately");
+        });
+  }
+}

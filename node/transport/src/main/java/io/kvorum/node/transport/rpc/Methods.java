@@ -1,0 +1,227 @@
+package io.kvorum.node.transport.rpc;
+
+import io.grpc.Status;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/// Every gRPC method that clients can call, and how members and proxies treat it.
+///
+/// A new method needs a row here. `MethodsTest` compares the table with the protobuf descriptors.
+public final class Methods {
+
+  /// One row of the table.
+  ///
+  /// @param name the full name, such as `etcdserverpb.KV/Put`
+  /// @param servedByLearner whether a learner serves it; of ranges, only serializable ones
+  /// @param jsonPaths its paths in the JSON gateway, below `/v3/`
+  public record Method(
+      String name,
+      Callers callers,
+      boolean servedByLearner,
+      Accounting accounting,
+      Proxying proxying,
+      List<String> jsonPaths) {
+
+    public Method {
+      jsonPaths = List.copyOf(jsonPaths);
+    }
+  }
+
+  /// Who may call a method while authentication is enabled.
+  public enum Callers {
+    /// No credentials are needed.
+    ANYONE,
+    /// The handler decides, because the answer depends on the request.
+    HANDLER,
+    /// Any authenticated user.
+    USER,
+    /// Users with the root role.
+    ROOT
+  }
+
+  /// How a member bounds the memory of a method's responses.
+  public enum Accounting {
+    /// The handler reserves it, or paces its stream.
+    HANDLER,
+    /// A response that does not fit is dropped, and the call runs again in its turn. Only for
+    /// reads.
+    REPEAT,
+    /// The response is counted, and left out if the account is overdrawn.
+    COUNT
+  }
+
+  /// What the gRPC proxy does with a call.
+  public enum Proxying {
+    /// Forwards it unchanged.
+    FORWARD,
+    /// Applies the namespace to its keys, and evicts cached reads of the keys that it writes.
+    REWRITE,
+    /// Applies the namespace, and answers from the cache if it can.
+    CACHE,
+    /// Applies the namespace if there are keys, and clears the whole cache.
+    CLEAR,
+    /// Serves it with a handler of its own.
+    OWN
+  }
+
+  private static final String HEALTH = "grpc.health.v1.Health/";
+
+  /// Each service, then its methods: name, callers, served by a learner, accounting, proxying, JSON
+  /// paths.
+  private static final String TABLE =
+      """
+      etcdserverpb.KV
+        Range                 HANDLER  yes  HANDLER  CACHE    kv/range
+        RangeStream           HANDLER  yes  HANDLER  REWRITE
+        Put                   HANDLER  no   HANDLER  REWRITE  kv/put
+        DeleteRange           HANDLER  no   HANDLER  REWRITE  kv/deleterange
+        Txn                   HANDLER  no   HANDLER  REWRITE  kv/txn
+        Compact               HANDLER  no   COUNT    REWRITE  kv/compaction
+      etcdserverpb.Watch
+        Watch                 HANDLER  no   HANDLER  OWN      watch
+      etcdserverpb.Lease
+        LeaseGrant            HANDLER  no   COUNT    FORWARD  lease/grant
+        LeaseRevoke           HANDLER  no   COUNT    REWRITE  lease/revoke kv/lease/revoke
+        LeaseKeepAlive        HANDLER  no   HANDLER  OWN      lease/keepalive
+        LeaseTimeToLive       HANDLER  no   HANDLER  REWRITE  lease/timetolive kv/lease/timetolive
+        LeaseLeases           HANDLER  no   HANDLER  FORWARD  lease/leases kv/lease/leases
+      etcdserverpb.Cluster
+        MemberAdd             ROOT     no   COUNT    FORWARD  cluster/member/add
+        MemberRemove          ROOT     no   COUNT    FORWARD  cluster/member/remove
+        MemberUpdate          ROOT     no   COUNT    FORWARD  cluster/member/update
+        MemberList            USER     no   REPEAT   OWN      cluster/member/list
+        MemberPromote         ROOT     no   COUNT    FORWARD  cluster/member/promote
+      etcdserverpb.Maintenance
+        Alarm                 HANDLER  no   COUNT    FORWARD  maintenance/alarm
+        Status                USER     yes  REPEAT   FORWARD  maintenance/status
+        Defragment            ROOT     no   COUNT    FORWARD  maintenance/defragment
+        Hash                  ROOT     no   COUNT    FORWARD  maintenance/hash
+        HashKV                ROOT     no   COUNT    FORWARD  maintenance/hashkv
+        Snapshot              ROOT     yes  HANDLER  FORWARD  maintenance/snapshot
+        MoveLeader            ROOT     no   COUNT    FORWARD  maintenance/transfer-leadership
+        Downgrade             ROOT     no   COUNT    FORWARD  maintenance/downgrade
+      etcdserverpb.Auth
+        AuthEnable            HANDLER  no   COUNT    CLEAR    auth/enable
+        AuthDisable           HANDLER  no   COUNT    CLEAR    auth/disable
+        AuthStatus            HANDLER  no   COUNT    CLEAR    auth/status
+        Authenticate          ANYONE   no   COUNT    CLEAR    auth/authenticate
+        UserAdd               HANDLER  no   COUNT    CLEAR    auth/user/add
+        UserGet               HANDLER  no   REPEAT   CLEAR    auth/user/get
+        UserList              HANDLER  no   REPEAT   CLEAR    auth/user/list
+        UserDelete            HANDLER  no   COUNT    CLEAR    auth/user/delete
+        UserChangePassword    HANDLER  no   COUNT    CLEAR    auth/user/changepw
+        UserGrantRole         HANDLER  no   COUNT    CLEAR    auth/user/grant
+        UserRevokeRole        HANDLER  no   COUNT    CLEAR    auth/user/revoke
+        RoleAdd               HANDLER  no   COUNT    CLEAR    auth/role/add
+        RoleGet               HANDLER  no   REPEAT   CLEAR    auth/role/get
+        RoleList              HANDLER  no   REPEAT   CLEAR    auth/role/list
+        RoleDelete            HANDLER  no   COUNT    CLEAR    auth/role/delete
+        RoleGrantPermission   HANDLER  no   COUNT    CLEAR    auth/role/grant
+        RoleRevokePermission  HANDLER  no   COUNT    CLEAR    auth/role/revoke
+      v3lockpb.Lock
+        Lock                  HANDLER  no   COUNT    CLEAR    lock/lock
+        Unlock                HANDLER  no   COUNT    CLEAR    lock/unlock
+      v3electionpb.Election
+        Campaign              HANDLER  no   COUNT    CLEAR    election/campaign
+        Proclaim              HANDLER  no   COUNT    CLEAR    election/proclaim
+        Leader                HANDLER  no   HANDLER  REWRITE  election/leader
+        Observe               HANDLER  no   HANDLER  REWRITE  election/observe
+        Resign                HANDLER  no   COUNT    CLEAR    election/resign
+      kvorum.Archive
+        Changes               ROOT     no   HANDLER  FORWARD
+        Hold                  ROOT     no   COUNT    FORWARD
+        Holds                 ROOT     no   REPEAT   FORWARD
+        Clock                 USER     no   COUNT    FORWARD
+      kvorum.Standby
+        Get                   ROOT     no   REPEAT   FORWARD
+        Update                ROOT     no   COUNT    CLEAR
+      kvorum.Tenancy
+        Accounts              ROOT     no   REPEAT   FORWARD
+        SetTenant             ROOT     no   COUNT    CLEAR
+      grpc.health.v1.Health
+        Check                 ANYONE   yes  COUNT    FORWARD
+        Watch                 ANYONE   yes  HANDLER  FORWARD
+      """;
+
+  private static final String PEER = "kvorum.peer.Peer/";
+
+  private static final Map<String, Method> BY_NAME = parse();
+
+  /// A method without a row gets the most restrictive treatment.
+  private static final Method UNLISTED =
+      new Method("", Callers.ROOT, false, Accounting.COUNT, Proxying.FORWARD, List.of());
+
+  /// The writes that etcd's Go client or jetcd repeats after Unavailable, and whose second attempt
+  /// would have another effect or answer.
+  private static final Set<String> REPEATED_IF_UNAVAILABLE =
+      Set.of(
+          "etcdserverpb.KV/Compact",
+          "etcdserverpb.Lease/LeaseGrant",
+          "etcdserverpb.Lease/LeaseRevoke");
+
+  private Methods() {}
+
+  /// All rows, in no particular order.
+  public static Collection<Method> all() {
+    return BY_NAME.values();
+  }
+
+  /// The row of a method, by its full name.
+  public static Method named(String name) {
+    return BY_NAME.getOrDefault(name, UNLISTED);
+  }
+
+  /// Whether the peer port refuses this method and points the caller to the client port.
+  public static boolean isRefusedOnPeerPort(String name) {
+    return BY_NAME.containsKey(name) && !name.startsWith(HEALTH);
+  }
+
+  /// Whether only members or root can call this method, with very many changes in a request.
+  static boolean mayCarryBatches(String name) {
+    return name.startsWith(PEER) || name.equals("kvorum.Standby/Update");
+  }
+
+  /// Whether a call of this method is known to have a single request.
+  public static boolean hasOneRequest(String name) {
+    return (BY_NAME.containsKey(name) || name.startsWith(PEER))
+        && !name.equals(PEER + "Deliver")
+        && !name.equals("etcdserverpb.Watch/Watch")
+        && !name.equals("etcdserverpb.Lease/LeaseKeepAlive");
+  }
+
+  /// Returns the status to end a call with. Unavailable becomes Unknown, with the same text, if a
+  /// client would otherwise repeat a write that may have taken effect. "No leader" has had none.
+  static Status notRepeated(String name, Status status) {
+    boolean repeated =
+        status.getCode() == Status.Code.UNAVAILABLE
+            && REPEATED_IF_UNAVAILABLE.contains(name)
+            && !ApiError.NO_LEADER.text().equals(status.getDescription());
+    return repeated ? Status.UNKNOWN.withDescription(status.getDescription()) : status;
+  }
+
+  private static Map<String, Method> parse() {
+    var methods = new HashMap<String, Method>();
+    String service = "";
+    for (String line : TABLE.lines().toList()) {
+      List<String> words = Stream.of(line.split(" ", -1)).filter(word -> !word.isEmpty()).toList();
+      if (words.size() == 1) {
+        service = words.getFirst();
+      } else {
+        var method =
+            new Method(
+                service + "/" + words.get(0),
+                Callers.valueOf(words.get(1)),
+                words.get(2).equals("yes"),
+                Accounting.valueOf(words.get(3)),
+                Proxying.valueOf(words.get(4)),
+                words.subList(5, words.size()));
+        methods.put(method.name(), method);
+      }
+    }
+    return Map.copyOf(methods);
+  }
+}

@@ -1,0 +1,291 @@
+package io.kvorum.node.transport.rpc;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Message;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.SecurityLevel;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.kvorum.node.net.limits.RequestLimit;
+import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.metrics.GrpcMetrics;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Wraps services so that a malformed request fails with etcd's error. grpc-java would treat it as
+/// a server bug and log a stack trace each time. It also tells a handler its connection.
+public final class RequestDecoding {
+
+  /// The methods that may use [ResponsePieces]. grpc-java is told that they stream: only then does
+  /// it send the headers at once, and let a call succeed without a message.
+  private static final Set<String> IN_PIECES =
+      Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn", "etcdserverpb.KV/DeleteRange");
+
+  /// More than the objects of the fullest batch of entries or copied changes. Its sender would
+  /// repeat it for ever, so this does not follow the heap.
+  private static final long BATCH_OBJECT_BYTES = 16 << 20;
+
+  /// Enough for the options of a newer client.
+  private static final int MAX_UNKNOWN_BYTES = 256;
+
+  private RequestDecoding() {}
+
+  public static ServerServiceDefinition of(ServerServiceDefinition service) {
+    var readable = ServerServiceDefinition.builder(service.getServiceDescriptor().getName());
+    service.getMethods().forEach(method -> readable.addMethod(readable(method)));
+    return readable.build();
+  }
+
+  private static <Q, S> ServerMethodDefinition<Read<Q>, S> readable(
+      ServerMethodDefinition<Q, S> method) {
+    MethodDescriptor<Q, S> own = method.getMethodDescriptor();
+    boolean inPieces = IN_PIECES.contains(own.getFullMethodName());
+    long maxObjectBytes =
+        Methods.mayCarryBatches(own.getFullMethodName())
+            ? BATCH_OBJECT_BYTES
+            : RequestLimit.OF_PROCESS.aloneBytes();
+    MethodDescriptor<Read<Q>, S> outer =
+        own.toBuilder(
+                new Reader<>(own.getRequestMarshaller(), measuredType(own), maxObjectBytes),
+                own.getResponseMarshaller())
+            .setType(inPieces ? MethodDescriptor.MethodType.SERVER_STREAMING : own.getType())
+            .build();
+    ServerCallHandler<Q, S> handler = method.getServerCallHandler();
+    return ServerMethodDefinition.create(
+        outer,
+        (call, headers) -> {
+          var inner = new Call<>(call, own);
+          ConnectionMemory connection = call.getAttributes().get(ConnectionMemory.OF_TRANSPORT);
+          Context context = Context.current().withValue(ConnectionMemory.OF_CALL, connection);
+          var pieces = call.getAttributes().get(ResponsePieces.OF_TRANSPORT);
+          if (inPieces && pieces != null) {
+            context = context.withValue(ResponsePieces.OF_CALL, pieces.apply(inner, headers));
+          }
+          return new Listener<>(inner, Contexts.interceptCall(context, inner, headers, handler));
+        });
+  }
+
+  /// Null if the method's requests are parsed whatever they hold.
+  private static @Nullable Descriptor measuredType(MethodDescriptor<?, ?> method) {
+    return method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
+        ? schema.getMethodDescriptor().getInputType()
+        : null;
+  }
+
+  /// A decoded request, or why decoding failed.
+  private sealed interface Read<Q> {
+    record Message<Q>(Q message) implements Read<Q> {}
+
+    record TooLarge<Q>() implements Read<Q> {}
+
+    record Unreadable<Q>(String reason) implements Read<Q> {}
+  }
+
+  private record Reader<Q>(
+      MethodDescriptor.Marshaller<Q> own, @Nullable Descriptor type, long maxObjectBytes)
+      implements MethodDescriptor.Marshaller<Read<Q>> {
+    @Override
+    public InputStream stream(Read<Q> request) {
+      throw new UnsupportedOperationException("requests are read here, not written");
+    }
+
+    @Override
+    public Read<Q> parse(InputStream bytes) {
+      try {
+        if (type == null) {
+          return new Read.Message<>(own.parse(bytes));
+        }
+        InputStream plain =
+            bytes.markSupported() ? bytes : new ByteArrayInputStream(bytes.readAllBytes());
+        ParsedSize size = ParsedSize.of(type, plain);
+        boolean isBulky =
+            size.objectBytes > Reservation.SMALL_BYTES || size.unknownBytes > MAX_UNKNOWN_BYTES;
+        return size.objectBytes > maxObjectBytes
+            ? new Read.TooLarge<>()
+            : new Read.Message<>(isBulky ? parseKnownFields(plain) : own.parse(plain));
+      } catch (IOException | RuntimeException unreadable) {
+        Throwable cause = unreadable.getCause() == null ? unreadable : unreadable.getCause();
+        return new Read.Unreadable<>(String.valueOf(cause.getMessage()));
+      }
+    }
+
+    /// A waiting call keeps its request, and unknown fields take far more than is reserved for
+    /// them.
+    private Q parseKnownFields(InputStream bytes) throws IOException {
+      return own instanceof MethodDescriptor.PrototypeMarshaller<Q> typed
+              && typed.getMessagePrototype() instanceof Message prototype
+          ? typed
+              .getMessageClass()
+              .cast(DiscardUnknownFieldsParser.wrap(prototype.getParserForType()).parseFrom(bytes))
+          : own.parse(bytes);
+    }
+  }
+
+  /// The call as the handler sees it. After a decoding failure, the handler's output is dropped.
+  private static final class Call<Q, S> extends ServerCall<Q, S> {
+    private final ServerCall<Read<Q>, S> outer;
+    private final MethodDescriptor<Q, S> method;
+    private final Context context = Context.current();
+    private volatile boolean ended;
+
+    Call(ServerCall<Read<Q>, S> outer, MethodDescriptor<Q, S> method) {
+      this.outer = outer;
+      this.method = method;
+    }
+
+    @Override
+    public void request(int messages) {
+      outer.request(messages);
+    }
+
+    @Override
+    public boolean isReady() {
+      return outer.isReady();
+    }
+
+    @Override
+    public void setOnReadyThreshold(int bytes) {
+      outer.setOnReadyThreshold(bytes);
+    }
+
+    @Override
+    public void setCompression(String compressor) {
+      outer.setCompression(compressor);
+    }
+
+    @Override
+    public void setMessageCompression(boolean enabled) {
+      outer.setMessageCompression(enabled);
+    }
+
+    @Override
+    public Attributes getAttributes() {
+      return outer.getAttributes();
+    }
+
+    @Override
+    public @Nullable String getAuthority() {
+      return outer.getAuthority();
+    }
+
+    @Override
+    public SecurityLevel getSecurityLevel() {
+      return outer.getSecurityLevel();
+    }
+
+    @Override
+    public MethodDescriptor<Q, S> getMethodDescriptor() {
+      return method;
+    }
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+      if (!ended) {
+        outer.sendHeaders(headers);
+      }
+    }
+
+    @Override
+    public void sendMessage(S message) {
+      if (!ended) {
+        outer.sendMessage(message);
+      }
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!ended) {
+        Status sent = Methods.notRepeated(method.getFullMethodName(), status);
+        GrpcMetrics.answered(context, sent);
+        outer.close(sent, trailers);
+      }
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return ended || outer.isCancelled();
+    }
+
+    /// Fails the call with etcd's message, which differs for unary and streaming calls.
+    void endUnreadable(String reason) {
+      ended = true;
+      boolean one = method.getType() == MethodDescriptor.MethodType.UNARY;
+      String what =
+          one
+              ? "grpc: error unmarshalling request: "
+              : "grpc: failed to unmarshal the received message: ";
+      GrpcMetrics.answered(context, Status.CANCELLED);
+      outer.close(Status.INTERNAL.withDescription(what + reason), new Metadata());
+    }
+  }
+
+  private static final class Listener<Q> extends ServerCall.Listener<Read<Q>> {
+    private final Call<Q, ?> call;
+    private final ServerCall.Listener<Q> handler;
+
+    Listener(Call<Q, ?> call, ServerCall.Listener<Q> handler) {
+      this.call = call;
+      this.handler = handler;
+    }
+
+    @Override
+    public void onMessage(Read<Q> request) {
+      if (call.ended) {
+        return;
+      }
+      switch (request) {
+        case Read.Message<Q>(Q message) -> handler.onMessage(message);
+        case Read.TooLarge<Q> _ -> {
+          call.close(ApiError.REQUEST_TOO_LARGE.status(), new Metadata());
+          call.ended = true;
+          handler.onCancel();
+        }
+        case Read.Unreadable<Q>(String reason) -> {
+          call.endUnreadable(reason);
+          handler.onCancel();
+        }
+      }
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!call.ended) {
+        handler.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      if (!call.ended) {
+        handler.onCancel();
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      if (!call.ended) {
+        handler.onComplete();
+      }
+    }
+
+    @Override
+    public void onReady() {
+      if (!call.ended) {
+        handler.onReady();
+      }
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.kvorum.node.transport.tls;
+
+import io.kvorum.node.net.tls.CertificateRules;
+import io.kvorum.node.transport.logging.RefusalLog;
+import io.netty.handler.ssl.SslContext;
+import java.net.SocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/// The TLS of listeners: their context, and a check of the client after the handshake.
+///
+/// The handshake is not enough, because the JDK does not verify a client that resumes a session. A
+/// revoked or expired certificate would keep working as long as its session can be resumed.
+public final class ServerTls {
+
+  private final Supplier<SslContext> contexts;
+  private final CertificateRules rules;
+  private final boolean requireCertificate;
+
+  ServerTls(Supplier<SslContext> contexts, CertificateRules rules, boolean requireCertificate) {
+    this.contexts = contexts;
+    this.rules = rules;
+    this.requireCertificate = requireCertificate;
+  }
+
+  /// Returns the context for the next connection.
+  public SslContext context() {
+    return contexts.get();
+  }
+
+  /// Whether clients must present a certificate.
+  public boolean requiresCertificate() {
+    return requireCertificate;
+  }
+
+  /// Checks a connection after its handshake. Logs and returns the reason to reject it, or returns
+  /// null.
+  ///
+  /// @param remote the client's address
+  public @Nullable String refusal(SSLSession session, @Nullable SocketAddress remote) {
+    String refusal = refusal(session);
+    if (refusal != null) {
+      RefusalLog.CONNECTIONS.record(remote, refusal);
+    }
+    return refusal;
+  }
+
+  /// Records a failed handshake. A plain disconnect, as from port scans and probes, is ignored.
+  public static void failed(@Nullable SocketAddress remote, Throwable cause) {
+    if (!(cause instanceof ClosedChannelException)) {
+      RefusalLog.CONNECTIONS.record(remote, String.valueOf(cause.getMessage()));
+    }
+  }
+
+  private @Nullable String refusal(SSLSession session) {
+    try {
+      Certificate[] shown = session.getPeerCertificates();
+      var chain = Arrays.copyOf(shown, shown.length, X509Certificate[].class);
+      for (X509Certificate certificate : chain) {
+        certificate.checkValidity();
+      }
+      rules.check(chain);
+      return null;
+    } catch (SSLPeerUnverifiedException noCertificate) {
+      return requireCertificate ? "no certificate was presented" : null;
+    } catch (CertificateException | ArrayStoreException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+}

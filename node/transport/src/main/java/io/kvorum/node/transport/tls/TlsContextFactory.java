@@ -1,0 +1,196 @@
+package io.kvorum.node.transport.tls;
+
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.config.TlsFiles;
+import io.kvorum.node.net.tls.CertificateRules;
+import io.kvorum.node.net.tls.PemFile;
+import io.kvorum.node.net.tls.ServerNames;
+import io.kvorum.node.net.tls.Trust;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Builds the TLS contexts for clients or for peers from their files.
+final class TlsContextFactory {
+
+  /// The ALPN protocols; the server's order decides. HTTP/2 comes first, because gRPC clients
+  /// behind proxies may also offer HTTP/1.1.
+  private static final List<String> CLIENT_PORT =
+      List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1);
+
+  private static final List<String> GRPC_ONLY = List.of(ApplicationProtocolNames.HTTP_2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(TlsContextFactory.class);
+
+  private final String flagPrefix;
+  private final TlsFiles files;
+  private final CertificateRules rules;
+
+  /// @param flagPrefix the prefix of the flags' names: `--` or `--peer-`
+  TlsContextFactory(String flagPrefix, TlsFiles files) {
+    this.flagPrefix = flagPrefix;
+    this.files = files;
+    this.rules =
+        new CertificateRules(
+            TlsReloader.ofRevocations(files.revocations()),
+            files.allowedCommonNames(),
+            files.allowedHostnames());
+  }
+
+  /// Returns a context for a port that serves both gRPC and HTTP.
+  SslContext acceptingClients() {
+    return accepting(CLIENT_PORT, ClientAuth.REQUIRE);
+  }
+
+  /// The same, for clients that may come without a certificate.
+  SslContext acceptingAnybody() {
+    return accepting(CLIENT_PORT, ClientAuth.OPTIONAL);
+  }
+
+  /// Returns a context for a gRPC-only port.
+  SslContext acceptingPeers() {
+    return accepting(GRPC_ONLY, ClientAuth.REQUIRE);
+  }
+
+  /// Returns the rules for the other side's certificate.
+  CertificateRules rules() {
+    return rules;
+  }
+
+  /// A context for dialling.
+  SslContext dialling() {
+    SslContextBuilder builder = SslContextBuilder.forClient();
+    boolean own = !files.dialCertificate().isEmpty();
+    if (own || files.canListen()) {
+      KeyPairFiles pair = own ? dialPair() : listenPair();
+      builder.keyManager(pair.key(), pair.chain());
+    }
+    boolean nobodyToTrust = files.isSelfSigned() && files.authorities().isEmpty();
+    return build(
+        builder,
+        GRPC_ONLY,
+        nobodyToTrust ? Trust.anyCertificate(rules::check) : Trust.in(authorities(), rules::check));
+  }
+
+  private SslContext accepting(List<String> protocols, ClientAuth demand) {
+    ServerNames.ignore();
+    KeyPairFiles pair = listenPair();
+    return build(
+        SslContextBuilder.forServer(pair.key(), pair.chain())
+            .clientAuth(files.requireClientCertificate() ? demand : ClientAuth.NONE),
+        protocols,
+        Trust.in(files.requireClientCertificate() ? authorities() : List.of(), rules::check));
+  }
+
+  private KeyPairFiles listenPair() {
+    return KeyPairFiles.read(
+        flagPrefix + "cert-file", files.certificate(), flagPrefix + "key-file", files.key());
+  }
+
+  private KeyPairFiles dialPair() {
+    return KeyPairFiles.read(
+        flagPrefix + "client-cert-file",
+        files.dialCertificate(),
+        flagPrefix + "client-key-file",
+        files.dialKey());
+  }
+
+  private SslContext build(SslContextBuilder builder, List<String> protocols, Trust trust) {
+    NettyTls.load();
+    try {
+      return builder
+          .sslProvider(SslProvider.JDK)
+          .trustManager(trust)
+          .protocols(versions())
+          .ciphers(cipherSuites())
+          .applicationProtocolConfig(
+              new ApplicationProtocolConfig(
+                  Protocol.ALPN,
+                  SelectorFailureBehavior.NO_ADVERTISE,
+                  SelectedListenerFailureBehavior.ACCEPT,
+                  protocols))
+          .build();
+    } catch (SSLException | IllegalArgumentException e) {
+      throw StartFailure.configuration(
+          "cannot set up TLS from "
+              + flagPrefix
+              + "cert-file, "
+              + flagPrefix
+              + "key-file and "
+              + "--cipher-suites: "
+              + e.getMessage());
+    }
+  }
+
+  private List<String> versions() {
+    var versions = new ArrayList<String>();
+    if (!files.minVersion().equals("TLS1.3")) {
+      versions.add("TLSv1.2");
+    }
+    if (!files.maxVersion().equals("TLS1.2")) {
+      versions.add("TLSv1.3");
+    }
+    return versions;
+  }
+
+  /// Returns the configured suites plus those of TLS 1.3, which are not configurable, or null for
+  /// the JVM's defaults. Suites that the JVM has dropped, but guides still list, are skipped.
+  private @Nullable Iterable<String> cipherSuites() {
+    if (files.cipherSuites().isEmpty()) {
+      return null;
+    }
+    List<String> known = supportedSuites();
+    var suites =
+        new ArrayList<>(files.cipherSuites().stream().map(TlsContextFactory::fullName).toList());
+    List<String> unknown = suites.stream().filter(suite -> !known.contains(suite)).toList();
+    suites.removeAll(unknown);
+    if (suites.isEmpty()) {
+      throw StartFailure.configuration(
+          "--cipher-suites=%s names no cipher suite that this JVM supports"
+              .formatted(String.join(",", unknown)));
+    }
+    if (!unknown.isEmpty()) {
+      LOG.warn("--cipher-suites: ignoring {}, which this JVM does not support", unknown);
+    }
+    suites.addAll(
+        List.of(
+            "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"));
+    return suites;
+  }
+
+  /// Go knows two suites by a shorter name as well.
+  private static String fullName(String suite) {
+    return suite.endsWith("_CHACHA20_POLY1305") ? suite + "_SHA256" : suite;
+  }
+
+  private static List<String> supportedSuites() {
+    try {
+      return List.of(SSLContext.getDefault().getSupportedSSLParameters().getCipherSuites());
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has TLS", e);
+    }
+  }
+
+  private List<X509Certificate> authorities() {
+    return files.authorities().isEmpty()
+        ? Trust.machineAuthorities()
+        : PemFile.read(
+                flagPrefix + "trusted-ca-file", files.authorities(), StartFailure::configuration)
+            .certificates();
+  }
+}

@@ -1,0 +1,485 @@
+package io.kvorum.node.transport.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.testkit.Seeds;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The account, with a clock and checks that the test drives.
+final class ClientMemoryTest {
+  private static final int MEBIBYTE = 1 << 20;
+  private static final long CAPACITY = 16 * MEBIBYTE;
+
+  private static final byte[] ZEROS = new byte[16 * MEBIBYTE];
+
+  private long nowNanos;
+  private final List<Runnable> checks = new ArrayList<>();
+  private final ClientMemory memory =
+      new ClientMemory(CAPACITY, () -> nowNanos, checks::add, HeapBreaker.disabled());
+  private final List<Client> clients = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
+
+  private final class Client {
+    final EmbeddedChannel channel = new EmbeddedChannel();
+    final ConnectionMemory connection;
+    final ArrayDeque<ChannelPromise> unread = new ArrayDeque<>();
+
+    Client() {
+      channel.freezeTime();
+      memory.open(channel);
+      connection = ConnectionMemory.of(channel);
+      clients.add(this);
+    }
+
+    Client of(String tenant) {
+      var _ = connection.calledBy(tenant, tenant);
+      return this;
+    }
+
+    Reservation ask(String name, long bytes) {
+      Reservation reservation = connection.reservation();
+      if (reservation.maybeTake(bytes)) {
+        events.add(name);
+      } else {
+        reservation.await(bytes, () -> events.add(name), () -> events.add(name + " refused"));
+      }
+      return reservation;
+    }
+
+    Client send(int bytes) {
+      connection.write(
+          Unpooled.wrappedBuffer(ZEROS, 0, bytes),
+          channel.newPromise(),
+          (_, written) -> unread.add(written));
+      return this;
+    }
+
+    void sendInTurn(int bytes) {
+      Reservation piece = connection.reservation();
+      var _ = channel.closeFuture().addListener(_ -> piece.close());
+      piece.resetForPiece();
+      piece.await(
+          bytes,
+          () -> {
+            send(bytes);
+            piece.close();
+          },
+          null);
+    }
+
+    void read(int slices) {
+      for (int i = 0; i < slices && !unread.isEmpty(); i++) {
+        unread.remove().setSuccess();
+      }
+    }
+  }
+
+  private void pass(Duration time) {
+    nowNanos += time.toNanos();
+    for (long tick = Math.min(200, time.toMillis() / ClientProgress.TICK_MILLIS);
+        tick > 0;
+        tick--) {
+      for (Client client : clients) {
+        client.channel.advanceTimeBy(ClientProgress.TICK_MILLIS, TimeUnit.MILLISECONDS);
+        client.channel.runPendingTasks();
+      }
+    }
+    List<Runnable> due = List.copyOf(checks);
+    checks.clear();
+    due.forEach(Runnable::run);
+    clients.forEach(client -> client.channel.runPendingTasks());
+  }
+
+  @Test
+  void modestClient_overtakesAGreedyOne_andSmallWorkNeverWaits() {
+    var greedy = new Client();
+    Reservation first = greedy.ask("first", CAPACITY);
+    List<Reservation> more =
+        List.of(greedy.ask("a", 12 * MEBIBYTE), greedy.ask("b", 12 * MEBIBYTE));
+    Reservation modest = new Client().ask("modest", 13 * MEBIBYTE);
+    new Client().ask("small", ClientMemory.FREE_BYTES);
+
+    for (Reservation done : List.of(first, more.getFirst(), modest)) {
+      done.close();
+      pass(Duration.ZERO);
+    }
+
+    assertThat(events).containsExactly("first", "small", "a", "modest", "b");
+  }
+
+  @Test
+  void workThatFitsOnlyWhenOthersLeave_waits_andHoldsUpNobody() {
+    var crowd = new Client();
+    crowd.connection.keep(CAPACITY);
+    Reservation large = new Client().connection.reservation();
+    assertThat(large.maybeTake(8 * MEBIBYTE)).isFalse();
+    assertThat(large.isTooLarge()).isFalse();
+    large.awaitMore(() -> events.add("large"), null);
+    new Client().ask("modest", MEBIBYTE);
+    pass(Duration.ofSeconds(1));
+    assertThat(events).containsExactly("modest");
+
+    crowd.channel.close().syncUninterruptibly();
+    pass(Duration.ofSeconds(1));
+
+    assertThat(events).containsExactly("modest", "large");
+  }
+
+  @Test
+  void overdraft_sparesALargeRequest_thatTheMemberIsSlowToAnswer() {
+    var patient = new Client();
+    var upload = new Upload(patient.connection);
+    assertThat(upload.mayRead(MEBIBYTE, () -> {}, () -> {})).isTrue();
+    upload.arrived(MEBIBYTE);
+    upload.completed();
+    pass(Duration.ofSeconds(20));
+
+    List<Client> crowd = Stream.generate(Client::new).limit(100).toList();
+    crowd.forEach(client -> client.connection.keep(MEBIBYTE / 4));
+    pass(Duration.ZERO);
+
+    assertThat(crowd).anyMatch(client -> !client.channel.isOpen());
+    assertThat(patient.channel.isOpen()).isTrue();
+  }
+
+  @Test
+  void overdraft_byManySmallConnections_closesTheNewest() {
+    var early = new Client();
+    early.connection.keep(MEBIBYTE / 4);
+
+    List<Client> crowd = Stream.generate(Client::new).limit(200).toList();
+    var probe = new Client();
+    crowd.forEach(client -> client.connection.keep(MEBIBYTE / 8));
+    pass(Duration.ZERO);
+
+    assertThat(crowd.getLast().channel.isOpen()).isFalse();
+    assertThat(List.of(early, crowd.getFirst(), probe)).allMatch(client -> client.channel.isOpen());
+  }
+
+  @Test
+  void wholeMessage_waitsForASlowReader_andHoldsUpNobody() {
+    Client slow = new Client().send(12 * MEBIBYTE);
+    new Client()
+        .connection
+        .reservation()
+        .awaitWhole(12 * MEBIBYTE, () -> events.add("whole"), null);
+    new Client().ask("modest", MEBIBYTE);
+    pass(Duration.ofSeconds(3));
+    assertThat(events).containsExactly("modest");
+
+    slow.read(Integer.MAX_VALUE);
+    pass(Duration.ofSeconds(1));
+    pass(Duration.ofSeconds(1));
+
+    assertThat(events).containsExactly("modest", "whole");
+  }
+
+  @Test
+  void work_isRefusedOnlyAfterItsDeadline() {
+    new Client().ask("holder", CAPACITY);
+    new Client().ask("waiter", MEBIBYTE);
+
+    pass(ClientMemory.MAX_WAIT.minusMillis(1));
+    assertThat(events).containsExactly("holder");
+    pass(Duration.ofMillis(1));
+    assertThat(events).containsExactly("holder", "waiter refused");
+  }
+
+  @Test
+  void stalledConnection_isClosedOnlyWhenOthersWait() {
+    Client deaf = new Client().send(7 * MEBIBYTE);
+    Client reading = new Client().send(8 * MEBIBYTE);
+    pass(Duration.ofHours(1));
+    assertThat(deaf.channel.isOpen()).isTrue();
+
+    reading.read(8);
+    new Client().ask("waiter", 4 * MEBIBYTE);
+    pass(Duration.ofSeconds(1));
+
+    assertThat(events).containsExactly("waiter");
+    assertThat(deaf.channel.isOpen()).isFalse();
+    assertThat(reading.channel.isOpen()).isTrue();
+  }
+
+  @Test
+  void pausedUpload_yieldsItsReservation_andIsClosedOnlyIfItsBytesBlockOthers() {
+    var writer = new Client();
+    var upload = new Upload(writer.connection);
+    assertThat(upload.mayRead(3 * MEBIBYTE, () -> {}, () -> {})).isTrue();
+    upload.arrived(2 * MEBIBYTE);
+    new Client().ask("waiter", CAPACITY);
+    new Client().ask("second", CAPACITY);
+
+    pass(Duration.ofSeconds(9));
+    assertThat(upload.hasYielded()).isTrue();
+    assertThat(events).containsExactly("waiter");
+    assertThat(writer.channel.isOpen()).isTrue();
+    pass(Duration.ofSeconds(1));
+    assertThat(writer.channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void clientsThatMoveBytes_areNeverClosed_andOthersAreServed() {
+    Seeds.forEach(20, random -> new ClientMemoryTest().slowCrowd(random));
+  }
+
+  @Test
+  void crawlingReaders_areClosed_onceNoWorkGetsMemory() {
+    Client steady = new Client().send(2 * MEBIBYTE);
+    for (int i = 0; i < 30; i++) {
+      new Client().sendInTurn(MEBIBYTE);
+    }
+    new Client().ask("served", 4 * MEBIBYTE);
+
+    for (int i = 0; i < 14; i++) {
+      pass(Duration.ofSeconds(1));
+      clients.forEach(client -> client.connection.moved(1));
+      pass(Duration.ofSeconds(1));
+      steady.read(1);
+    }
+
+    assertThat(events).containsExactly("served");
+    assertThat(steady.channel.isOpen()).isTrue();
+  }
+
+  @Test
+  void readerThatKeepsAReservation_isJudgedByItsWholeResponse() {
+    var crawling = new Client();
+    crawling.ask("long", CAPACITY / 2);
+    crawling.connection.owe(1_000 * MEBIBYTE);
+    var steady = new Client();
+    steady.ask("short", CAPACITY / 2);
+    steady.connection.owe(2 * MEBIBYTE);
+    new Client().ask("waiter", MEBIBYTE);
+
+    for (int i = 0; i < 20; i++) {
+      List.of(crawling, steady).forEach(client -> client.send(MEBIBYTE / 16));
+      pass(Duration.ofSeconds(1));
+      clients.forEach(client -> client.read(1));
+    }
+
+    assertThat(crawling.channel.isOpen()).isFalse();
+    assertThat(steady.channel.isOpen()).isTrue();
+  }
+
+  /// Slow and deaf readers ask for far more than there is, and slow writers send a byte at a time.
+  private void slowCrowd(RandomGenerator random) {
+    var moves = new LinkedHashMap<Client, Runnable>();
+    for (int i = random.nextInt(1, 12); i > 0; i--) {
+      var reader = new Client();
+      for (int stream = random.nextInt(1, 100); stream > 0; stream--) {
+        reader.sendInTurn(MEBIBYTE / 4);
+      }
+      if (random.nextInt(4) > 0) {
+        int slices = random.nextInt(2);
+        moves.put(
+            reader,
+            () -> {
+              reader.connection.moved(1);
+              reader.read(slices);
+            });
+      }
+      var writer = new Client();
+      var upload = new Upload(writer.connection);
+      var _ = upload.mayRead(random.nextInt(MEBIBYTE), () -> {}, () -> {});
+      moves.put(writer, () -> upload.arrived(1));
+    }
+    var polite = new Client();
+    for (int served = 0; served < 20; served++) {
+      try (var _ = polite.ask("served", random.nextInt(16 * MEBIBYTE))) {
+        do {
+          pass(Duration.ofMillis(random.nextInt(100, 2_000)));
+          moves.values().forEach(Runnable::run);
+        } while (events.size() == served);
+      }
+      assertThat(events).containsOnly("served");
+      assertThat(moves.keySet()).allMatch(client -> client.channel.isOpen());
+    }
+  }
+
+  @Test
+  void tricklingUploads_yield_beforeOtherWorkIsRejected() {
+    var reading = new ArrayList<Upload>();
+    for (int i = 0; i < 60; i++) {
+      var client = new Client();
+      var upload = new Upload(client.connection);
+      var _ = client.channel.closeFuture().addListener(_ -> upload.release());
+      if (upload.mayRead(MEBIBYTE, () -> reading.add(upload), () -> {})) {
+        reading.add(upload);
+      }
+    }
+    new Client().ask("waiter", CAPACITY);
+
+    while (events.isEmpty()) {
+      List.copyOf(reading).forEach(upload -> upload.arrived(100));
+      pass(Duration.ofMillis(500));
+    }
+
+    assertThat(events).containsExactly("waiter");
+  }
+
+  @Test
+  void busyMember_blamesNoClient_andAProvenOneMayPause() {
+    Client proven = new Client().send(8 * MEBIBYTE);
+    proven.read(Integer.MAX_VALUE);
+    proven.send(7 * MEBIBYTE);
+    Client fresh = new Client().send(7 * MEBIBYTE);
+    Reservation large = new Client().connection.reservation();
+    assertThat(large.maybeTake(12 * MEBIBYTE)).isFalse();
+    large.awaitMore(() -> events.add("waiter"), null);
+
+    // The event loop gets no turn in this time.
+    nowNanos += Duration.ofSeconds(30).toNanos();
+    pass(Duration.ZERO);
+    assertThat(fresh.channel.isOpen()).isTrue();
+
+    pass(Duration.ofSeconds(9));
+    assertThat(fresh.channel.isOpen()).isFalse();
+    assertThat(proven.channel.isOpen()).isTrue();
+    pass(Duration.ofSeconds(2));
+    assertThat(proven.channel.isOpen()).isFalse();
+    pass(Duration.ZERO);
+    assertThat(events).containsExactly("waiter");
+  }
+
+  @Test
+  void overdraft_closesTheStalledConnection_ratherThanALargerOneThatReads() {
+    Client deaf = new Client().send(8 * MEBIBYTE);
+    pass(Duration.ofSeconds(1));
+    Client reading = new Client().send(14 * MEBIBYTE);
+    pass(Duration.ZERO);
+
+    assertThat(deaf.channel.isOpen()).isFalse();
+    assertThat(reading.channel.isOpen()).isTrue();
+  }
+
+  @Test
+  void anyWork_staysWithinTheCapacity_andIsAllGivenBack() {
+    Seeds.forEach(50, random -> new ClientMemoryTest().work(random));
+  }
+
+  private void work(RandomGenerator random) {
+    var open = new ArrayList<Reservation>();
+    for (int step = 0; step < 300; step++) {
+      Client client =
+          clients.isEmpty() || random.nextInt(10) == 0
+              ? new Client()
+              : clients.get(random.nextInt(clients.size()));
+      switch (random.nextInt(20)) {
+        case 0 -> client.channel.close().syncUninterruptibly();
+        case 1, 2 -> pass(Duration.ofSeconds(random.nextInt(20)));
+        default -> {
+          if (open.isEmpty() || random.nextBoolean()) {
+            open.add(client.ask("work", 1L << random.nextInt(26)));
+          } else {
+            open.remove(random.nextInt(open.size())).close();
+          }
+        }
+      }
+      assertThat(memory.usage().reserved())
+          .isBetween(0L, CAPACITY + clients.size() * ClientMemory.FREE_BYTES);
+    }
+    while (!open.isEmpty()) {
+      assertThat(open)
+          .as("some work can go on")
+          .satisfiesAnyOf(
+              all -> assertThat(all).anyMatch(each -> !each.isWaiting()),
+              _ -> assertThat(memory.usage().waiting()).isZero());
+      open.remove(
+              open.stream()
+                  .filter(each -> !each.isWaiting())
+                  .findFirst()
+                  .map(open::indexOf)
+                  .orElse(0)
+                  .intValue())
+          .close();
+    }
+    assertThat(memory.usage()).isEqualTo(new ClientMemory.Usage(0, 0, 0, 0, 0));
+  }
+
+  @Test
+  void connection_isItsUsers_unlessItServesSeveral() {
+    ConnectionMemory connection = new Client().of("a").connection;
+
+    assertThat(connection.calledBy("", "").isProven()).isFalse();
+    assertThat(connection.share().tenant()).isEqualTo("a");
+    for (String tenant : List.of("b", "b", "a")) {
+      assertThat(connection.calledBy(tenant, tenant).tenant()).isEqualTo(tenant);
+      assertThat(connection.share().isProven()).isFalse();
+    }
+  }
+
+  @Test
+  void tenantThatFillsTheAccount_leavesOthersAnEighth() {
+    for (int i = 0; i < 200; i++) {
+      new Client().of("loud").sendInTurn(MEBIBYTE);
+    }
+    pass(Duration.ZERO);
+
+    new Client().of("loud").ask("loud", MEBIBYTE);
+    new Client().of("quiet").ask("quiet", 2 * MEBIBYTE);
+    new Client().of("third").ask("third", MEBIBYTE);
+
+    assertThat(events).containsExactly("quiet");
+  }
+
+  @Test
+  void tenantWithManySlowConnections_doesNotUseUpAnothersWait() {
+    for (int i = 0; i < 200; i++) {
+      new Client().of("loud").sendInTurn(MEBIBYTE);
+    }
+    pass(Duration.ZERO);
+    Reservation large = new Client().of("quiet").connection.reservation();
+    assertThat(large.maybeTake(6 * MEBIBYTE)).isFalse();
+    large.awaitMore(() -> events.add("quiet"), null);
+
+    for (int second = 1; second < 20; second++) {
+      pass(Duration.ofSeconds(1));
+      int slices = second % 8 == 0 ? 1 : 0;
+      clients.forEach(client -> client.connection.moved(1));
+      clients.forEach(client -> client.read(slices));
+    }
+
+    assertThat(events).containsExactly("quiet");
+  }
+
+  @Test
+  void overdraft_closesConnectionsOfTheTenantThatHoldsMost() {
+    Client quiet = new Client().of("quiet");
+    quiet.connection.keep(MEBIBYTE);
+
+    for (int i = 0; i < 200; i++) {
+      new Client().of("loud").connection.keep(MEBIBYTE / 8);
+    }
+    pass(Duration.ZERO);
+
+    assertThat(clients.getLast().channel.isOpen()).isFalse();
+    assertThat(quiet.channel.isOpen()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4, 12})
+  void callersWithoutAUser_doNotUseUpTheEighth(int mebibytes) {
+    new Client().send(mebibytes * MEBIBYTE);
+    new Client().of("loud").send((16 - mebibytes) * MEBIBYTE);
+
+    new Client().ask("nobody", MEBIBYTE);
+    new Client().of("loud").ask("loud", MEBIBYTE);
+    new Client().of("quiet").ask("quiet", 2 * MEBIBYTE);
+
+    assertThat(events).containsExactly("quiet");
+  }
+}
