@@ -62,7 +62,7 @@ final class WatchEndsIT {
   @Test
   void everyReason_hasACase() throws IOException {
     var reasons = new ArrayList<String>();
-    reasons.addAll(namesIn("server", "watch/CancelReason", "(?m)^  ([A-Z_]+)\\("));
+    reasons.addAll(namesIn("server", "api/watch/CancelReason", "(?m)^  ([A-Z_]+)\\("));
     reasons.addAll(namesIn("server", "api/OpenStreams", "ApiError\\.([A-Z_]+)"));
     reasons.addAll(namesIn("proxy", "grpc/SharedWatches", "Status ([A-Z_]+) ="));
     reasons.addAll(namesIn("proxy", "grpc/ClientWatchStream", "Status ([A-Z_]+) ="));

@@ -3,7 +3,7 @@ package io.kvorum.node.server;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.Url;
 import io.kvorum.node.config.Version;
-import io.kvorum.node.server.bootstrap.Bootstrap;
+import io.kvorum.node.server.cluster.bootstrap.Bootstrap;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.transport.port.Listener;
 import io.kvorum.node.transport.tls.NodeTls;

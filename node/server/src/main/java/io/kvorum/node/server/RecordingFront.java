@@ -1,8 +1,8 @@
 package io.kvorum.node.server;
 
 import io.grpc.ServerServiceDefinition;
-import io.kvorum.node.server.bootstrap.DataDirectory;
-import io.kvorum.node.server.front.ClientFront;
+import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
+import io.kvorum.node.server.listener.ClientFront;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.http.HttpCall;
 import io.kvorum.node.transport.http.HttpPages;

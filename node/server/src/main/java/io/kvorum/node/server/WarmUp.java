@@ -20,7 +20,7 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.server.snapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.LocalStatus.Probe;
 import io.kvorum.node.transport.logging.Logs;

@@ -63,7 +63,7 @@ import io.kvorum.node.proto.standby.StandbyGrpc;
 import io.kvorum.node.proto.tenancy.TenancyGrpc;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.auth.OperatorWitness;
+import io.kvorum.node.server.api.auth.OperatorWitness;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Files;

@@ -17,7 +17,7 @@ import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.stage.MemberEvents.StopReason;
+import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.util.List;

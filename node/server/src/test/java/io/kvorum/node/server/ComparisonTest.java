@@ -13,7 +13,7 @@ import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
-import io.kvorum.node.server.stage.MemberEvents;
+import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import io.kvorum.testkit.Await;

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.server.stage.WaitingRequests;
+import io.kvorum.node.server.pipeline.WaitingRequests;
 import io.kvorum.node.transport.limits.Amounts;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.FairQueue;

@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.pipeline.PendingCall;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.kvorum.node.transport.limits.Reservation;

@@ -5,7 +5,7 @@ import io.kvorum.node.core.health.Symptom;
 import io.kvorum.node.core.health.Verdict;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.server.front.ClientFront;
+import io.kvorum.node.server.listener.ClientFront;
 import io.kvorum.node.server.status.LocalStatus.Probe;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;

@@ -2,8 +2,8 @@ package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.replica.LogRetention;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.server.snapshot.StateHolder;
-import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
+import io.kvorum.node.server.pipeline.RaftStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package io.kvorum.node.server.member;
 
+import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.front.ClientFront;
-import io.kvorum.node.server.peer.PeerPort;
-import io.kvorum.node.server.stage.MemberEvents;
+import io.kvorum.node.server.listener.ClientFront;
+import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.status.LocalStatus;
 import java.io.IOException;
 

@@ -7,7 +7,7 @@ import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.RefusedLogException;
 import io.kvorum.node.core.raft.LostEntriesException;
-import io.kvorum.node.server.stage.MemberEvents.StopReason;
+import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.kvorum.node.transport.limits.OversizedEntries;
 import java.io.UncheckedIOException;

@@ -1,11 +1,11 @@
 package io.kvorum.node.server.offline;
 
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.bootstrap.DataDirectory;
-import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
+import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
+import io.kvorum.node.server.cluster.bootstrap.ReadOnlyDirectory;
+import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.offline.OfflineCommand.Report;
-import io.kvorum.node.server.snapshot.StateFolder;
-import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.net.json.JsonTrees;
-import io.kvorum.node.server.bootstrap.RestoreTarget;
+import io.kvorum.node.server.cluster.bootstrap.RestoreTarget;
 import io.kvorum.node.server.member.StopReasons;
 import java.nio.charset.StandardCharsets;
 

@@ -31,7 +31,7 @@ import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import io.kvorum.node.server.FuzzedStore;
-import io.kvorum.node.server.standby.StandbyMessages;
+import io.kvorum.node.server.api.standby.StandbyMessages;
 import io.kvorum.testkit.fuzz.FuzzTarget;
 import io.kvorum.testkit.fuzz.FuzzedParser;
 import java.lang.reflect.Method;
@@ -46,21 +46,22 @@ final class MessagesFuzzTest extends FuzzTarget {
   private final MemoryStore filled = FuzzedStore.filled().store();
   private final Method standbyState =
       method(
-          "node.server.standby.StandbyMessages",
+          "node.server.api.standby.StandbyMessages",
           "state",
           long.class,
           ReadView.class,
           boolean.class);
   private final Method standbyCommand =
       method(
-          "node.server.standby.StandbyMessages",
+          "node.server.api.standby.StandbyMessages",
           "command",
           StandbyState.class,
           UpdateStandbyRequest.class,
           long.class);
-  private final Method readLetter = method("node.server.peer.PeerCodec", "read", Letter.class);
+  private final Method readLetter =
+      method("node.server.cluster.peer.PeerCodec", "read", Letter.class);
   private final Method writeLetter =
-      method("node.server.peer.PeerCodec", "write", PeerMessage.class);
+      method("node.server.cluster.peer.PeerCodec", "write", PeerMessage.class);
 
   MessagesFuzzTest() throws ReflectiveOperationException {}
 

@@ -2,9 +2,9 @@ package io.kvorum.node.server.offline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.server.bootstrap.DataDirectory;
+import io.kvorum.node.server.cluster.bootstrap.DataDirectory;
+import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
 import io.kvorum.node.server.offline.CrashedMember.Moment;
-import io.kvorum.node.server.snapshot.StateFolder;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;

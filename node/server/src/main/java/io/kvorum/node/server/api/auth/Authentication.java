@@ -1,0 +1,85 @@
+package io.kvorum.node.server.api.auth;
+
+import io.grpc.BindableService;
+import io.grpc.ServerInterceptor;
+import io.kvorum.node.config.AuthSettings;
+import io.kvorum.node.config.TokenSpec;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.pipeline.LatestView;
+import io.kvorum.node.server.pipeline.StateObserver;
+import io.kvorum.node.server.pipeline.StateWaiters;
+import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.transport.http.HttpCall;
+import io.kvorum.node.transport.limits.ClientMemory;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/// Wires passwords, tokens, the interceptor and the Auth service together.
+public final class Authentication implements AutoCloseable {
+  private final LatestView views;
+  private final Passwords passwords;
+  private final SimpleTokens simple;
+  private final TokenProvider tokens;
+  private final StateWaiters entries;
+  private final AuthInterceptor interceptor;
+
+  /// @param timeoutMillis how long a call waits for this member to apply its token
+  /// @param appliedIndex the applied index at start
+  /// @param sendsAway whether the member is sick and sends its clients away
+  public Authentication(
+      LatestView views,
+      ClientMemory memory,
+      AuthSettings settings,
+      long timeoutMillis,
+      long appliedIndex,
+      BooleanSupplier sendsAway) {
+    this.views = views;
+    this.passwords = new Passwords(settings.bcryptCost());
+    simple = new SimpleTokens(settings.tokenTtl(), System::nanoTime, appliedIndex);
+    tokens =
+        switch (settings.tokens()) {
+          case TokenSpec.Simple _ -> simple;
+          case TokenSpec.Jwt jwt ->
+              new JwtTokens(jwt, JwtKeys.read(jwt), () -> System.currentTimeMillis() / 1_000);
+        };
+    long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+    entries = new StateWaiters(timeoutNanos, System::nanoTime, simple::processedIndex);
+    interceptor = new AuthInterceptor(views, memory, tokens, settings, entries, sendsAway);
+  }
+
+  /// The interceptor for all calls.
+  public ServerInterceptor interceptor() {
+    return interceptor;
+  }
+
+  /// Whether an HTTP request may do what only root may.
+  public boolean isRoot(HttpCall call) {
+    return !interceptor.isClosed()
+        && interceptor.caller(call).refusal(views.accounts(), Access::root) == null;
+  }
+
+  /// The order matters: a token must be stored before the calls that wait for it resume.
+  public List<StateObserver> observers() {
+    return List.of(simple, entries);
+  }
+
+  public BindableService service(
+      Backend backend, RaftStatus raft, WriteAdmission admission, LoginForwarding forwarding) {
+    var logins = new Logins(backend, raft, admission, passwords, tokens, forwarding);
+    return new AuthService(backend, admission, passwords, logins);
+  }
+
+  /// Drops expired tokens and times out waiting calls. Call it about once a second.
+  public void sweep() {
+    simple.sweep();
+    entries.sweep();
+  }
+
+  @Override
+  public void close() {
+    passwords.close();
+  }
+}

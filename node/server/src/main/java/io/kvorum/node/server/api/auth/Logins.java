@@ -1,0 +1,255 @@
+package io.kvorum.node.server.api.auth;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.auth.User;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.node.proto.etcd.AuthenticateResponse;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.CallFailedException;
+import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.transport.logging.RefusalLog;
+import io.kvorum.node.transport.rpc.ApiError;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/// The `Authenticate` call: checks a password and issues a token.
+final class Logins {
+
+  /// An attempt is repeated when users or roles change during it. They rarely do.
+  private static final int MAX_ATTEMPTS = 10;
+
+  /// The attempt of [LoginForwarding]. The usual ones follow, if this member hears a leader.
+  private static final int FORWARDED = 0;
+
+  /// Its login always fails. The error tells whether authentication is enabled.
+  private static final User NOBODY = new User("", "", false, List.of(), 0);
+
+  private final Backend backend;
+  private final RaftStatus raft;
+  private final WriteAdmission admission;
+  private final Passwords passwords;
+  private final RecentPasswords recent;
+  private final TokenProvider tokens;
+  private final LoginForwarding forwarding;
+
+  Logins(
+      Backend backend,
+      RaftStatus raft,
+      WriteAdmission admission,
+      Passwords passwords,
+      TokenProvider tokens,
+      LoginForwarding forwarding) {
+    this.backend = backend;
+    this.raft = raft;
+    this.admission = admission;
+    this.passwords = passwords;
+    this.recent = new RecentPasswords(passwords::matches, System::nanoTime);
+    this.tokens = tokens;
+    this.forwarding = forwarding;
+  }
+
+  void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
+    if (client instanceof ServerCallStreamObserver<AuthenticateResponse> call) {
+      // Other threads respond. Without a handler, a cancellation that they miss would throw there.
+      call.setOnCancelHandler(() -> {});
+    }
+    new Attempt(request, client, forwarding.isOn().getAsBoolean() ? FORWARDED : 1).start();
+  }
+
+  private static ApiError forLogin(ApiError error) {
+    boolean passes =
+        error.status().getCode() == Status.Code.UNAVAILABLE
+            || error == ApiError.DEADLINE_EXCEEDED
+            || error == ApiError.TOO_MANY_REQUESTS;
+    return passes ? ApiError.LOGIN_UNAVAILABLE : error;
+  }
+
+  /// One attempt: read the accounts linearizably, check the password, and propose the token. The
+  /// proposal succeeds only if the accounts have not changed.
+  private final class Attempt extends UnaryCall<AuthenticateResponse> {
+    private final AuthenticateRequest request;
+    private final StreamObserver<AuthenticateResponse> client;
+
+    /// Keeps the connection and the share on other threads.
+    private final Context context = Context.current();
+
+    private final int attempt;
+
+    Attempt(AuthenticateRequest request, StreamObserver<AuthenticateResponse> client, int attempt) {
+
+      super(Logins.this.backend, client);
+      this.request = request;
+      this.client = client;
+
+      this.attempt = attempt;
+    }
+
+    void start() {
+      if (attempt == FORWARDED || backend.readsAlone()) {
+        compare();
+      } else {
+        awaitFreshState();
+      }
+    }
+
+    @Override
+    protected int requestBytes() {
+      return request.getSerializedSize();
+    }
+
+    @Override
+    protected void succeeded(Answer answer) {
+      compare();
+    }
+
+    private void compare() {
+      Accounts accounts = backend.accounts();
+      if (!accounts.enabled() && attempt != FORWARDED) {
+        fail(ApiError.AUTH_NOT_ENABLED);
+      } else if (!passwords.offerComparison(
+          share(), this::isOpen, context.wrap(() -> compare(accounts)))) {
+        fail(ApiError.TOO_MANY_REQUESTS);
+      }
+    }
+
+    private void compare(Accounts accounts) {
+      Optional<User> user = accounts.user(request.getName());
+      if (user.isEmpty()) {
+        passwords.matchDummyHash(request.getPassword());
+        reject(ApiError.AUTH_FAILED, "no such user");
+      } else if (user.get().passwordless()) {
+        reject(ApiError.PASSWORDLESS_USER, "the user has no password");
+      } else if (recent.matches(request.getPassword(), user.get().passwordHash())) {
+        propose(user.get(), accounts.revision());
+      } else {
+        reject(ApiError.AUTH_FAILED, "invalid password");
+      }
+    }
+
+    /// @param cause only for the log, so that clients cannot learn whether a user exists
+    private void reject(ApiError error, String cause) {
+      // The next attempt may never get this far, and a guess must not go unnoticed.
+      RefusalLog.LOGINS.record(connection.remote(), cause + ", user " + request.getName());
+      if (attempt == FORWARDED) {
+        forward(NOBODY, 0, Bytes.EMPTY, _ -> retry());
+      } else {
+        fail(error);
+      }
+    }
+
+    private void propose(User user, long authRevision) {
+      TokenProvider.Draft draft;
+      try {
+        draft = tokens.draft();
+      } catch (UnsupportedOperationException verifiesOnly) {
+        fail(ApiError.CANNOT_SIGN_TOKENS);
+        return;
+      }
+      if (attempt == FORWARDED) {
+        forward(
+            user,
+            authRevision,
+            draft.digest(),
+            done -> {
+              tokens.remember(done);
+              issue(draft, done);
+            });
+      } else {
+        admit(new AuthCommand.Authenticate(user.name(), draft.digest(), authRevision), draft);
+      }
+    }
+
+    private void forward(
+        User user, long authRevision, Bytes digest, Consumer<Outcome.Authenticated> onSuccess) {
+      var _ =
+          forwarding
+              .leader()
+              .propose(user, digest)
+              .whenComplete((done, failure) -> {
+                if (failure == null) {
+                  onSuccess.accept(done);
+                } else if (CallFailedException.errorOf(failure) != ApiError.AUTH_NOT_ENABLED) {
+                  retry();
+                } else if (backend.accounts().enabled()) {
+                  // This member still asks for a token. It ends when the member has caught up.
+                  onSuccess.accept(
+                      new Outcome.Authenticated(0, user.name(), digest, authRevision, 0));
+                } else {
+                  fail(ApiError.AUTH_NOT_ENABLED);
+                }
+              });
+    }
+
+    @Override
+    public void fail(ApiError error) {
+      super.fail(forLogin(error));
+    }
+
+    private void retry() {
+      if (attempt == FORWARDED && raft.leaderId() == 0) {
+        fail(ApiError.NO_LEADER);
+      } else {
+        context.run(() -> new Attempt(request, client, attempt + 1).start());
+      }
+    }
+
+    /// This runs on a stage of the member, which must not wait for a signature.
+    private void issue(TokenProvider.Draft draft, Outcome.Authenticated done) {
+      Runnable sign =
+          () ->
+              respond(
+                  AuthenticateResponse.newBuilder()
+                      .setHeader(header(done.revision()))
+                      .setToken(draft.finish(done))
+                      .build());
+      if (!passwords.offerHashing(share(), this::isOpen, sign)) {
+        fail(ApiError.TOO_MANY_REQUESTS);
+      }
+    }
+
+    private void admit(AuthCommand.Authenticate login, TokenProvider.Draft draft) {
+      admission.admit(
+          login,
+          new UnaryCall<>(backend, client) {
+            @Override
+            public void fail(ApiError error) {
+              super.fail(forLogin(error));
+            }
+
+            @Override
+            protected void answered(Answer answer) {
+              boolean stale =
+                  answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
+                      && reason == AuthRefusal.OLD_REVISION;
+              if (stale && attempt < MAX_ATTEMPTS) {
+                retry();
+              } else {
+                super.answered(answer);
+              }
+            }
+
+            @Override
+            protected void succeeded(Answer answer) {
+              if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
+                issue(draft, done);
+              } else {
+                throw Invariant.unreachable("signing in is answered by a token");
+              }
+            }
+          });
+    }
+  }
+}

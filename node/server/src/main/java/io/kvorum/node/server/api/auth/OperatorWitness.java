@@ -1,0 +1,37 @@
+package io.kvorum.node.server.api.auth;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.server.api.ClientIdentity;
+import java.util.function.Supplier;
+
+/// Takes the operator's word that the other members serve, from the header `kvorum-witness`.
+///
+/// That needs a peer's certificate on the admin port. A member without that port believes whoever
+/// may remove members. The header of any other caller is ignored.
+public record OperatorWitness(
+    long clusterId, Supplier<Accounts> accounts, boolean hasAdminPort, Runnable witnessed)
+    implements ServerInterceptor {
+  private static final Metadata.Key<String> CLUSTER_ID =
+      Metadata.Key.of("kvorum-witness", Metadata.ASCII_STRING_MARSHALLER);
+
+  @Override
+  public <Q, S> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+    if (Long.toHexString(clusterId).equals(headers.get(CLUSTER_ID)) && isTrusted(call)) {
+      witnessed.run();
+    }
+    return next.startCall(call, headers);
+  }
+
+  private boolean isTrusted(ServerCall<?, ?> call) {
+    return hasAdminPort
+        ? AdminPort.ADMITTED.get() && AdminPort.hasCertificate(call)
+        : ClientIdentity.Credentials.KEY.get().caller().refusal(accounts.get(), Access::root)
+            == null;
+  }
+}

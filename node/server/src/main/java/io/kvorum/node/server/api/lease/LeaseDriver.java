@@ -1,0 +1,90 @@
+package io.kvorum.node.server.api.lease;
+
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.lease.Lessor;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.server.pipeline.LatestView;
+import io.kvorum.node.server.pipeline.PendingCall;
+import io.kvorum.node.server.pipeline.RaftStage;
+import io.kvorum.node.server.status.MemberCounters;
+import java.util.concurrent.TimeUnit;
+
+/// Ticks the lessor on the Raft loop and proposes what is due.
+///
+/// When the lessor is not sure that it still leads, the driver confirms that with a quorum. This
+/// also releases waiting renewals.
+public final class LeaseDriver {
+  private final RaftStage raftStage;
+  private final Lessor lessor;
+  private final RequestIds ids;
+  private final LatestView views;
+  private final MemberCounters counters;
+
+  public LeaseDriver(
+      RaftStage raftStage,
+      Lessor lessor,
+      RequestIds ids,
+      LatestView views,
+      MemberCounters counters) {
+    this.raftStage = raftStage;
+    this.lessor = lessor;
+    this.ids = ids;
+    this.views = views;
+    this.counters = counters;
+  }
+
+  public void start() {
+    Timers.every(raftStage.loop(), Lessor.TICK_NANOS, TimeUnit.NANOSECONDS, this::tick);
+  }
+
+  private void tick() {
+    switch (lessor.tick(System.nanoTime())) {
+      case Lessor.Tick.Idle _ -> {}
+      case Lessor.Tick.Unsure _ -> confirm();
+      case Lessor.Tick.Due due -> propose(due);
+    }
+  }
+
+  private void confirm() {
+    raftStage.submit(
+        new Request.Read(
+            new PendingCall() {
+              @Override
+              protected void answered(Answer answer) {
+                lessor.leadershipChecked();
+              }
+            }));
+  }
+
+  private void propose(Lessor.Tick.Due due) {
+    for (Command command : due.commands()) {
+      long id = ids.next();
+      byte[] encoded = CommandCodec.encode(id, proposed(command));
+      raftStage.submit(new Request.Proposal(id, encoded, due.term(), new Counted()));
+    }
+  }
+
+  /// Proposes revocations as the cluster, because anonymous ones are rejected while auth is
+  /// enabled.
+  private Command proposed(Command command) {
+    return command instanceof Command.LeaseRevoke && views.accounts().enabled()
+        ? new Command.OnBehalf(Identity.CLUSTER, command)
+        : command;
+  }
+
+  /// Counts an expiry. A failed proposal becomes due again.
+  private final class Counted extends PendingCall {
+    @Override
+    protected void answered(Answer answer) {
+      if (answer instanceof Answer.Applied(Outcome.LeaseRevoked _)) {
+        counters.leasesExpired.increment();
+      }
+    }
+  }
+}

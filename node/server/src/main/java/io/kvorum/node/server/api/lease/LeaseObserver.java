@@ -1,0 +1,46 @@
+package io.kvorum.node.server.api.lease;
+
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.lease.Lessor;
+import io.kvorum.node.server.pipeline.StateObserver;
+import io.kvorum.node.server.status.MemberCounters;
+import java.util.concurrent.TimeUnit;
+
+/// Reports granted and revoked leases to the lessor, and counts them and the applied writes.
+public final class LeaseObserver implements StateObserver {
+  private final Lessor lessor;
+  private final MemberCounters counters;
+
+  public LeaseObserver(Lessor lessor, MemberCounters counters) {
+    this.lessor = lessor;
+    this.counters = counters;
+  }
+
+  @Override
+  public void applied(Applied applied) {
+    lessor.applied(applied, System.nanoTime());
+    counters.puts.add(applied.writes().puts());
+    counters.putBytes.add(applied.writes().putBytes());
+    counters.deletes.add(applied.writes().deletes());
+    for (Outcome outcome : applied.outcomes()) {
+      switch (outcome) {
+        case Outcome.LeaseGranted granted -> {
+          counters.leasesGranted.increment();
+          counters.leaseTtls.took(TimeUnit.SECONDS.toNanos(granted.lease().ttlSeconds()));
+        }
+        case Outcome.LeaseRevoked revoked -> {
+          counters.leasesRevoked.increment();
+          counters.deletes.add(revoked.keys());
+        }
+        default -> {}
+      }
+    }
+  }
+
+  @Override
+  public void restored(ReadView view) {
+    lessor.restored(view, System.nanoTime());
+  }
+}

@@ -1,0 +1,185 @@
+package io.kvorum.node.server.api.lock;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.proto.etcd.DeleteRangeRequest;
+import io.kvorum.node.proto.etcd.DeleteRangeResponse;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.LeaseGrantResponse;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.proto.etcd.TxnResponse;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.api.EncodedRange;
+import io.kvorum.node.server.api.KvService;
+import io.kvorum.node.server.api.Login;
+import io.kvorum.node.server.api.lease.LeaseService;
+import io.kvorum.node.server.api.watch.LocalWatch;
+import io.kvorum.node.server.api.watch.WatchHub;
+import io.kvorum.node.transport.internals.CurrentExecutor;
+import io.kvorum.node.transport.limits.ConnectionMemory;
+import io.kvorum.node.transport.limits.Reservation;
+import io.kvorum.node.transport.rpc.ApiError;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+
+/// A blocking client of the local store, with the permissions of one call's caller. Failures throw
+/// [StatusRuntimeException].
+///
+/// The exception has the usual text but the code Unknown, as in etcd's lock and election services.
+/// So no client repeats a call whose key may have been written.
+final class LocalKvClient {
+  private final Parts parts;
+  private final Context context;
+  private final EventExecutor home;
+  private final ConnectionMemory connection;
+
+  /// The services that the client calls.
+  record Parts(Backend backend, KvService keys, LeaseService leases, WatchHub hub) {}
+
+  /// Creates a client for the current call. Must run on the call's event loop.
+  LocalKvClient(Parts parts) {
+    this.parts = parts;
+    this.connection = parts.backend().memory().current();
+    this.context =
+        Context.current().withValue(ClientIdentity.Credentials.KEY, lasting(parts.backend()));
+    this.home = CurrentExecutor.orImmediate();
+  }
+
+  /// A call may wait for longer than its token lasts. Like a watch, it then goes on as its login.
+  private static ClientIdentity.Credentials lasting(Backend backend) {
+    var credentials = ClientIdentity.Credentials.current();
+    ClientIdentity caller = credentials.caller();
+    Accounts accounts = backend.accounts();
+    if (!accounts.enabled() || caller.refusal(accounts, Access::anyUser) != null) {
+      return credentials;
+    }
+    var login = Login.of(caller, accounts);
+    return () -> {
+      ClientIdentity lasting = login.under(backend.accounts());
+      return lasting instanceof ClientIdentity.BadToken ? credentials.caller() : lasting;
+    };
+  }
+
+  TxnResponse txn(TxnRequest request) {
+    return await(client -> parts.keys().txn(request, client));
+  }
+
+  /// Reads a range without its values, so that a waiting call may keep it.
+  RangeResponse keys(RangeRequest request) throws InterruptedException {
+    return range(WaitQueue.keysOf(request), found -> found);
+  }
+
+  <R> R range(RangeRequest request, LocalWatch.Use<RangeResponse, R> use)
+      throws InterruptedException {
+    Reservation memory = connection.reservation();
+    try {
+      return use.apply(
+          this.<EncodedRange>read(
+                  client -> parts.keys().range(request, client), found -> memory.add(found.size()))
+              .decode());
+    } finally {
+      connection.execute(memory::close);
+    }
+  }
+
+  /// A read has no side effects, so it is interruptible, and ends with its caller.
+  private <T> T read(Consumer<StreamObserver<T>> call, Consumer<T> count)
+      throws InterruptedException {
+    try (Context.CancellableContext reading = context.withCancellation()) {
+      return this.<T>begin(client -> reading.run(() -> call.accept(client)), count).get();
+    } catch (ExecutionException failed) {
+      throw failure(failed);
+    }
+  }
+
+  DeleteRangeResponse delete(ByteString key) {
+    var request = DeleteRangeRequest.newBuilder().setKey(key).build();
+    return await(client -> parts.keys().deleteRange(request, client));
+  }
+
+  /// Grants a lease that is never renewed.
+  long grant(long ttlSeconds) {
+    var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
+    LeaseGrantResponse granted = await(client -> parts.leases().leaseGrant(request, client));
+    return granted.getID();
+  }
+
+  /// Watches keys from a revision on.
+  ///
+  /// @param rangeEnd as in requests
+  LocalWatch watch(ByteString key, ByteString rangeEnd, long fromRevision, boolean noPuts) {
+    KeyRange range = KeyRange.of(Bytes.wrap(key.toByteArray()), Bytes.wrap(rangeEnd.toByteArray()));
+    ClientIdentity caller = ClientIdentity.Credentials.KEY.get(context).caller();
+    ApiError refusal = caller.refusal(parts.backend().accounts(), access -> access.read(range));
+    if (refusal != null) {
+      throw passedOn(refusal.exception());
+    }
+    return new LocalWatch(parts.hub(), caller, range, fromRevision, noPuts);
+  }
+
+  /// Makes the call and waits uninterruptibly, so that the outcome of a change is never lost.
+  private <T> T await(Consumer<StreamObserver<T>> call) {
+    try {
+      return begin(call, _ -> {}).join();
+    } catch (CompletionException failed) {
+      throw failure(failed);
+    }
+  }
+
+  /// Makes the call as a client on the same connection would.
+  ///
+  /// @param count gets the response before the call gives back its memory
+  private <T> CompletableFuture<T> begin(Consumer<StreamObserver<T>> call, Consumer<T> count) {
+    var answer = new CompletableFuture<T>();
+    try {
+      home.execute(context.wrap(() -> call.accept(new Answered<>(answer, count))));
+      return answer;
+    } catch (RejectedExecutionException stopped) {
+      throw ApiError.STOPPED.exception();
+    }
+  }
+
+  private static RuntimeException failure(Exception failed) {
+    return failed.getCause() instanceof StatusRuntimeException refused
+        ? passedOn(refused)
+        : new CompletionException(failed.getCause());
+  }
+
+  private static StatusRuntimeException passedOn(StatusRuntimeException refused) {
+    return Status.UNKNOWN
+        .withDescription(refused.getStatus().getDescription())
+        .asRuntimeException();
+  }
+
+  /// The client's side of a call.
+  private record Answered<T>(CompletableFuture<T> answer, Consumer<T> count)
+      implements StreamObserver<T> {
+    @Override
+    public void onNext(T response) {
+      count.accept(response);
+      answer.complete(response);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      answer.completeExceptionally(failure);
+    }
+
+    @Override
+    public void onCompleted() {}
+  }
+}

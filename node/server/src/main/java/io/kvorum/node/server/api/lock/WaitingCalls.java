@@ -1,0 +1,157 @@
+package io.kvorum.node.server.api.lock;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.node.server.api.OpenStreams;
+import io.kvorum.node.transport.limits.Amounts;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.limits.Upload;
+import io.kvorum.node.transport.rpc.ApiError;
+import java.util.Objects;
+
+/// Runs long-blocking calls, each on its own virtual thread. The thread is interrupted when the
+/// client cancels.
+final class WaitingCalls {
+  /// A call that waits holds a stack, a watch and its request: a few kilobytes.
+  private static final int MAX_CALLS = 10_000;
+
+  /// A tenant leaves a place to the others for this many that it takes.
+  private static final int USED_PER_FREE = 15;
+
+  private final Amounts open = new Amounts();
+
+  /// The memory of cancelled calls that wait for a write. No connection counts it any more.
+  private final Amounts abandoned = new Amounts();
+
+  private final OpenStreams streams;
+  private final ClientMemory memory;
+
+  WaitingCalls(OpenStreams streams, ClientMemory memory) {
+    this.streams = streams;
+    this.memory = memory;
+  }
+
+  /// The body of a call. A [StatusRuntimeException] becomes its status.
+  @FunctionalInterface
+  interface Work {
+    void run() throws InterruptedException;
+  }
+
+  /// Computes the response of a unary call.
+  @FunctionalInterface
+  interface Answer<T> {
+    T get() throws InterruptedException;
+  }
+
+  <T> void answer(MessageLite request, StreamObserver<T> client, Answer<T> answer) {
+    run(request, client, () -> maybeRespond(client, answer.get()));
+  }
+
+  /// Returns false if the client has left.
+  static <T> boolean maybeRespond(StreamObserver<T> client, T response) {
+    boolean open = isOpen(client);
+    if (open) {
+      client.onNext(response);
+      client.onCompleted();
+    }
+    return open;
+  }
+
+  void run(MessageLite request, StreamObserver<?> client, Work work) {
+    new Running(
+            client,
+            work,
+            memory.current().callBytes() + (long) Upload.COPIES * request.getSerializedSize())
+        .start();
+  }
+
+  private synchronized boolean maybeEnter(Share share) {
+    long left = share.isProven() ? open.of(share.group()) / USED_PER_FREE : 0;
+    boolean hasRoom =
+        open.total() + left < MAX_CALLS
+            && (abandoned.total() < memory.capacity() / 2 || abandoned.of(share.group()) == 0);
+    open.add(share.group(), hasRoom ? 1 : 0);
+    return hasRoom;
+  }
+
+  private synchronized void abandon(Running call) {
+    call.abandonedBytes = call.bytes;
+    abandoned.add(call.share.group(), call.abandonedBytes);
+    call.thread.interrupt();
+  }
+
+  private synchronized void leave(Running call) {
+    open.add(call.share.group(), -1);
+    abandoned.add(call.share.group(), -call.abandonedBytes);
+    call.bytes = 0;
+  }
+
+  /// One call, which can be ended from outside.
+  private final class Running {
+    private final StreamObserver<?> client;
+    private final Work work;
+    private final Thread thread;
+    private final Share share = Objects.requireNonNullElse(Share.OF_CALL.get(), Share.of(""));
+    private Runnable unregister = () -> {};
+
+    /// The status that the client gets if the call is ended from outside.
+    private volatile Status end = Status.CANCELLED;
+
+    /// What it holds, and how much of that counts as abandoned. Guarded by the outer lock.
+    private long bytes;
+
+    private long abandonedBytes;
+
+    Running(StreamObserver<?> client, Work work, long bytes) {
+      this.bytes = bytes;
+      this.client = client;
+      this.work = work;
+      this.thread =
+          Thread.ofVirtual().name("waiting-call").unstarted(Context.current().wrap(this::work));
+    }
+
+    void start() {
+      if (maybeEnter(share)) {
+        unregister = streams.register(memory.current().host(), this::end);
+        thread.start();
+        Context.current().addListener(_ -> abandon(this), Runnable::run);
+      } else {
+        client.onError(ApiError.TOO_MANY_REQUESTS.exception());
+      }
+    }
+
+    void end(Status status) {
+      end = status;
+      thread.interrupt();
+    }
+
+    private void work() {
+      try {
+        work.run();
+      } catch (StatusRuntimeException refused) {
+        fail(client, refused);
+      } catch (InterruptedException ended) {
+        fail(client, end.asRuntimeException());
+      } finally {
+        unregister.run();
+        leave(this);
+      }
+    }
+  }
+
+  private static void fail(StreamObserver<?> client, StatusRuntimeException failure) {
+    if (isOpen(client)) {
+      client.onError(failure);
+    }
+  }
+
+  /// Whether the client is still waiting. A cancelled call gets no response and is not an error.
+  private static boolean isOpen(StreamObserver<?> client) {
+    return !(client instanceof ServerCallStreamObserver<?> call && call.isCancelled());
+  }
+}

@@ -1,0 +1,119 @@
+package io.kvorum.node.server.api.watch;
+
+import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.server.api.watch.WatchStream.Parcel;
+import io.kvorum.node.transport.limits.Share;
+import io.kvorum.node.transport.port.LoopRounds;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/// Writes the responses for one [WatchGroup] on one event loop, in short turns. An event is shared
+/// until it is written, and then copied for each stream. Writing everything at once could exhaust
+/// the memory with one large value for many watchers.
+///
+/// Each stream's responses stay in order. The first half of a turn belongs to streams with live
+/// events, so these do not wait until other streams have got their history.
+final class Delivery {
+
+  /// All streams of the group share it, so it is more than one connection sends in its turn.
+  private static final long TURN_BYTES = 512 << 10;
+
+  private final EventExecutor home;
+
+  private final Consumer<WatchStream> ready;
+
+  /// Confined to the event loop. Invariant: if it is not empty, a turn is scheduled.
+  private final Map<WatchStream, ArrayDeque<Parcel>> waiting = new HashMap<>();
+
+  /// The queues of `waiting` whose first parcel has no history.
+  private final ArrayDeque<ArrayDeque<Parcel>> live = new ArrayDeque<>();
+
+  /// The other queues of `waiting`.
+  private final ArrayDeque<ArrayDeque<Parcel>> history = new ArrayDeque<>();
+
+  /// @param ready called when a stream with stalled watchers has room again
+  Delivery(EventExecutor home, Consumer<WatchStream> ready) {
+
+    this.home = home;
+    this.ready = ready;
+  }
+
+  void send(List<Parcel> parcels) {
+    home.execute(() -> {
+      boolean idle = waiting.isEmpty();
+      parcels.forEach(this::add);
+      if (idle) {
+        askForTurn();
+      }
+    });
+  }
+
+  private void add(Parcel parcel) {
+    var queue = waiting.computeIfAbsent(parcel.stream(), _ -> new ArrayDeque<>(1));
+    queue.add(parcel);
+    if (queue.size() == 1) {
+      lineUp(queue);
+    }
+  }
+
+  private void lineUp(ArrayDeque<Parcel> queue) {
+    (queue.getFirst().hasHistory() ? history : live).add(queue);
+  }
+
+  /// Queues the turn in [LoopRounds]. `TURN_BYTES` bounds only one turn, and parcels that arrive
+  /// one by one get a turn each.
+  private void askForTurn() {
+    if (home instanceof EventLoop) {
+      LoopRounds.ofResponses(home).take(Share.of(this), this::takeTurn);
+    } else {
+      takeTurn();
+    }
+  }
+
+  private void takeTurn() {
+    try {
+      long bytes = writeFrom(live, TURN_BYTES / 2);
+      // At least one parcel of history is written, however large the live ones were.
+      bytes += writeFrom(history, Math.max(1, TURN_BYTES - bytes));
+      var _ = writeFrom(live, TURN_BYTES - bytes);
+    } finally {
+      if (!waiting.isEmpty()) {
+        goOnLater();
+      }
+    }
+  }
+
+  /// Writes one parcel of each stream in turn, until a limit is reached. Returns the bytes written.
+  private long writeFrom(ArrayDeque<ArrayDeque<Parcel>> line, long limitBytes) {
+    long bytes = 0;
+    while (bytes < limitBytes && !line.isEmpty()) {
+      ArrayDeque<Parcel> queue = line.remove();
+      Parcel parcel = queue.remove();
+      if (queue.isEmpty()) {
+        waiting.remove(parcel.stream());
+      } else {
+        lineUp(queue);
+      }
+      bytes += parcel.stream().isClosed() ? 0 : parcel.bytes();
+      if (parcel.write()) {
+        ready.accept(parcel.stream());
+      }
+    }
+    return bytes;
+  }
+
+  private void goOnLater() {
+    if (home instanceof EventLoop loop) {
+      // A scheduled task runs after the loop's I/O. A plain task would run before it.
+      Timers.forClient(loop, 0, TimeUnit.MILLISECONDS, this::askForTurn);
+    } else {
+      home.execute(this::takeTurn);
+    }
+  }
+}

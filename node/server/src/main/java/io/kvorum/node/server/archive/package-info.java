@@ -1,5 +1,0 @@
-/// What a member does by itself for incremental backups: the revision clock, and ending holds.
-@NullMarked
-package io.kvorum.node.server.archive;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Sends backups to clients. The file format is in the module `node/etcdformat`.
-@NullMarked
-package io.kvorum.node.server.backup;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,175 @@
+package io.kvorum.node.server.cluster.bootstrap;
+
+import io.kvorum.node.core.log.LogIdentity;
+import io.kvorum.node.core.log.ReadOnlyLog;
+import io.kvorum.node.server.cluster.raftsnapshot.StateFolder;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.storage.log.DiskLog;
+import io.kvorum.node.storage.log.SegmentFolder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// The [DataDirectory] that a restore fills.
+///
+/// The restore first writes the new identity to `RESTORING`, then the data, and at last renames
+/// that file to `IDENTITY`. No member starts before the rename. So data beside `RESTORING` has
+/// never served a client, and only such data is ever removed.
+public final class RestoreTarget implements AutoCloseable {
+  private static final String RESTORED = "RESTORED";
+
+  private final DataDirectory directory;
+
+  /// The directory holds something that a restore must not touch.
+  public static final class OccupiedException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    OccupiedException(Path folder, String why) {
+      super("data-dir \"%s\" not empty or could not be read: %s".formatted(folder, why));
+    }
+  }
+
+  private RestoreTarget(DataDirectory directory) {
+    this.directory = directory;
+  }
+
+  /// Returns the result of the restore that has made this member's directory, if one has.
+  public static Optional<String> finished(Path dataDirectory, DataDirectory.Identity identity) {
+    Path member = dataDirectory.resolve("member");
+    boolean isOurs =
+        DataDirectory.stored(member.resolve("IDENTITY")).equals(Optional.of(formed(identity)));
+    if (!isOurs || !Files.exists(member.resolve(RESTORED))) {
+      return Optional.empty();
+    }
+    try {
+      // That restore may have been killed before its last sync.
+      AtomicFile.syncDirectory(member);
+      return Optional.of(Files.readString(member.resolve(RESTORED)));
+    } catch (IOException e) {
+      throw DataDirectory.failure("cannot read " + member.resolve(RESTORED), e);
+    }
+  }
+
+  /// Fails unless a restore may begin here. Changes nothing.
+  ///
+  /// @param again whether an unfinished restore may be there
+  public static void requireFree(Path dataDirectory, Path logDirectory, boolean again) {
+    Path member = dataDirectory.resolve("member");
+    for (Path entry : list(dataDirectory)) {
+      boolean isOurs = entry.equals(member) || logDirectory.startsWith(entry);
+      if (!entry.endsWith(DataDirectory.LOST_AND_FOUND) && !(again && isOurs)) {
+        throw new OccupiedException(
+            dataDirectory,
+            Files.exists(member.resolve(DataDirectory.RESTORING))
+                ? "it holds an unfinished restore; remove it, or use `ctl restore --if-missing`"
+                : "it holds %s; choose an empty directory".formatted(entry.getFileName()));
+      }
+    }
+    boolean hasData =
+        DataDirectory.hasFiles(logDirectory)
+            || DataDirectory.hasFiles(DataDirectory.folders(member, logDirectory).state());
+    if (Files.exists(member.resolve("IDENTITY"))
+        || (hasData && !Files.exists(member.resolve(DataDirectory.RESTORING)))) {
+      throw new OccupiedException(
+          dataDirectory,
+          "it or %s holds a member's data that this restore did not write; choose an empty directory"
+              .formatted(logDirectory));
+    }
+  }
+
+  /// Locks the directory, removes an unfinished restore, and marks the start of a new one.
+  public static RestoreTarget begin(
+      Path dataDirectory, Path logDirectory, DataDirectory.Identity identity) {
+    return new RestoreTarget(
+        DataDirectory.open(
+            dataDirectory,
+            logDirectory,
+            locked -> {
+              // Again, because a member or another restore may have come before the lock.
+              requireFree(dataDirectory, logDirectory, true);
+              start(locked, identity);
+            }));
+  }
+
+  private static void start(DataDirectory directory, DataDirectory.Identity identity) {
+    Path mark = directory.path().resolve(DataDirectory.RESTORING);
+    try {
+      Optional<StoredIdentity> unfinished = DataDirectory.stored(mark);
+      if (unfinished.isPresent()) {
+        removeUnusedLog(directory, unfinished.get());
+        list(directory.folders().state()).forEach(StateFolder::delete);
+      }
+      AtomicFile.write(mark, formed(identity).encode());
+    } catch (IOException e) {
+      throw DataDirectory.failure("cannot begin a restore in " + directory.path(), e);
+    }
+  }
+
+  /// The log is checked, because `--wal-dir` may name another one than in the first attempt.
+  private static void removeUnusedLog(DataDirectory directory, StoredIdentity owner)
+      throws IOException {
+    Path folder = directory.folders().log();
+    if (!DiskLog.isIn(folder)) {
+      return;
+    }
+    var identity = new LogIdentity(owner.clusterId(), owner.memberId());
+    try (var log = new ReadOnlyLog(SegmentFolder.forReading(folder), identity, false)) {
+      if (log.recovered().hardState().term() > 0 || log.segmentNames().size() > 1) {
+        throw new OccupiedException(
+            folder, "a member has run on this log; choose an empty --wal-dir");
+      }
+      Files.delete(folder.resolve(log.segmentNames().getFirst()));
+    }
+    AtomicFile.syncDirectory(folder);
+  }
+
+  public MemberConfig.Folders folders() {
+    return directory.folders();
+  }
+
+  /// Makes the directory a member's, durably. The log and the state must be durable already.
+  public void finish(String result) {
+    Path member = directory.path();
+    try {
+      // A killed attempt may have created these without syncing their parents.
+      for (Path folder : List.of(AtomicFile.parent(member), member, folders().log())) {
+        if (Files.isReadable(AtomicFile.parent(folder))) {
+          AtomicFile.syncDirectory(AtomicFile.parent(folder));
+        }
+      }
+      AtomicFile.write(member.resolve(RESTORED), result);
+      Files.move(
+          member.resolve(DataDirectory.RESTORING),
+          member.resolve("IDENTITY"),
+          StandardCopyOption.ATOMIC_MOVE);
+      AtomicFile.syncDirectory(member);
+    } catch (IOException e) {
+      throw DataDirectory.failure("cannot finish the restore in " + member, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    directory.close();
+  }
+
+  private static StoredIdentity formed(DataDirectory.Identity identity) {
+    return new StoredIdentity(
+        identity.clusterId(), identity.memberId(), StoredIdentity.Stage.FORMED);
+  }
+
+  private static List<Path> list(Path folder) {
+    if (!Files.exists(folder)) {
+      return List.of();
+    }
+    try (Stream<Path> entries = Files.list(folder)) {
+      return entries.sorted().toList();
+    } catch (IOException e) {
+      throw new OccupiedException(folder, e.toString());
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package io.kvorum.node.server.cluster.corruption;
+
+import io.kvorum.node.core.raft.MemberId;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// The result of comparing the members' state hashes.
+sealed interface HashVerdict {
+
+  /// A majority of the voters has the same state.
+  ///
+  /// @param wrong the members with a different state
+  record Agreed(SortedSet<MemberId> wrong) implements HashVerdict {
+    public Agreed {
+      wrong = Collections.unmodifiableSortedSet(new TreeSet<>(wrong));
+    }
+  }
+
+  /// The states differ and none has a majority, so no member can be blamed.
+  record Torn() implements HashVerdict {}
+
+  /// Too few members answered, and their states agree.
+  record Unknown() implements HashVerdict {}
+
+  /// Whether any two members differ.
+  default boolean isMismatch() {
+    return switch (this) {
+      case Agreed(SortedSet<MemberId> wrong) -> !wrong.isEmpty();
+      case Torn _ -> true;
+      case Unknown _ -> false;
+    };
+  }
+
+  /// Compares the members' hashes of one revision.
+  static HashVerdict of(Map<MemberId, Integer> hashes, Collection<MemberId> voters) {
+    var votes = new TreeMap<Integer, Integer>();
+    hashes.forEach(
+        (member, hash) -> votes.merge(hash, voters.contains(member) ? 1 : 0, Integer::sum));
+    int quorum = voters.size() / 2 + 1;
+    for (Map.Entry<Integer, Integer> state : votes.entrySet()) {
+      if (state.getValue() >= quorum) {
+        var wrong = new TreeSet<>(hashes.keySet());
+        wrong.removeIf(member -> state.getKey().equals(hashes.get(member)));
+        return new Agreed(wrong);
+      }
+    }
+    return votes.size() > 1 ? new Torn() : new Unknown();
+  }
+}

@@ -1,0 +1,317 @@
+package io.kvorum.node.server.cluster.corruption;
+
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.HashScope;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.net.background.BackgroundFailures;
+import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.server.pipeline.LatestView;
+import io.kvorum.node.server.pipeline.PendingCall;
+import io.kvorum.node.server.pipeline.Proposer;
+import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.storage.rocksdb.StoreFailure;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Compares this member's state with the other members': after a start, after compactions, and when
+/// an alarm names it. Confined to the Raft loop.
+///
+/// All members hash the same revision. If this member differs from the majority, it raises an alarm
+/// and stops, because it would serve wrong data. If another member differs, this one raises the
+/// alarm for it, and that member then runs its own comparison. A mismatch counts only if it is
+/// found twice. Without a majority, no member is blamed.
+///
+/// Only full comparisons lead to any of that. A partial one can only make a full one due.
+public final class StateComparison {
+
+  private static final Logger LOG = LoggerFactory.getLogger(StateComparison.class);
+
+  private static final long LOOK_MILLIS = 1_000;
+
+  /// Another member gets this long for its hash, and the time to read the state at this rate.
+  private static final Duration HASH_TIMEOUT = Duration.ofMinutes(30);
+
+  private static final long MIN_HASHED_BYTES_PER_SECOND = 5_000_000;
+
+  private final RaftStatus raft;
+  private final LatestView views;
+  private final Proposer proposer;
+  private final MemberId self;
+  private final StateHashes hashes;
+  private final PeerHashes peers;
+  private final NodeConfig.Comparisons when;
+  private final ComparisonSchedule schedule;
+  private final EventExecutor loop;
+  private final Consumer<Throwable> onDifferent;
+
+  /// The latest comparison, which may still be running.
+  private CompletableFuture<HashVerdict> latest =
+      CompletableFuture.completedFuture(new HashVerdict.Unknown());
+
+  /// Whether a comparison has cleared this member since an alarm named it.
+  private boolean cleared;
+
+  /// @param onDifferent called when this member must stop
+  public StateComparison(
+      RaftStatus raft,
+      LatestView views,
+      Proposer proposer,
+      StateHashes hashes,
+      PeerHashes peers,
+      NodeConfig.Comparisons when,
+      EventExecutor loop,
+      Consumer<Throwable> onDifferent) {
+    this.raft = raft;
+    this.views = views;
+    this.proposer = proposer;
+    this.self = new MemberId(raft.memberId());
+    this.hashes = hashes;
+    this.peers = peers;
+    this.when = when;
+    this.schedule = new ComparisonSchedule(when, System.nanoTime());
+    this.loop = loop;
+    this.onDifferent = onDifferent;
+  }
+
+  public void start() {
+    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, this::look);
+  }
+
+  /// Whether this member must compare before it serves clients.
+  public boolean runsBeforeServing() {
+    return when.beforeServing() || hasCorruptAlarm(views.alarms());
+  }
+
+  /// Runs `serve`, after a comparison if one is required.
+  public void beforeServing(Runnable serve) {
+    if (!runsBeforeServing()) {
+      serve.run();
+      return;
+    }
+    BackgroundFailures.watch(
+        compare().thenAcceptAsync(verdict -> serveAfter(verdict, serve), loop));
+  }
+
+  private void serveAfter(HashVerdict verdict, Runnable serve) {
+    if (findsCorrupt(verdict, self)) {
+      return;
+    }
+    if (verdict instanceof HashVerdict.Agreed || !hasCorruptAlarm(views.alarms())) {
+      serve.run();
+    } else {
+      Timers.after(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, () -> beforeServing(serve));
+    }
+  }
+
+  private boolean hasCorruptAlarm(List<Alarm> alarms) {
+    return alarms.contains(corruptAlarm(self));
+  }
+
+  private static Alarm corruptAlarm(MemberId member) {
+    return new Alarm(member.value(), Alarm.Type.CORRUPT_MEMBER);
+  }
+
+  private static boolean findsCorrupt(HashVerdict verdict, MemberId member) {
+    return verdict instanceof HashVerdict.Agreed(SortedSet<MemberId> wrong)
+        && wrong.contains(member);
+  }
+
+  private void look() {
+    List<Alarm> alarms = views.alarms();
+    withdrawOfRemoved(alarms);
+    cleared &= hasCorruptAlarm(alarms);
+    boolean accused = hasCorruptAlarm(alarms) && !cleared;
+    if (isAlone(raft.cluster()) || !hasState() || !latest.isDone()) {
+      return;
+    }
+    long now = System.nanoTime();
+    long compacted = compactRevision();
+    if (schedule.isDue(now, accused, compacted, views.figures().bytesInUse())) {
+      BackgroundFailures.watch(compare());
+    } else {
+      schedule
+          .duePart(now, compacted, writtenBytes())
+          .ifPresent(scope -> comparePart(scope, compacted));
+    }
+  }
+
+  /// A joining member has nothing to compare, and a hash would slow its snapshot.
+  static boolean isAlone(Cluster cluster) {
+    return cluster.members().values().stream().filter(MemberRecord::started).count() < 2;
+  }
+
+  private void comparePart(HashScope scope, long compacted) {
+    latest =
+        find(scope)
+            .exceptionally(_ -> new HashVerdict.Unknown())
+            .thenApplyAsync(
+                verdict -> {
+                  schedule.partEnded(System.nanoTime(), verdict, compacted);
+                  return new HashVerdict.Unknown();
+                },
+                loop);
+    BackgroundFailures.watch(latest);
+  }
+
+  private long writtenBytes() {
+    try (ReadView view = views.retain()) {
+      return view.liveBytes() + view.obsoleteBytes();
+    }
+  }
+
+  /// A joining member is empty until it has its snapshot. A comparison would seem cheap, and then
+  /// make all members read everything just when this one catches up.
+  private boolean hasState() {
+    try (ReadView view = views.retain()) {
+      return view.appliedIndex() > 0;
+    }
+  }
+
+  /// On the leader, clears the alarms of removed members that only they could have ended.
+  private void withdrawOfRemoved(List<Alarm> alarms) {
+    if (!raft.isLeader()) {
+      return;
+    }
+    for (Alarm alarm : alarms) {
+      if ((alarm.type() == Alarm.Type.CORRUPT_MEMBER
+              || alarm.type() == Alarm.Type.NO_SPACE_MEASURED)
+          && raft.cluster().isRemoved(new MemberId(alarm.memberId()))) {
+        propose(Alarm.Action.DEACTIVATE, alarm, () -> {});
+      }
+    }
+  }
+
+  /// Starts a full comparison, or joins the running one. A mismatch counts only if it is found
+  /// twice.
+  private CompletableFuture<HashVerdict> compare() {
+    if (latest.isDone()) {
+      long compacted = compactRevision();
+      latest = findConfirmed().thenApplyAsync(verdict -> concluded(verdict, compacted), loop);
+    }
+    return latest;
+  }
+
+  private long compactRevision() {
+    try (ReadView view = views.retain()) {
+      return view.compactRevision();
+    }
+  }
+
+  private CompletableFuture<HashVerdict> findConfirmed() {
+    return find(HashScope.ALL)
+        .thenCompose(first ->
+            first.isMismatch()
+                ? find(HashScope.ALL)
+                    .thenApply(second -> second.equals(first) ? first : new HashVerdict.Unknown())
+                : CompletableFuture.completedFuture(first))
+        .exceptionally(_ -> new HashVerdict.Unknown());
+  }
+
+  /// The others are asked at once, so that their own comparisons can join this one's revision.
+  private CompletableFuture<HashVerdict> find(HashScope scope) {
+    Cluster cluster = raft.cluster();
+    long written = writtenBytes();
+    Duration timeout =
+        HASH_TIMEOUT.plusSeconds(views.figures().bytesInUse() / MIN_HASHED_BYTES_PER_SECOND);
+    return hashes
+        .begin(0, scope, self)
+        .thenCompose(own -> {
+          var others = new TreeMap<MemberId, CompletableFuture<Optional<Outcome.Hashed>>>();
+          for (MemberId member : cluster.members().keySet()) {
+            if (!member.equals(self)) {
+              others.put(
+                  member,
+                  peers
+                      .of(member, own.revision, scope, timeout)
+                      .handle((hashed, _) -> Optional.ofNullable(hashed)));
+            }
+          }
+          return CompletableFuture.allOf(others.values().toArray(CompletableFuture[]::new))
+              .thenCombineAsync(
+                  own.result,
+                  (_, hashed) -> {
+                    HashVerdict verdict = verdict(hashed, others, cluster);
+                    schedule.found(verdict, hashed, written);
+                    return verdict;
+                  },
+                  loop);
+        });
+  }
+
+  private HashVerdict verdict(
+      Outcome.Hashed own,
+      Map<MemberId, CompletableFuture<Optional<Outcome.Hashed>>> others,
+      Cluster cluster) {
+    var comparable = new TreeMap<MemberId, Integer>();
+    comparable.put(self, own.hash());
+    others.forEach((member, answer) ->
+        answer
+            .join()
+            .filter(hashed -> hashed.compactRevision() == own.compactRevision())
+            .ifPresent(hashed -> comparable.put(member, hashed.hash())));
+    return HashVerdict.of(comparable, cluster.membership().voters());
+  }
+
+  private HashVerdict concluded(HashVerdict verdict, long compacted) {
+    schedule.ended(System.nanoTime(), verdict, compacted);
+    switch (verdict) {
+      case HashVerdict.Agreed(SortedSet<MemberId> wrong) when wrong.contains(self) ->
+          raiseCorruptAlarm(self, this::end);
+      case HashVerdict.Agreed(SortedSet<MemberId> wrong) -> {
+        cleared = hasCorruptAlarm(views.alarms());
+        wrong.forEach(member -> raiseCorruptAlarm(member, () -> {}));
+      }
+      case HashVerdict.Torn _ ->
+          LOG.error(
+              "the members' data differs and no majority agrees: compare them with"
+                  + " `endpoint hashkv --cluster`, and restore a backup if none can be trusted");
+      case HashVerdict.Unknown _ -> {}
+    }
+    return verdict;
+  }
+
+  private void raiseCorruptAlarm(MemberId member, Runnable then) {
+    LOG.error(
+        "the data of member {} differs from the majority's; remove that member and add a new one",
+        member);
+    if (views.alarms().contains(corruptAlarm(member))) {
+      then.run();
+    } else {
+      propose(Alarm.Action.ACTIVATE, corruptAlarm(member), then);
+    }
+  }
+
+  private void propose(Alarm.Action action, Alarm alarm, Runnable then) {
+    proposer.propose(
+        new Command.AlarmRequest(action, alarm.memberId(), alarm.type()),
+        new PendingCall() {
+          @Override
+          protected void answered(Answer answer) {
+            then.run();
+          }
+        });
+  }
+
+  private void end() {
+    onDifferent.accept(
+        new StoreFailure(
+            StoreFailure.Kind.DAMAGED, "this member's data differs from the majority's", null));
+  }
+}

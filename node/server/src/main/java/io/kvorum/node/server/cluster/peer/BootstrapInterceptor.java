@@ -1,0 +1,31 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+
+/// Rejects all peer calls while the member bootstraps a new cluster, and tells the caller so. The
+/// member has no data yet.
+final class BootstrapInterceptor implements ServerInterceptor {
+  private final long clusterId;
+
+  BootstrapInterceptor(long clusterId) {
+    this.clusterId = clusterId;
+  }
+
+  @Override
+  public <Q, S> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+    String distrust = call.getAttributes().get(PeerCertificates.REFUSAL);
+    if (distrust != null) {
+      call.close(Status.UNAUTHENTICATED.withDescription(distrust), new Metadata());
+    } else {
+      call.close(
+          Status.UNAVAILABLE.withDescription("this member is still bootstrapping its cluster"),
+          PeerHeaders.founding(clusterId));
+    }
+    return new ServerCall.Listener<>() {};
+  }
+}

@@ -1,0 +1,34 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.kvorum.node.transport.tls.PeerTls;
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+
+/// Asks running members to describe the cluster. A joining member checks its configuration against
+/// the answer before it writes anything.
+public interface ClusterProbe {
+  /// Asks each URL once, in turn, until one answers or the deadline passes. Blocks.
+  Answer ask(List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis);
+
+  /// The result of a probe.
+  sealed interface Answer {
+    /// The first member that answered.
+    record Known(URI from, DescribedCluster view) implements Answer {}
+
+    /// The member has no data and is about to bootstrap this cluster.
+    record Founding(long clusterId) implements Answer {}
+
+    /// No member answered. That proves nothing unless the connections were refused.
+    ///
+    /// @param attempts the failed attempts, for the log
+    /// @param nobodyListens whether every URL refused the connection
+    /// @param timedOut whether a call reached its deadline, so that more time may help
+    record Silent(List<String> attempts, boolean nobodyListens, boolean timedOut)
+        implements Answer {
+      public Silent {
+        attempts = List.copyOf(attempts);
+      }
+    }
+  }
+}

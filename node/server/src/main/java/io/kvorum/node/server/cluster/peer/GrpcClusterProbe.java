@@ -1,0 +1,104 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.node.net.limits.CpuLimit;
+import io.kvorum.node.proto.peer.DescribeRequest;
+import io.kvorum.node.proto.peer.PeerGrpc;
+import io.kvorum.node.transport.tls.PeerTls;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.nio.NioIoHandler;
+import java.net.ConnectException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/// A [ClusterProbe] that calls the peer port. A CPU limit stretches its deadline.
+public final class GrpcClusterProbe implements ClusterProbe {
+  private static final long CLOSE_MILLIS = CpuLimit.OF_PROCESS.stretch(1_000);
+
+  @Override
+  public Answer ask(List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis) {
+    long deadline =
+        System.nanoTime()
+            + TimeUnit.MILLISECONDS.toNanos(CpuLimit.OF_PROCESS.stretch(deadlineMillis));
+    var attempts = new ArrayList<String>();
+    var loops =
+        new MultiThreadIoEventLoopGroup(
+            1, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    try {
+      var channels = new PeerChannels(loops, Runnable::run, tls);
+      boolean nobodyListens = true;
+      boolean timedOut = false;
+      int left = peerUrls.size();
+      for (URI url : peerUrls) {
+        long share = (deadline - System.nanoTime()) / left--;
+        switch (askOne(channels, url, share)) {
+          case Attempt.Answered(Answer answer) -> {
+            return answer;
+          }
+          case Attempt.Failed(Status why, boolean refused) -> {
+            attempts.add(url + ": " + why);
+            nobodyListens &= refused;
+            timedOut |= why.getCode() == Status.Code.DEADLINE_EXCEEDED;
+          }
+        }
+      }
+      return new Answer.Silent(attempts, nobodyListens, timedOut);
+    } finally {
+      var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+  }
+
+  /// The result for one URL.
+  private sealed interface Attempt {
+    record Answered(Answer answer) implements Attempt {}
+
+    record Failed(Status why, boolean refused) implements Attempt {}
+  }
+
+  private static Attempt askOne(PeerChannels channels, URI url, long nanos) {
+    ManagedChannel channel = channels.open(url);
+    try {
+      var description =
+          PeerGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(nanos, TimeUnit.NANOSECONDS)
+              .describe(DescribeRequest.getDefaultInstance());
+      return new Attempt.Answered(new Answer.Known(url, ClusterDescriptionCodec.view(description)));
+    } catch (StatusRuntimeException failed) {
+      OptionalLong founding = PeerHeaders.readFounding(failed.getTrailers());
+      if (founding.isPresent()) {
+        return new Attempt.Answered(new Answer.Founding(founding.getAsLong()));
+      }
+      return new Attempt.Failed(failed.getStatus(), refused(failed));
+    } finally {
+      close(channel);
+    }
+  }
+
+  /// Waits for the channel to terminate. Its event loops close next, and it would log errors.
+  private static void close(ManagedChannel channel) {
+    try {
+      channel.shutdownNow().awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /// Whether the connection was refused. Packet loss never causes that error.
+  private static boolean refused(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof ConnectException
+          && String.valueOf(cause.getMessage()).contains("refused")) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,68 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NegotiationType;
+import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.node.config.Endpoint;
+import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.limits.CpuLimit;
+import io.kvorum.node.transport.tls.PeerTls;
+import io.kvorum.node.transport.tls.ReloadingSslContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.net.URI;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/// Opens connections to other members.
+final class PeerChannels {
+  /// A connection attempt that takes longer is retried.
+  private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+
+  /// Bytes in flight per connection: 8 ms on a link of 1 GB/s.
+  private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
+
+  private static final int KEEP_ALIVE_SECONDS = 10;
+
+  private final EventLoopGroup loops;
+  private final Executor callbacks;
+  private final Optional<PeerTls> tls;
+
+  PeerChannels(EventLoopGroup loops, Executor callbacks, Optional<PeerTls> tls) {
+    this.loops = loops;
+    this.callbacks = callbacks;
+    this.tls = tls;
+  }
+
+  /// A channel that connects when it is first used.
+  ManagedChannel open(URI url) {
+    Endpoint member = Endpoint.parse(url.getRawAuthority());
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forTarget(Hosts.target(member.host(), member.port()))
+            .eventLoopGroup(loops)
+            .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
+            .executor(callbacks)
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+            .withOption(ChannelOption.TCP_NODELAY, true)
+            .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+            .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(CpuLimit.OF_PROCESS.stretch(KEEP_ALIVE_SECONDS / 2), TimeUnit.SECONDS)
+            .disableRetry();
+    if ("https".equals(url.getScheme()) && tls.isPresent()) {
+      builder
+          .negotiationType(NegotiationType.TLS)
+          .sslContext(ReloadingSslContext.diallingPeers(tls.get().dialling()));
+    } else if ("https".equals(url.getScheme())) {
+      builder.negotiationType(NegotiationType.TLS);
+    } else {
+      builder.negotiationType(NegotiationType.PLAINTEXT);
+    }
+    return builder.build();
+  }
+}

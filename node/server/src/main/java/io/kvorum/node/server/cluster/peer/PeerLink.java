@@ -1,0 +1,254 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.kvorum.node.core.health.Report;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.raft.Message;
+import io.kvorum.node.core.replica.PeerMessage;
+import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.server.cluster.peer.PeerHeaders.Refusal;
+import io.kvorum.node.transport.logging.RateLimitedLog;
+import io.netty.channel.EventLoop;
+import java.net.URI;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The link to one other member. It has a control stream for small, urgent messages and a bulk
+/// stream for entries. They use separate connections, so heartbeats never queue behind entries.
+final class PeerLink {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
+
+  /// An open connection that is silent for this long is considered dead. Live members send
+  /// something every second.
+  private static final long SILENCE_NANOS = 5_000_000_000L;
+
+  private final RateLimitedLog refusals = new RateLimitedLog(LOG);
+  private final RateLimitedLog failures = new RateLimitedLog(LOG);
+  private final MemberId peer;
+  private final Owner owner;
+  private final PeerStream control;
+  private final PeerStream bulk;
+  private List<URI> urls;
+  private long openedNanos;
+  private long lastReceivedNanos;
+  private boolean announced;
+
+  /// Whether a health report has taken the place of the next keep-alive.
+  private boolean reported;
+
+  /// The connection failure that was logged last.
+  private String loggedFailure = "";
+
+  /// The round and send time of the last heartbeat. The time is 0 once it is answered.
+  private long askedRound;
+
+  private long askedNanos;
+
+  /// Receives the link's events.
+  interface Owner {
+    /// The peer is reachable.
+    void connected(MemberId peer);
+
+    void disconnected(MemberId peer);
+
+    void unreachable(MemberId peer);
+
+    /// The peer reports that this member was removed.
+    void removalReportedBy(MemberId peer);
+
+    void sent(MemberId peer, long bytes);
+
+    void dropped(MemberId peer, int letters);
+  }
+
+  PeerLink(
+      MemberId peer,
+      List<URI> urls,
+      EventLoop loop,
+      Function<URI, ManagedChannel> channels,
+      Supplier<Metadata> headers,
+      Owner owner) {
+    this.peer = peer;
+    this.urls = urls;
+    this.owner = owner;
+    control =
+        new PeerStream(
+            loop, PeerStream.Bounds.CONTROL, urls, channels, headers, new LaneOwner(true));
+    bulk =
+        new PeerStream(loop, PeerStream.Bounds.BULK, urls, channels, headers, new LaneOwner(false));
+  }
+
+  /// Opens the streams that are not open yet.
+  void open() {
+    control.open();
+    bulk.open();
+  }
+
+  /// Reconnects without backoff. The peer has called this member, so it is reachable.
+  void reconnectNow() {
+    control.reconnectNow();
+    bulk.reconnectNow();
+  }
+
+  List<URI> urls() {
+    return urls;
+  }
+
+  void moveTo(List<URI> newUrls) {
+    urls = newUrls;
+    control.moveTo(newUrls);
+    bulk.moveTo(newUrls);
+  }
+
+  void send(PeerMessage message) {
+    lane(message).send(PeerCodec.write(message));
+  }
+
+  private PeerStream lane(PeerMessage message) {
+    return switch (message) {
+      case PeerMessage.Consensus(Message consensus) ->
+          consensus instanceof Message.Append ? bulk : control;
+      // These share their sequence numbers. The leader takes one that was overtaken for a
+      // duplicate, and its callers would time out.
+      case PeerMessage.Forward _, PeerMessage.ForwardMembership _ -> bulk;
+      case PeerMessage.NotProposed _, PeerMessage.ChangeRefused _, PeerMessage.SnapshotFailed _ ->
+          control;
+    };
+  }
+
+  void report(Report report) {
+    reported = true;
+    control.sendSign(Parcel.newBuilder().setHealth(PeerCodec.writeReport(report)).build());
+  }
+
+  void flush() {
+    control.flush();
+    bulk.flush();
+  }
+
+  /// Records that the peer sent something on one of its own streams.
+  void recordReceived(long nowNanos) {
+    lastReceivedNanos = nowNanos;
+  }
+
+  /// Records that a heartbeat was sent.
+  void asked(long round, long nowNanos) {
+    askedRound = round;
+    askedNanos = nowNanos;
+  }
+
+  /// Returns the round-trip time of an answered heartbeat, or a negative value if it is unknown.
+  long sinceAsked(long round, long nowNanos) {
+    if (round != askedRound || askedNanos == 0) {
+      return -1;
+    }
+    long nanos = nowNanos - askedNanos;
+    askedNanos = 0;
+    return nanos;
+  }
+
+  /// Sends a keep-alive and reconnects if the peer is silent. Called every second.
+  void watch(long nowNanos) {
+    if (!reported) {
+      control.sendSign(Parcel.getDefaultInstance());
+    }
+    reported = false;
+    if (announced
+        && nowNanos - openedNanos > SILENCE_NANOS
+        && nowNanos - lastReceivedNanos > SILENCE_NANOS) {
+      LOG.warn("no message from member {} for 5 seconds", peer);
+      control.restart("silence");
+      bulk.restart("silence");
+    }
+  }
+
+  void close() {
+    control.close();
+    bulk.close();
+    if (announced) {
+      announced = false;
+      owner.disconnected(peer);
+    }
+  }
+
+  private void logOnce(Status status) {
+    String failure =
+        String.valueOf(
+            status.getCause() == null ? status.getDescription() : status.getCause().getMessage());
+    if (!failure.equals(loggedFailure)) {
+      loggedFailure = failure;
+      failures.warn("cannot reach member " + peer + ": " + failure);
+    }
+  }
+
+  /// Handles the events of one stream. The peer counts as connected only while both are open,
+  /// because messages on a closed stream are lost.
+  private final class LaneOwner implements PeerStream.Owner {
+    private final boolean logsFailures;
+
+    /// @param logsFailures whether to log failures; both streams see the same ones, so one logs
+    LaneOwner(boolean logsFailures) {
+      this.logsFailures = logsFailures;
+    }
+
+    @Override
+    public void opened() {
+      if (!announced && control.isOpen() && bulk.isOpen()) {
+        openedNanos = System.nanoTime();
+        announced = true;
+        loggedFailure = "";
+        LOG.atInfo().addKeyValue("peer-id", peer).log("peer became active");
+        // Start scripts wait for these words of etcd.
+        LOG.atInfo()
+            .addKeyValue("remote-peer-id", peer)
+            .log("established TCP streaming connection with remote peer");
+        owner.connected(peer);
+      }
+    }
+
+    @Override
+    public void broke(boolean wasOpen, Status status, @Nullable Refusal refusal) {
+      if (refusal == Refusal.REMOVED) {
+        owner.removalReportedBy(peer);
+      } else if (refusal != null && logsFailures) {
+        refusals
+            .atWarn()
+            .addKeyValue("error", refusal == Refusal.CLUSTER ? "cluster ID mismatch" : "refused")
+            .log(
+                "member "
+                    + peer
+                    + " rejected this member's connection: "
+                    + status.getDescription());
+      } else if (logsFailures && !wasOpen) {
+        logOnce(status);
+      }
+      if (announced) {
+        LOG.atWarn()
+            .addKeyValue("peer-id", peer)
+            .addKeyValue("error", status.getDescription())
+            .log("peer became inactive (message send to peer failed)");
+        announced = false;
+        owner.disconnected(peer);
+      }
+    }
+
+    @Override
+    public void dropped(int letters, boolean open) {
+      owner.dropped(peer, letters);
+      if (open) {
+        owner.unreachable(peer);
+      }
+    }
+
+    @Override
+    public void sent(long bytes) {
+      owner.sent(peer, bytes);
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.grpc.ServerInterceptors;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.PeerSender;
+import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.server.api.lease.LeaseRequests;
+import io.kvorum.node.server.cluster.corruption.StateHashes;
+import io.kvorum.node.server.cluster.peer.PeerTransport.Self;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.pipeline.LatestView;
+import io.kvorum.node.server.pipeline.Proposer;
+import io.kvorum.node.server.pipeline.RaftStage;
+import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.transport.rpc.RequestDecoding;
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Wires up everything between this member and its peers: the peer service, the links and the calls
+/// to the leader. All of it runs on the Raft loop.
+public final class PeerNetwork {
+  private final RaftStage raftStage;
+  private final PeerPort port;
+  private final RaftStatus raft;
+  private final PeerChannels channels;
+  private final PeerTransport transport;
+  private final LeaderClient leaderClient;
+  private final Hooks hooks;
+  private final Supplier<WitnessSearch> newSearch;
+  private @Nullable WitnessSearch search;
+  private @Nullable PeerService service;
+
+  /// Hooks of the network into the member.
+  ///
+  /// @param onRemoved another member says that this one was removed
+  /// @param drain sends this member's clients away, because another is about to remove it
+  /// @param snapshotReaders whether a member is fetching a snapshot from this one
+  public record Hooks(
+      Runnable onRemoved,
+      Supplier<CompletableFuture<?>> drain,
+      Predicate<MemberId> snapshotReaders) {}
+
+  public PeerNetwork(
+      MemberConfig config,
+      RaftStage raftStage,
+      PeerPort port,
+      RaftStatus raft,
+      MemberCounters counters,
+      Hooks hooks) {
+    this.raftStage = raftStage;
+    this.port = port;
+    this.raft = raft;
+    this.hooks = hooks;
+    MemberConfig.Identity identity = config.identity();
+    List<String> urls = config.peers().advertiseUrls().stream().map(URI::toString).toList();
+    var self = new Self(identity.clusterId(), new MemberId(identity.memberId()), urls);
+    channels = new PeerChannels(port.loops(), raftStage.loop(), config.peers().tls());
+    var toClientPorts = new PeerChannels(port.loops(), raftStage.loop(), config.witnessTls());
+    newSearch =
+        () -> new WitnessSearch(toClientPorts, raft, () -> raftStage.post(Replica::witnessed));
+    transport =
+        new PeerTransport(
+            self, raftStage, channels, counters, hooks.onRemoved(), hooks.snapshotReaders());
+    leaderClient =
+        new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
+  }
+
+  /// Begins or ends a [WitnessSearch].
+  public synchronized void seekWitnesses(boolean wanted) {
+    if (wanted && search == null) {
+      search = newSearch.get();
+    } else if (!wanted && search != null) {
+      search.close();
+      search = null;
+    }
+  }
+
+  public PeerSender outbox() {
+    return transport;
+  }
+
+  public LeaderClient leaderClient() {
+    return leaderClient;
+  }
+
+  /// Starts the peer service and connects to the known members.
+  public void start(
+      LatestView views,
+      Proposer proposer,
+      LeaseRequests leases,
+      RequestIds ids,
+      SnapshotCalls snapshots,
+      StateHashes hashes) {
+    var peers =
+        new PeerService(
+            raft,
+            views,
+            proposer,
+            raftStage,
+            transport,
+            leases,
+            ids,
+            snapshots,
+            hashes,
+            hooks.drain());
+    service = peers;
+    var self = new MemberId(raft.memberId());
+    var gate =
+        new PeerInterceptor(
+            raft.clusterId(), self, id -> raft.cluster().isRemoved(id), transport::admits);
+    port.serve(ServerInterceptors.intercept(RequestDecoding.of(peers.bindService()), gate));
+    raftStage.loop().execute(transport::start);
+  }
+
+  /// Connects to a member that is not in the local log yet.
+  public void introduce(MemberId member, List<String> peerUrls) {
+    raftStage.loop().execute(() -> transport.link(member, peerUrls));
+  }
+
+  /// Handles a membership change. Runs on the Raft loop.
+  public void follow(Cluster cluster) {
+    transport.follow(cluster);
+    if (service != null) {
+      service.follow(cluster);
+    }
+  }
+
+  /// Handles a change or loss of the leader. Runs on the Raft loop.
+  public void follow(MemberId leader) {
+    transport.follow(leader);
+    if (service != null) {
+      service.closeUnadmittedStreams();
+    }
+    leaderClient.follow(leader);
+  }
+
+  /// Sends the messages that the replica has queued. Runs on the Raft loop.
+  public void flush() {
+    transport.flush();
+  }
+
+  /// Opens a separate channel to a member for a snapshot. The caller closes it.
+  public Optional<SnapshotLine> lineTo(MemberId member) {
+    return transport.urlsOf(member).stream()
+        .findFirst()
+        .map(url -> new SnapshotLine(channels.open(url), transport.headersFor(member)));
+  }
+
+  /// A connection for fetching a snapshot.
+  public record SnapshotLine(io.grpc.ManagedChannel channel, io.grpc.Metadata headers) {}
+
+  public void close() {
+    seekWitnesses(false);
+    raftStage
+        .loop()
+        .execute(() -> {
+          transport.close();
+          leaderClient.close();
+        });
+    port.stopListening();
+  }
+}

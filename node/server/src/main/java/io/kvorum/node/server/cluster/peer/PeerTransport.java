@@ -1,0 +1,262 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.grpc.Metadata;
+import io.kvorum.node.core.health.Report;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.raft.Message;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.core.replica.PeerMessage;
+import io.kvorum.node.core.replica.PeerSender;
+import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.net.background.Timers;
+import io.kvorum.node.server.api.PeerUrls;
+import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
+import io.kvorum.node.server.pipeline.RaftStage;
+import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.transport.limits.Traffic;
+import java.net.URI;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/// The links to all other members, on the Raft loop. Messages from the replica are queued on their
+/// link and flushed at the end of its run.
+public final class PeerTransport implements PeerSender {
+  private static final long SIGN_INTERVAL_MILLIS = 1_000;
+
+  /// The limit of unknown peers: a whole cluster may have joined while this member was away.
+  private static final int MAX_UNKNOWN_PEERS = 7;
+
+  private final Self self;
+  private final RaftStage raftStage;
+  private final PeerChannels channels;
+  private final MemberCounters counters;
+  private final Runnable onRemoved;
+  private final Predicate<MemberId> snapshotReaders;
+  private final TreeMap<MemberId, PeerLink> links = new TreeMap<>();
+
+  /// The members according to the local state.
+  private Set<MemberId> members = Set.of();
+
+  /// Peers that have a link but are not known members.
+  private final TreeSet<MemberId> unknownPeers = new TreeSet<>();
+
+  private MemberId leader = MemberId.NONE;
+  private boolean closed;
+
+  /// This member's identity, as sent to peers.
+  public record Self(long clusterId, MemberId id, List<String> urls) {
+    public Self {
+      urls = List.copyOf(urls);
+    }
+  }
+
+  /// @param onRemoved another member says that this one was removed
+  /// @param snapshotReaders whether a member is fetching a snapshot from this one
+  PeerTransport(
+      Self self,
+      RaftStage raftStage,
+      PeerChannels channels,
+      MemberCounters counters,
+      Runnable onRemoved,
+      Predicate<MemberId> snapshotReaders) {
+    this.self = self;
+    this.raftStage = raftStage;
+    this.channels = channels;
+    this.counters = counters;
+    this.onRemoved = onRemoved;
+    this.snapshotReaders = snapshotReaders;
+  }
+
+  /// Starts sending keep-alives. Runs on the Raft loop.
+  void start() {
+    Timers.every(
+        raftStage.loop(),
+        SIGN_INTERVAL_MILLIS,
+        TimeUnit.MILLISECONDS,
+        () -> links.values().forEach(link -> link.watch(System.nanoTime())));
+  }
+
+  /// Connects to the cluster's members, and disconnects from removed ones.
+  void follow(Cluster cluster) {
+    if (closed) {
+      return;
+    }
+    members = cluster.members().keySet();
+    unknownPeers.removeAll(members);
+    for (MemberRecord member : cluster.members().values()) {
+      if (!member.id().equals(self.id())) {
+        link(member.id(), member.peerUrls());
+      }
+    }
+    cluster.removed().forEach(this::unlink);
+  }
+
+  private void unlink(MemberId peer) {
+    unknownPeers.remove(peer);
+    PeerLink link = links.remove(peer);
+    if (link != null) {
+      link.close();
+    }
+    counters.peers.remove(peer.value());
+  }
+
+  /// Whether to accept calls from a peer. While there is a leader, the log supplies all members.
+  /// Without one, this member may lag and not know the current leader. It then admits a few unknown
+  /// peers and dials them back.
+  boolean admits(MemberId peer) {
+    return members.contains(peer)
+        || links.containsKey(peer)
+        || (leader.isNone() && unknownPeers.size() < MAX_UNKNOWN_PEERS && !peer.equals(self.id()));
+  }
+
+  /// Drops unknown peers, except the leader, once there is a leader.
+  void follow(MemberId newLeader) {
+    leader = newLeader;
+    if (!leader.isNone()) {
+      List.copyOf(unknownPeers).stream().filter(peer -> !peer.equals(leader)).forEach(this::unlink);
+    }
+  }
+
+  /// Creates the link to the member, or updates its URLs.
+  void link(MemberId peer, List<String> texts) {
+    List<URI> urls = PeerUrls.dialable(texts);
+    if (closed || urls.isEmpty()) {
+      return;
+    }
+    PeerLink known = links.get(peer);
+    if (known != null) {
+      known.moveTo(urls);
+      return;
+    }
+    var link =
+        new PeerLink(
+            peer, urls, raftStage.loop(), channels::open, () -> headersFor(peer), new LinkOwner());
+    links.put(peer, link);
+    link.open();
+  }
+
+  Metadata headersFor(MemberId peer) {
+    return PeerHeaders.write(
+        new Sender(PeerHeaders.PROTOCOL, self.clusterId(), self.id(), peer, self.urls()));
+  }
+
+  /// Handles a stream opened by an admitted peer. If the link to it is down, it reconnects now.
+  void onStreamOpened(Sender sender) {
+    PeerLink known = links.get(sender.from());
+    if (known == null) {
+      if (!members.contains(sender.from())) {
+        unknownPeers.add(sender.from());
+      }
+      link(sender.from(), sender.urls());
+    } else {
+      known.reconnectNow();
+    }
+    recordReceived(sender.from(), 0);
+  }
+
+  void recordReceived(MemberId peer, long bytes) {
+    counters.peer(peer.value()).bytesReceived.add(bytes);
+    PeerLink link = links.get(peer);
+    if (link != null) {
+      link.recordReceived(System.nanoTime());
+    }
+  }
+
+  /// Records the round-trip time if the message is a heartbeat reply.
+  void received(MemberId from, PeerMessage message) {
+    PeerLink link = links.get(from);
+    if (link != null
+        && message instanceof PeerMessage.Consensus(Message.HeartbeatReply(_, long round))) {
+      long nanos = link.sinceAsked(round, System.nanoTime());
+      if (nanos >= 0) {
+        counters.peer(from.value()).roundTrips.took(nanos);
+      }
+    }
+  }
+
+  @Override
+  public void send(MemberId to, PeerMessage message) {
+    PeerLink link = links.get(to);
+    if (link == null) {
+      counters.peer(to.value()).messagesDropped.increment();
+    } else {
+      if (message instanceof PeerMessage.Consensus(Message.Heartbeat(_, _, long round))) {
+        link.asked(round, System.nanoTime());
+      }
+      link.send(message);
+    }
+  }
+
+  @Override
+  public void report(MemberId to, Report report) {
+    PeerLink link = links.get(to);
+    if (link != null) {
+      link.report(report);
+    }
+  }
+
+  @Override
+  public boolean transfersSnapshotTo(MemberId peer) {
+    return snapshotReaders.test(peer);
+  }
+
+  /// Sends what is queued.
+  void flush() {
+    for (PeerLink link : links.values()) {
+      link.flush();
+    }
+  }
+
+  List<URI> urlsOf(MemberId peer) {
+    PeerLink link = links.get(peer);
+    return link == null ? List.of() : link.urls();
+  }
+
+  void close() {
+    closed = true;
+    links.values().forEach(PeerLink::close);
+    links.clear();
+  }
+
+  private final class LinkOwner implements PeerLink.Owner {
+    @Override
+    public void connected(MemberId peer) {
+      counters.peer(peer.value()).connections.increment();
+      raftStage.postLocally(replica -> replica.connected(peer));
+    }
+
+    @Override
+    public void disconnected(MemberId peer) {
+      counters.peer(peer.value()).connections.decrement();
+      counters.peer(peer.value()).disconnections.increment();
+      raftStage.postLocally(replica -> replica.disconnected(peer));
+    }
+
+    @Override
+    public void unreachable(MemberId peer) {
+      raftStage.postLocally(replica -> replica.peerUnreachable(peer));
+    }
+
+    @Override
+    public void removalReportedBy(MemberId peer) {
+      raftStage.postLocally(Replica::removalReported);
+      onRemoved.run();
+    }
+
+    @Override
+    public void sent(MemberId peer, long bytes) {
+      counters.peer(peer.value()).bytesSent.add(bytes);
+      Traffic.OF_PROCESS.add(bytes);
+    }
+
+    @Override
+    public void dropped(MemberId peer, int letters) {
+      counters.peer(peer.value()).messagesDropped.add(letters);
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.kvorum.node.server.cluster.peer;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import io.kvorum.node.server.status.RaftStatus;
+import java.net.URI;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Asks the other voters on their client URLs whether they serve, until it is closed. That tells a
+/// member that hears no peer whether it is cut off or the quorum is lost.
+final class WitnessSearch implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(WitnessSearch.class);
+
+  /// A question outlasts an election among the others.
+  private static final long ANSWER_MILLIS = 5_000;
+
+  private static final long PAUSE_MILLIS = 500;
+
+  private final PeerChannels channels;
+  private final long clusterId;
+  private final Runnable witnessed;
+  private volatile boolean closed;
+
+  WitnessSearch(PeerChannels channels, RaftStatus raft, Runnable witnessed) {
+    this.channels = channels;
+    this.clusterId = raft.clusterId();
+    this.witnessed = witnessed;
+    raft.cluster().voters().stream()
+        .filter(voter -> voter.id().value() != raft.memberId())
+        .flatMap(voter -> voter.attributes().clientUrls().stream())
+        .filter(url -> url.startsWith("http"))
+        .distinct()
+        .forEach(url -> Thread.ofVirtual().name("witness-search").start(() -> keepAsking(url)));
+  }
+
+  private void keepAsking(String url) {
+    ManagedChannel channel;
+    try {
+      channel = channels.open(URI.create(url));
+    } catch (RuntimeException unusable) {
+      // Neither a peer's URL nor an unreadable certificate may stop this member.
+      LOG.warn("cannot ask {} whether it serves: {}", url, unusable.getMessage());
+      return;
+    }
+    while (!closed) {
+      if (serves(channel) && !closed) {
+        witnessed.run();
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
+    }
+    channel.shutdownNow();
+  }
+
+  private boolean serves(ManagedChannel channel) {
+    try {
+      return HealthGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+              .check(HealthService.question(clusterId))
+              .getStatus()
+          == ServingStatus.SERVING;
+    } catch (StatusRuntimeException e) {
+      LOG.debug("{} is no witness", channel.authority(), e);
+      channel.resetConnectBackoff();
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+  }
+}

@@ -1,0 +1,36 @@
+package io.kvorum.node.server.cluster.raftsnapshot;
+
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.raft.LogPosition;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.server.config.MemberConfig.NamedMember;
+import io.kvorum.node.storage.rocksdb.RocksStore;
+import java.util.List;
+
+/// The initial state of a cluster. All initial members have applied the same single entry, which
+/// holds the member list, and their logs start after it.
+public final class InitialState {
+
+  public static final LogPosition FOUNDED = new LogPosition(1, 1);
+
+  private InitialState() {}
+
+  /// Applies the initial entry to an empty state, and flushes it.
+  public static void found(KvStateMachine kv, RocksStore store, List<NamedMember> members) {
+    Cluster cluster = Cluster.of(members.stream().map(InitialState::founder).toList());
+    var founding = new Committed.RecordsEntry(FOUNDED.index(), FOUNDED.term(), cluster.records());
+    kv.apply(List.of(founding)).view().close();
+    store.flush();
+  }
+
+  private static MemberRecord founder(NamedMember member) {
+    return new MemberRecord(
+        new MemberId(member.memberId()),
+        member.peerUrls(),
+        false,
+        MemberRecord.Attributes.UNPUBLISHED);
+  }
+}

@@ -1,0 +1,5 @@
+/// The state's folder on disk, and the transfer of snapshots between members.
+@NullMarked
+package io.kvorum.node.server.cluster.raftsnapshot;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// Corruption detection: compares the hash of this member's state with the other members'.
-@NullMarked
-package io.kvorum.node.server.comparison;
-
-import org.jspecify.annotations.NullMarked;

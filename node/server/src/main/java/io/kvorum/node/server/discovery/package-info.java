@@ -1,5 +1,0 @@
-/// Discovery of the members of a new cluster, by a discovery token or by SRV records.
-@NullMarked
-package io.kvorum.node.server.discovery;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// A member's client ports and its HTTP pages: health, metrics and version.
-@NullMarked
-package io.kvorum.node.server.front;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/// The Lease service, and lease expiry on the leader.
-@NullMarked
-package io.kvorum.node.server.lease;
-
-import org.jspecify.annotations.NullMarked;

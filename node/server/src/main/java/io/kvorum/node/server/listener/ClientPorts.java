@@ -1,0 +1,210 @@
+package io.kvorum.node.server.listener;
+
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.kvorum.node.config.NodeConfig;
+import io.kvorum.node.config.StartFailure;
+import io.kvorum.node.config.Url;
+import io.kvorum.node.proto.standby.StandbyGrpc;
+import io.kvorum.node.server.api.auth.AdminPort;
+import io.kvorum.node.server.http.gateway.JsonGateway;
+import io.kvorum.node.server.http.metrics.MemberMetrics;
+import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.transport.http.HttpCall;
+import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.port.ClientTimeouts;
+import io.kvorum.node.transport.port.EarlySockets;
+import io.kvorum.node.transport.port.EventLoops;
+import io.kvorum.node.transport.port.Listener;
+import io.kvorum.node.transport.port.Ports;
+import io.kvorum.node.transport.tls.ServerTls;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A member's ports for clients: gRPC with HTTP, HTTP only, and health with metrics.
+///
+/// The metrics ports open as soon as the member runs. The others open when it has joined.
+public final class ClientPorts implements ClientFront {
+
+  private static final Logger LOG = LoggerFactory.getLogger("front");
+
+  private final NodeConfig config;
+  private final MemberMetrics metrics;
+  private final Ports ports;
+  private final EarlySockets early;
+  private @Nullable ServerTls adminTls;
+
+  /// @param tls null if no listener uses TLS
+  public ClientPorts(
+      NodeConfig config,
+      EventLoops loops,
+      MemberMetrics metrics,
+      @Nullable ServerTls tls,
+      EarlySockets early) {
+    this(config, loops, metrics, tls, early, ClientTimeouts.USUAL);
+  }
+
+  ClientPorts(
+      NodeConfig config,
+      EventLoops loops,
+      MemberMetrics metrics,
+      @Nullable ServerTls tls,
+      EarlySockets early,
+      ClientTimeouts timeouts) {
+    this.early = early;
+    this.config = config;
+    this.metrics = metrics;
+    this.ports =
+        new Ports(
+            loops,
+            metrics.grpc(),
+            tls,
+            new Ports.Limits(maxMessageBytes(), config.calls(), config.listen().reusePort()),
+            timeouts);
+    metrics.observe(ports.memory());
+  }
+
+  /// Sets the TLS of the admin port, before that opens.
+  public synchronized void secureAdminPort(@Nullable ServerTls tls) {
+    adminTls = tls;
+  }
+
+  /// Lets clients connect while the member starts. A port that other processes may share stays
+  /// closed, because those can serve the clients meanwhile.
+  public static void listenEarly(NodeConfig.Listen listen, EarlySockets early) throws IOException {
+    if (!listen.reusePort()) {
+      for (Listener listener : Listener.of(listen.clientUrls())) {
+        early.listen(listener);
+      }
+    }
+  }
+
+  /// Fails early, before the member joins a cluster, if a client, metrics or peer port is in use.
+  public void requirePortsFree() {
+    NodeConfig.Listen listen = config.listen();
+    List<Url> urls =
+        Stream.of(
+                listen.clientUrls(),
+                listen.clientHttpUrls(),
+                listen.metricsUrls(),
+                listen.peerUrls(),
+                listen.adminUrls())
+            .flatMap(List::stream)
+            .toList();
+    for (Listener listener : listen.reusePort() ? List.<Listener>of() : Listener.of(urls)) {
+      try {
+        if (!early.has(listener)) {
+          listener.requireFree();
+        }
+      } catch (IOException e) {
+        throw StartFailure.cannotListen(listener.name(), e);
+      }
+    }
+  }
+
+  /// Opens the ports of `--listen-metrics-urls`.
+  public synchronized void openMetrics(LocalStatus status) {
+    metrics.observe(status);
+    HttpPages pages = new MemberPages(status, metrics, metrics, new MemberPages.Scope.Metrics());
+    listen(config.listen().metricsUrls(), new Ports.Content(List.of(), pages));
+    for (Url url : config.listen().metricsUrls()) {
+      LOG.atInfo().addKeyValue("address", url).log("serving metrics");
+    }
+  }
+
+  @Override
+  public synchronized void open(
+      List<ServerServiceDefinition> services,
+      HttpPages v2,
+      LocalStatus status,
+      Predicate<HttpCall> isRoot) {
+    metrics.observe(status);
+    metrics.grpc().register(services);
+    JsonGateway gateway =
+        config.http().gateway()
+            ? new JsonGateway(services, metrics.grpc(), maxMessageBytes())
+            : null;
+    HttpPages pages =
+        new MemberPages(
+            status,
+            metrics,
+            metrics,
+            new MemberPages.Scope.Clients(
+                config.http().hosts(),
+                new CorsOrigins(config.http().origins()),
+                gateway,
+                config.http().v2() ? v2 : null,
+                isRoot));
+    for (Listener listener : Listener.of(config.listen().adminUrls())) {
+      var admin = new AdminPort(config.auth(), status::isStandby);
+      ports.listenApart(
+          listener,
+          new Ports.Content(
+              services.stream()
+                  .map(service -> ServerInterceptors.intercept(service, admin))
+                  .toList(),
+              null),
+          Objects.requireNonNull(adminTls));
+    }
+    // Without authentication, any client could change or open a standby.
+    List<ServerServiceDefinition> offered =
+        services.stream()
+            .filter(service ->
+                config.listen().adminUrls().isEmpty()
+                    || !service.getServiceDescriptor().getName().equals(StandbyGrpc.SERVICE_NAME))
+            .toList();
+    boolean apart = !config.listen().clientHttpUrls().isEmpty();
+    listen(config.listen().clientUrls(), new Ports.Content(offered, apart ? null : pages));
+    listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages));
+    Stream.of(config.listen().clientUrls(), config.listen().clientHttpUrls())
+        .flatMap(List::stream)
+        .distinct()
+        .forEach(ClientPorts::logServing);
+  }
+
+  /// Logs etcd's exact messages, because many tools wait for them.
+  private static void logServing(Url url) {
+    LOG.info("ready to serve client requests");
+    LOG.atInfo()
+        .addKeyValue("address", url.address())
+        .log(
+            url.secure()
+                ? "serving client traffic securely"
+                : "serving client traffic insecurely; this is strongly discouraged!");
+  }
+
+  @Override
+  public void drain(long refuseMillis) {
+    ports.drain(refuseMillis);
+  }
+
+  @Override
+  public boolean isDrained(boolean butOne) {
+    return ports.isDrained(butOne);
+  }
+
+  @Override
+  public void close(long deadlineMillis) {
+    ports.close(deadlineMillis);
+  }
+
+  @Override
+  public ClientMemory memory() {
+    return ports.memory();
+  }
+
+  private int maxMessageBytes() {
+    return config.limits().admittedRequestBytes() + Ports.GRPC_OVERHEAD_BYTES;
+  }
+
+  private void listen(List<Url> urls, Ports.Content content) {
+    Listener.of(urls).forEach(listener -> ports.listen(listener, content, early));
+  }
+}

@@ -1,0 +1,5 @@
+/// A member's client ports and its HTTP pages: health, metrics and version.
+@NullMarked
+package io.kvorum.node.server.listener;
+
+import org.jspecify.annotations.NullMarked;

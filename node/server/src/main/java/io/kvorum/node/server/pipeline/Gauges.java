@@ -1,0 +1,67 @@
+package io.kvorum.node.server.pipeline;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.kvorum.node.core.health.Readings;
+import io.kvorum.node.transport.limits.Traffic;
+import java.lang.management.ManagementFactory;
+
+/// Measures what a member's health is judged by. The log stage times its own syncs, so a busy Raft
+/// loop does not add to them. The Raft loop reads the gauges, so it sees a sync that hangs.
+public final class Gauges {
+  /// A member that catches up writes larger batches than its peers. The time that they would take
+  /// at this speed does not count.
+  private static final long BYTES_PER_MILLI = 50_000;
+
+  private static final OperatingSystemMXBean SYSTEM =
+      (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+  private static final long START_NANOS =
+      System.nanoTime() - ManagementFactory.getRuntimeMXBean().getUptime() * 1_000_000;
+
+  private boolean writing;
+  private long beganMillis;
+  private long batchBytes;
+  private long syncs;
+  private long lastSyncMillis;
+
+  static long nowMillis() {
+    return (System.nanoTime() - START_NANOS) / 1_000_000;
+  }
+
+  /// The log stage begins a batch, or adds to it.
+  synchronized void writing(long bytes) {
+    if (!writing) {
+      writing = true;
+      beganMillis = nowMillis();
+      batchBytes = 0;
+    }
+    batchBytes += bytes;
+  }
+
+  /// The batch is durable. A sync without a batch has not touched the disk.
+  synchronized void synced() {
+    if (writing) {
+      lastSyncMillis = runningMillis();
+      syncs++;
+      writing = false;
+    }
+  }
+
+  private long runningMillis() {
+    return writing ? Math.max(0, nowMillis() - beganMillis - batchBytes / BYTES_PER_MILLI) : 0;
+  }
+
+  /// The readings for a tick that was due at this time.
+  Readings read(long dueMillis) {
+    long cpuMillis = SYSTEM.getProcessCpuTime() / 1_000_000;
+    synchronized (this) {
+      long now = nowMillis();
+      return new Readings(
+          now,
+          Math.max(0, now - dueMillis),
+          cpuMillis,
+          syncs,
+          Math.max(lastSyncMillis, runningMillis()),
+          Traffic.OF_PROCESS.bytes());
+    }
+  }
+}

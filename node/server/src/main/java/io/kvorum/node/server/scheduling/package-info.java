@@ -1,5 +1,0 @@
-/// Decides when each client's write is proposed. It has no clock or thread.
-@NullMarked
-package io.kvorum.node.server.scheduling;
-
-import org.jspecify.annotations.NullMarked;

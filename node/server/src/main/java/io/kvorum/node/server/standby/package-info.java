@@ -1,5 +1,0 @@
-/// The service through which the agents of a live migration change a standby.
-@NullMarked
-package io.kvorum.node.server.standby;
-
-import org.jspecify.annotations.NullMarked;

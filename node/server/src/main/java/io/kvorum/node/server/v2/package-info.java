@@ -1,5 +1,0 @@
-/// etcd's v2 API over plain HTTP: the key tree, members and statistics.
-@NullMarked
-package io.kvorum.node.server.v2;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,264 @@
+package io.kvorum.node.server.cluster.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Findings;
+import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Purpose;
+import io.kvorum.node.server.cluster.bootstrap.ClusterInquiry.Timeouts;
+import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
+import io.kvorum.node.server.cluster.peer.DescribedCluster;
+import io.kvorum.node.server.cluster.peer.GrpcClusterProbe;
+import io.kvorum.node.server.cluster.peer.PeerPort;
+import io.kvorum.node.server.cluster.peer.Sidecar;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Loopback;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Members that ask each other before they run. With `ENDLESS`, a test that waits for the timeout
+/// does not end.
+@Timeout(600)
+final class ClusterInquiryTest {
+  private static final int PORT = 2380;
+  private static final Duration BOUND = Duration.ofMinutes(2);
+  private static final Timeouts ENDLESS = new Timeouts(Duration.ofDays(1), Duration.ofMillis(100));
+  private static final Purpose FOUND = new Purpose.Found(7);
+  private static final Answer KNOWN =
+      new Answer.Known(
+          URI.create("http://b:2380"),
+          new DescribedCluster(7, List.of(), List.of(), List.of(), "3.6"));
+  private static final Answer SILENT = new Answer.Silent(List.of("no answer"), false, true);
+
+  private static InitialCluster cluster(String a, String b, String c) {
+    return InitialCluster.parse("a=%s,b=%s,c=%s".formatted(a, b, c), "token");
+  }
+
+  private static Findings inquire(Purpose purpose, Map<String, Answer> answers) {
+    return inquire(purpose, ENDLESS, (host, _) -> answers.getOrDefault(host, SILENT));
+  }
+
+  /// @param answers by host and deadline
+  private static Findings inquire(
+      Purpose purpose, Timeouts timeouts, BiFunction<String, Long, Answer> answers) {
+    var peers =
+        new Bootstrap.Peers() {
+          @Override
+          public void announceBootstrap(long clusterId) {}
+
+          @Override
+          public Answer ask(List<URI> urls, long deadlineMillis) {
+            return answers.apply(urls.getFirst().getHost(), deadlineMillis);
+          }
+        };
+    return new ClusterInquiry(
+            peers, cluster("http://a:2380", "http://b:2380", "http://c:2380"), "a", purpose)
+        .make(timeouts);
+  }
+
+  @Test
+  void joiningMember_givesSlowCallsMoreTime_upToALimit() {
+    var expired = new Timeouts(Duration.ZERO, Duration.ZERO);
+    Findings slow =
+        inquire(new Purpose.Join(), expired, (_, millis) -> millis < 20_000 ? SILENT : KNOWN);
+    Findings hanging = inquire(new Purpose.Join(), expired, (_, _) -> SILENT);
+
+    assertThat(slow.known()).isNotEmpty();
+    assertThat(hanging.known()).isEmpty();
+  }
+
+  /// A call that is too short would miss a slow peer's veto.
+  @Test
+  void joiningMember_givesCallsFourSeconds_afterQuickFailures() {
+    var deadlines = new CopyOnWriteArrayList<Long>();
+    inquire(
+        new Purpose.Join(),
+        ENDLESS,
+        (host, millis) -> {
+          if (host.equals("b")) {
+            deadlines.add(millis);
+          }
+          return deadlines.size() == 4 && host.equals("b")
+              ? KNOWN
+              : new Answer.Silent(List.of("no host"), false, false);
+        });
+
+    assertThat(deadlines).containsExactly(1_500L, 3_000L, 4_000L, 4_000L);
+  }
+
+  @Test
+  void founder_givesCallsFourSeconds_afterAnyFailures() {
+    for (Answer failure : List.of(SILENT, new Answer.Silent(List.of("no host"), false, false))) {
+      var deadlines = new CopyOnWriteArrayList<Long>();
+      inquire(
+          FOUND,
+          ENDLESS,
+          (host, millis) -> {
+            if (host.equals("b")) {
+              deadlines.add(millis);
+            }
+            return host.equals("b") && deadlines.size() == 4 ? KNOWN : failure;
+          });
+
+      assertThat(deadlines).containsExactly(1_500L, 3_000L, 4_000L, 4_000L);
+    }
+  }
+
+  @Test
+  void silentMember_isNotWaitedFor_onceOthersAgree() {
+    assertThat(inquire(new Purpose.Join(), Map.of("b", KNOWN)).known())
+        .containsExactly((Answer.Known) KNOWN);
+    assertThat(inquire(FOUND, Map.of("b", KNOWN)).known()).containsExactly((Answer.Known) KNOWN);
+    assertThat(inquire(FOUND, Map.of("b", new Answer.Founding(7))).known()).isEmpty();
+  }
+
+  /// It lost its data together with another one, and a third knows them both.
+  @Test
+  void memberThatKnowsTheCluster_isHeard_thoughAMajorityFoundsIt() throws Exception {
+    var othersHaveSpoken = new CountDownLatch(1);
+    var peers =
+        new Bootstrap.Peers() {
+          @Override
+          public void announceBootstrap(long clusterId) {}
+
+          @Override
+          public Answer ask(List<URI> urls, long deadlineMillis) {
+            if (urls.getFirst().getHost().equals("b")) {
+              othersHaveSpoken.countDown();
+              return new Answer.Founding(7);
+            }
+            try {
+              othersHaveSpoken.await();
+            } catch (InterruptedException e) {
+              throw new IllegalStateException(e);
+            }
+            return KNOWN;
+          }
+        };
+    var slow = new Timeouts(Duration.ofDays(1), BOUND);
+    assertThat(
+            new ClusterInquiry(
+                    peers, cluster("http://a:2380", "http://b:2380", "http://c:2380"), "a", FOUND)
+                .make(slow)
+                .known())
+        .containsExactly((Answer.Known) KNOWN);
+  }
+
+  /// A member with nothing but its port.
+  private static final class Founder implements Bootstrap.Peers, AutoCloseable {
+    final InetSocketAddress address =
+        new InetSocketAddress(InetAddress.ofLiteral(Loopback.next(PORT)), PORT);
+    private final PeerPort port =
+        new PeerPort(
+            new MemberConfig.Peers(
+                List.of(address), false, List.of(), true, false, Optional.empty()),
+            1_500_000);
+
+    String url() {
+      return "http://" + address.getHostString() + ":" + PORT;
+    }
+
+    CompletableFuture<Findings> start(InitialCluster cluster, String name) {
+      return CompletableFuture.supplyAsync(
+          () -> {
+            announceBootstrap(7);
+            return new ClusterInquiry(this, cluster, name, FOUND).make(ENDLESS);
+          },
+          Thread.ofVirtual()::start);
+    }
+
+    @Override
+    public void announceBootstrap(long clusterId) {
+      port.announceBootstrap(clusterId);
+    }
+
+    @Override
+    public Answer ask(List<URI> urls, long deadlineMillis) {
+      return new GrpcClusterProbe().ask(urls, Optional.empty(), deadlineMillis);
+    }
+
+    @Override
+    public void close() {
+      port.close();
+    }
+  }
+
+  /// As in a mesh: something accepts connections for members that are still to start.
+  @Test
+  void foundersBehindSidecars_needNoPatience() throws Exception {
+    try (var a = new Founder();
+        var b = new Founder();
+        var c = new Founder();
+        var beforeA = new Sidecar(a.address);
+        var beforeB = new Sidecar(b.address);
+        var beforeC = new Sidecar(c.address)) {
+      InitialCluster cluster = cluster(beforeA.url(), beforeB.url(), beforeC.url());
+      CompletableFuture<Findings> first = a.start(cluster, "a");
+      Await.until("it has asked in vain", BOUND, () -> beforeB.held() > 0 && beforeC.held() > 0);
+      assertThat(first).isNotDone();
+      CompletableFuture<Findings> second = b.start(cluster, "b");
+      CompletableFuture<Findings> third = c.start(cluster, "c");
+      for (CompletableFuture<Findings> founder : List.of(first, second, third)) {
+        assertThat(founder.get(BOUND.toSeconds(), TimeUnit.SECONDS).known()).isEmpty();
+      }
+    }
+  }
+
+  /// A machine that is off, or behind a firewall.
+  @Test
+  void foundersBesideAHostThatDropsPackets_needNoPatience() throws Exception {
+    try (var a = new Founder();
+        var b = new Founder();
+        var hole = new BlackHole()) {
+      InitialCluster cluster = cluster(a.url(), b.url(), hole.url());
+      CompletableFuture<Findings> first = a.start(cluster, "a");
+      CompletableFuture<Findings> second = b.start(cluster, "b");
+      assertThat(first.get(BOUND.toSeconds(), TimeUnit.SECONDS).known()).isEmpty();
+      assertThat(second.get(BOUND.toSeconds(), TimeUnit.SECONDS).known()).isEmpty();
+    }
+  }
+
+  /// An address that answers no packet: its queue of connections is full.
+  private static final class BlackHole implements AutoCloseable {
+    private final ServerSocket socket =
+        new ServerSocket(PORT, 1, InetAddress.ofLiteral(Loopback.next(PORT)));
+    private final List<SocketChannel> queued = new ArrayList<>();
+
+    BlackHole() throws IOException {
+      for (int i = 0; i < 8; i++) {
+        SocketChannel channel = SocketChannel.open();
+        channel.configureBlocking(false);
+        channel.connect(socket.getLocalSocketAddress());
+        queued.add(channel);
+      }
+    }
+
+    String url() {
+      return "http://" + socket.getInetAddress().getHostAddress() + ":" + PORT;
+    }
+
+    @Override
+    public void close() throws IOException {
+      for (SocketChannel channel : queued) {
+        channel.close();
+      }
+      socket.close();
+    }
+  }
+}

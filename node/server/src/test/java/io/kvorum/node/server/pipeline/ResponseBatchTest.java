@@ -1,0 +1,98 @@
+package io.kvorum.node.server.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.transport.port.LoopRounds;
+import io.netty.channel.EventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.local.LocalIoHandler;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class ResponseBatchTest {
+  private static final int CALLS = 1_000;
+
+  private final EventLoop loop =
+      new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory()).next();
+  private final CountDownLatch unanswered = new CountDownLatch(CALLS);
+  private final CompletableFuture<Long> unansweredAtTick = new CompletableFuture<>();
+
+  @ParameterizedTest
+  @ValueSource(ints = {CALLS, 1})
+  void slowAnswer_letsTheLoopsTimersRunBeforeTheNext(int callsPerBatch) throws Exception {
+    try {
+      loop.execute(() -> answerAll(callsPerBatch));
+
+      assertThat(unansweredAtTick.get(5, TimeUnit.MINUTES)).isEqualTo(CALLS - 1);
+      assertThat(unanswered.await(5, TimeUnit.MINUTES)).isTrue();
+    } finally {
+      var _ = loop.parent().shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
+  }
+
+  private void answerAll(int callsPerBatch) {
+    var batch = new ResponseBatch((_, _) -> {});
+    for (int i = 1; i <= CALLS; i++) {
+      batch.answer(new SlowIfFirst(), new Answer.ReadReady());
+      if (i % callsPerBatch == 0) {
+        batch.flush();
+      }
+    }
+  }
+
+  private void tick() {
+    unansweredAtTick.complete(unanswered.getCount());
+  }
+
+  private final class SlowIfFirst extends PendingCall {
+    @Override
+    protected void answered(Answer answer) {
+      if (unanswered.getCount() == CALLS) {
+        var _ = loop.schedule(ResponseBatchTest.this::tick, 0, TimeUnit.NANOSECONDS);
+        long began = System.nanoTime();
+        while (System.nanoTime() - began < LoopRounds.RESPONSE_ROUND_NANOS) {
+          Thread.onSpinWait();
+        }
+      }
+      unanswered.countDown();
+    }
+  }
+
+  @Test
+  void responsesThatPileUp_areLeftOut_untilTheLoopCatchesUp() {
+    var kv = new KeyValue(Bytes.EMPTY, 1, 1, 1, 0, Bytes.utf8("v".repeat(1 << 20)));
+    int tenthOfHeap = (int) ((Runtime.getRuntime().maxMemory() / 10) >> 20);
+    var large =
+        new Answer.Applied(
+            new Outcome.Deleted(7, tenthOfHeap, Collections.nCopies(tenthOfHeap, kv)));
+    var leftOut = new ArrayList<Boolean>();
+    var batch = new ResponseBatch((_, _) -> {});
+
+    for (int calls : List.of(2, 1)) {
+      for (int i = 0; i < calls; i++) {
+        batch.answer(
+            new PendingCall() {
+              @Override
+              protected void answered(Answer answer) {
+                leftOut.add(answer.equals(new Answer.Applied(new Outcome.AnswerLeftOut(7, 6))));
+              }
+            },
+            large);
+      }
+      batch.flush();
+    }
+
+    assertThat(leftOut).containsExactly(false, true, false);
+  }
+}

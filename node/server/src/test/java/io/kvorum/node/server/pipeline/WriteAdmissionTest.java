@@ -1,0 +1,180 @@
+package io.kvorum.node.server.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.WriteAdmission;
+import io.kvorum.node.server.pipeline.scheduling.Allowance;
+import io.kvorum.node.server.pipeline.scheduling.WriteCost;
+import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.server.status.RaftStatus;
+import io.kvorum.node.transport.limits.ClientMemory;
+import io.kvorum.node.transport.rpc.ApiError;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// The test plays Raft, so it is in the package that answers calls.
+final class WriteAdmissionTest {
+  private static final Command PUT = Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v"));
+
+  private final List<Request.Proposal> proposed = new ArrayList<>();
+  private final List<ApiError> errors = new ArrayList<>();
+  private final MemoryStore store = new MemoryStore();
+  private final Backend member =
+      (Backend)
+          Proxy.newProxyInstance(
+              Backend.class.getClassLoader(),
+              new Class<?>[] {Backend.class},
+              (_, method, arguments) ->
+                  switch (method.getName()) {
+                    case "accounts" -> Accounts.read(store.latest());
+                    case "retainView" -> KvStateMachine.open(store).view();
+                    case "counters" -> new MemberCounters();
+                    case "memory" -> new ClientMemory(1 << 20);
+                    case "submit" -> proposed.add((Request.Proposal) arguments[0]);
+                    default -> throw new UnsupportedOperationException(method.getName());
+                  });
+  private final WriteAdmission admission =
+      new WriteAdmission(
+          member, leader(), new RequestIds(1), 1 << 20, new AmpleSpace(), () -> false);
+
+  private boolean hasClientLeft;
+
+  static final class AmpleSpace implements WriteAdmission.Space {
+    @Override
+    public @Nullable ApiError refusal(Command command) {
+      return null;
+    }
+
+    @Override
+    public @Nullable ApiError refusal(long cost) {
+      return null;
+    }
+  }
+
+  static RaftStatus leader() {
+    var raft = new RaftStatus(1, new MemberId(1), () -> Cluster.UNKNOWN);
+    raft.publish(1, new MemberId(1), 0);
+    return raft;
+  }
+
+  private void propose(Command command) {
+    admission.propose(
+        command,
+        new UnaryCall<Void>(member, member.memory().current()) {
+          @Override
+          protected void succeeded(Answer answer) {}
+
+          @Override
+          public boolean isOpen() {
+            return !hasClientLeft;
+          }
+
+          @Override
+          public void fail(ApiError error) {
+            errors.add(error);
+          }
+        });
+  }
+
+  private void answerFirst(Answer answer) {
+    ((PendingCall) proposed.removeFirst().caller()).answered(answer);
+  }
+
+  @Test
+  void write_isProposedAgain_onlyIfRaftHadNoRoom() {
+    propose(PUT);
+    answerFirst(new Answer.TooManyRequests());
+    assertThat(proposed).isEmpty();
+    admission.tick(Allowance.UNLIMITED, 0, false);
+    admission.tick(Allowance.UNLIMITED, 0, false);
+    assertThat(errors).isEmpty();
+
+    answerFirst(new Answer.TimedOut(Answer.Cause.UNKNOWN));
+    admission.drain();
+    assertThat(proposed).isEmpty();
+    assertThat(errors).hasSize(1);
+  }
+
+  @Test
+  void fullStore_rejectsTheWaitingWrite_butNotTheProposedOne() {
+    propose(PUT);
+    admission.tick(new Allowance(0, 0, 0, 1), 0, false);
+    propose(PUT);
+    admission.tick(Allowance.UNLIMITED, 0, true);
+
+    assertThat(proposed).hasSize(1);
+    assertThat(errors).containsExactly(ApiError.NO_SPACE);
+  }
+
+  @Test
+  void waitingWrite_isNotProposed_afterItsClientHasLeft() {
+    for (int i = 0; i < 9; i++) {
+      propose(new AuthCommand.RoleAdd("r" + i));
+    }
+    hasClientLeft = true;
+    answerFirst(new Answer.NeverProposed());
+    assertThat(proposed).hasSize(7);
+  }
+
+  @Test
+  void waitingWrite_thatIsTimedOut_isNeverProposed() {
+    admission.tick(new Allowance(0, 0, 0, 1), 0, false);
+    propose(PUT);
+    admission.timeOutAll();
+    admission.drain();
+
+    assertThat(proposed).isEmpty();
+    assertThat(errors).containsExactly(ApiError.DEADLINE_EXCEEDED);
+  }
+
+  @Test
+  void copiesInManyBranches_costNoMoreThanTheStoreHolds() {
+    var kv = KvStateMachine.open(store);
+    var put = Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v".repeat(1_000_000)));
+    var _ =
+        kv.apply(
+            List.of(
+                new Committed.CommandEntry(
+                    1, 1, CommandCodec.encode(new RequestIds(1).next(), put))));
+    var copy = new Command.Put(put.key(), Bytes.utf8(""), 0, false, true, false);
+    var txn = new Command.Txn(List.of(), List.of(copy), List.of());
+    for (int i = 0; i < 6; i++) {
+      txn = new Command.Txn(List.of(), List.of(txn), List.of(txn));
+    }
+    try (var view = kv.view()) {
+      assertThat(WriteCost.of(txn, 0, view, true).storedBytes()).isBetween(1_000_000L, 1_100_000L);
+    }
+  }
+
+  @Test
+  void ninthAddition_waitsForAnAnswer_andADeletionDoesNot() {
+    for (int i = 0; i < 9; i++) {
+      propose(new AuthCommand.RoleAdd("r" + i));
+    }
+    assertThat(proposed).hasSize(8);
+    propose(new AuthCommand.RoleDelete("r"));
+    assertThat(proposed).hasSize(9);
+
+    answerFirst(new Answer.NeverProposed());
+    assertThat(CommandCodec.decode(proposed.getLast().command()))
+        .isEqualTo(new AuthCommand.RoleAdd("r8"));
+  }
+}

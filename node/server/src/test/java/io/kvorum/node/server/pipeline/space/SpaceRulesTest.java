@@ -1,0 +1,136 @@
+package io.kvorum.node.server.pipeline.space;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.server.pipeline.scheduling.Allowance;
+import io.kvorum.node.server.pipeline.scheduling.WriteCost;
+import io.kvorum.node.server.pipeline.scheduling.WriteScheduler;
+import io.kvorum.node.storage.disk.DiskSpace;
+import io.kvorum.node.transport.limits.Share;
+import io.kvorum.testkit.Seeds;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/// The rules for space, on a clock that the test advances.
+final class SpaceRulesTest {
+  private static final long MEBIBYTE = 1 << 20;
+  private static final long TICK_NANOS = 100_000_000;
+  private static final int WINDOW_TICKS = 1_200;
+  private static final Duration WINDOW = Duration.ofNanos(WINDOW_TICKS * TICK_NANOS);
+  private static final long QUOTA = 512 * MEBIBYTE;
+  private static final long LIVE = 50 * MEBIBYTE;
+  private static final int MEMBERS = 3;
+
+  /// Each member has one client that writes as fast as it may, or now and then pauses. The limit is
+  /// either the quota or the disk.
+  @Test
+  void greedyClients_neitherFillTheStore_norLoseTheWindow_norWaitLong() {
+    Seeds.forEach(
+        8,
+        random -> {
+          long valueBytes = random.nextLong(20_000, 200_000);
+          boolean isDiskSmall = random.nextBoolean();
+          long diskBytes = isDiskSmall ? QUOTA : 100 * QUOTA;
+          var pressure = new HistoryPressure(WINDOW, QUOTA);
+          var schedulers = new ArrayList<WriteScheduler<Integer>>();
+          for (int i = 0; i < MEMBERS; i++) {
+            schedulers.add(new WriteScheduler<>(QUOTA, QUOTA));
+          }
+          var waiting = new HashMap<Integer, WriteScheduler.Ticket<Integer>>();
+          var cost = new WriteCost(WriteCost.Kind.LARGE, (int) valueBytes, valueBytes, 0, 0);
+          var revisions = new ArrayList<>(List.of(0L));
+          long revision = 0;
+          long compacted = 0;
+          for (int tick = 1; tick < 6 * WINDOW_TICKS; tick++) {
+            long history = (revision - compacted) * valueBytes;
+            var disk = new DiskSpace(diskBytes - LIVE - history, diskBytes);
+            var usage =
+                new HistoryPressure.Usage(
+                    revision,
+                    compacted,
+                    LIVE,
+                    history,
+                    revision * valueBytes,
+                    LIVE + history,
+                    disk);
+            HistoryPressure.Relief relief = pressure.step(tick * TICK_NANOS, usage, false);
+            compacted = relief.compactTo().orElse(compacted);
+            assertThat(compacted)
+                .isLessThanOrEqualTo(revisions.get(Math.max(0, tick - 1 - WINDOW_TICKS)));
+            assertThat(LIVE + history).isLessThan(isDiskSmall ? diskBytes / 2 : QUOTA * 85 / 100);
+            if (relief.compactTo().isPresent()) {
+              assertThat(LIVE + history).isGreaterThan(isDiskSmall ? diskBytes / 3 : QUOTA * 3 / 4);
+            }
+
+            var allowance =
+                new Allowance(
+                    Long.MAX_VALUE,
+                    relief.burstBytes() / MEMBERS,
+                    relief.bytesPerSecond() / 10,
+                    MEMBERS);
+            long written = (revision - revisions.get(Math.max(0, tick - 2))) * valueBytes;
+            boolean pauses = tick / (WINDOW_TICKS / 2) == 5;
+            for (int i = 0; i < MEMBERS; i++) {
+              WriteScheduler<Integer> scheduler = schedulers.get(i);
+              for (int since : scheduler.tick(allowance, written, true)) {
+                assertThat(tick - since).as("ticks of waiting").isLessThan(20);
+                scheduler.finish(Objects.requireNonNull(waiting.remove(i)), valueBytes, 0, 0);
+                revision++;
+              }
+              while (!pauses && !waiting.containsKey(i)) {
+                var ticket = new WriteScheduler.Ticket<>(tick, Share.of(this), cost);
+                if (scheduler.offer(ticket) == WriteScheduler.Offer.STARTS) {
+                  scheduler.finish(ticket, valueBytes, 0, 0);
+                  revision++;
+                } else {
+                  waiting.put(i, ticket);
+                }
+              }
+            }
+            revisions.add(revision);
+          }
+          assertThat(revision * valueBytes).isGreaterThan(isDiskSmall ? QUOTA : 3 * QUOTA);
+        });
+  }
+
+  @Test
+  void diskAlarm_waitsForRoom_andEndsOnlyWellAboveTheMargin() {
+    var alarm = new SpaceAlarm(QUOTA, 0);
+    long[] freeEachSecond = {99, 99, 101, 99, 99, 99, 101, 149, 149, 151, 151, 101, 49};
+    var raised = new StringBuilder("-");
+    for (int i = 0; i < freeEachSecond.length; i++) {
+      MemberDisk.Measurement disk = disk(freeEachSecond[i], 0, 0);
+      boolean isRaised = raised.charAt(i) == '!';
+      raised.append(alarm.step((i + 1) * 10L * TICK_NANOS, isRaised, 0, disk) ? '!' : '-');
+    }
+    assertThat(raised).hasToString("------!!!!---!");
+  }
+
+  @Test
+  void diskAlarm_waitsForACompaction_whileTheReserveCoversIt() {
+    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 90, 150))).isFalse();
+    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 20, 150))).isTrue();
+    assertThat(new SpaceAlarm(QUOTA, 0).step(TICK_NANOS, false, 0, disk(25, 90, 20))).isTrue();
+    assertThat(new SpaceAlarm(QUOTA, 0).step(30 * TICK_NANOS, false, 0, disk(25, 90, 150)))
+        .isTrue();
+  }
+
+  /// Its margin is 100 bytes.
+  private static MemberDisk.Measurement disk(long free, long reserve, long temporary) {
+    var disk = new DiskSpace(free, 800);
+    return new MemberDisk.Measurement(disk, disk, 0, reserve, temporary);
+  }
+
+  @Test
+  void quotaAlarm_staysUntilTheRefusedWriteFitsWell() {
+    var alarm = new SpaceAlarm(1_000, 0);
+    alarm.refused(300, 0);
+
+    assertThat(alarm.step(100 * TICK_NANOS, true, 690, disk(800, 0, 0))).isTrue();
+    assertThat(alarm.step(200 * TICK_NANOS, true, 640, disk(800, 0, 0))).isFalse();
+  }
+}
