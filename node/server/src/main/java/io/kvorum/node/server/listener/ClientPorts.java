@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /// The metrics ports open as soon as the member runs. The others open when it has joined.
 public final class ClientPorts implements ClientFront {
 
-  private static final Logger LOG = LoggerFactory.getLogger("front");
+  private static final Logger LOG = LoggerFactory.getLogger("listener");
 
   private final NodeConfig config;
   private final MemberMetrics metrics;

@@ -52,7 +52,7 @@ public final class ClientMemory {
 
   private static final long CHECK_MILLIS = 100;
 
-  private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("front"));
+  private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("listener"));
   private final long capacity;
   private final LongSupplier nanos;
   private final Executor later;

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /// Limits the total connections of a group of listeners. Excess connections are closed at once.
 public final class ConnectionLimit {
 
-  private static final Logger LOG = LoggerFactory.getLogger("front");
+  private static final Logger LOG = LoggerFactory.getLogger("listener");
 
   /// The minimum interval between log lines about rejected connections.
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -38,11 +38,11 @@ final class Callers {
   private final Map<Object, Counts> tenants = new ConcurrentHashMap<>();
 
   private final RateLimitedLog labels =
-      new RateLimitedLog(LoggerFactory.getLogger("front"), MAX_LABEL_LINES);
+      new RateLimitedLog(LoggerFactory.getLogger("listener"), MAX_LABEL_LINES);
   private final RateLimitedLog rejected =
-      new RateLimitedLog(LoggerFactory.getLogger("front"), MAX_LINES);
+      new RateLimitedLog(LoggerFactory.getLogger("listener"), MAX_LINES);
   private final RateLimitedLog slow =
-      new RateLimitedLog(LoggerFactory.getLogger("front"), MAX_LINES);
+      new RateLimitedLog(LoggerFactory.getLogger("listener"), MAX_LINES);
 
   record Counts(
       String label, AtomicLong nextLineNanos, LongAdder calls, LongAdder received, LongAdder sent) {
@@ -103,7 +103,7 @@ final class Callers {
     if (now - due >= 0
         && labels.admit()
         && counts.nextLineNanos().compareAndSet(due, now + LABEL_LINE_NANOS)) {
-      LoggerFactory.getLogger("front")
+      LoggerFactory.getLogger("listener")
           .atInfo()
           .addKeyValue("tenant", counts.label())
           .addKeyValue("prefix", prefix)

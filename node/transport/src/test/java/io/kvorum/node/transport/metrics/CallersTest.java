@@ -88,7 +88,7 @@ final class CallersTest {
   private static List<String> logOf(Runnable action) {
     var lines = new ListAppender<ILoggingEvent>();
     lines.start();
-    var log = (Logger) LoggerFactory.getLogger("front");
+    var log = (Logger) LoggerFactory.getLogger("listener");
     log.setLevel(Level.INFO);
     log.addAppender(lines);
     try {
