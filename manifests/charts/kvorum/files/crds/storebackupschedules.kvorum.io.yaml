@@ -197,11 +197,11 @@ spec:
                 - message: set exactly one of s3 and volume
                   rule: has(self.s3) != has(self.volume)
               existingBackups:
-                default: Refuse
+                default: Reject
                 description: Adopt continues the backups that a schedule with another
                   name has made in the destination.
                 enum:
-                - Refuse
+                - Reject
                 - Adopt
                 type: string
               firstBackup:

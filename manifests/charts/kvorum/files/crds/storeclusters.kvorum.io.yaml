@@ -1709,7 +1709,7 @@ spec:
                       - Learner
                       - None
                       type: string
-                    sickness:
+                    degradation:
                       description: Evidence that the member is sick.
                       type: string
                     version:

@@ -17,13 +17,13 @@ spec:
     - jsonPath: .spec.clusterRef.name
       name: Cluster
       type: string
-    - jsonPath: .spec.learned.phase
+    - jsonPath: .spec.observed.phase
       name: Phase
       type: string
-    - jsonPath: .spec.learned.memberID
+    - jsonPath: .spec.observed.memberID
       name: MemberID
       type: string
-    - jsonPath: .spec.learned.message
+    - jsonPath: .spec.observed.message
       name: Message
       priority: 1
       type: string
@@ -54,8 +54,8 @@ spec:
                 x-kubernetes-validations:
                 - message: cannot be changed
                   rule: self == oldSelf
-              learned:
-                description: What the operator has learned since.
+              observed:
+                description: What the operator has observed since.
                 properties:
                   drained:
                     description: True if the member was waiting for a cordoned node

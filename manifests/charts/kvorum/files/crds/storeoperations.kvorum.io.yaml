@@ -78,7 +78,7 @@ spec:
                       - ClientEncryption
                       - SmallerLimits
                       - Authentication
-                      - UnknownShape
+                      - UnsupportedPodSpec
                       - WeakFence
                       - SingleNode
                       type: string

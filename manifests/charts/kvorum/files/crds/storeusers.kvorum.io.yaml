@@ -132,11 +132,11 @@ spec:
                 - message: passwordSecretRef needs the type Password
                   rule: self.type == 'Password' || !has(self.passwordSecretRef)
               existingUser:
-                default: Refuse
+                default: Reject
                 description: What to do if the store has a user of this name that
                   the operator did not make. Adopt replaces its password and roles.
                 enum:
-                - Refuse
+                - Reject
                 - Adopt
                 type: string
               permissions:

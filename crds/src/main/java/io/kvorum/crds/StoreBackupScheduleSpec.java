@@ -57,7 +57,7 @@ public record StoreBackupScheduleSpec(
         @JsonPropertyDescription(
             "Which full backups are kept, each with its deltas. The newest and the newest verified one always are.")
         Retention retention,
-    @Default("Refuse")
+    @Default("Reject")
         @JsonPropertyDescription(
             "Adopt continues the backups that a schedule with another name has made in the destination.")
         ExistingBackups existingBackups,
@@ -78,7 +78,7 @@ public record StoreBackupScheduleSpec(
 
   /// What to do with the backups of another schedule.
   public enum ExistingBackups implements ApiName {
-    REFUSE,
+    REJECT,
     ADOPT
   }
 

@@ -19,7 +19,7 @@ public record StoreBackupScheduleStatus(
     @JsonPropertyDescription("ID of the cluster that the other fields describe, in hexadecimal.")
         @Nullable String clusterID,
     @JsonPropertyDescription("The newest full backup or delta.") @Nullable Point lastBackup,
-    @JsonPropertyDescription("The newest verification.") @Nullable BackupProof verified,
+    @JsonPropertyDescription("The newest verification.") @Nullable BackupVerification verified,
     @JsonPropertyDescription("Oldest revision that can be restored.") @Nullable Long oldestRevision,
     @JsonPropertyDescription("Time of that revision.") @Nullable Instant oldestTime,
     @JsonPropertyDescription(

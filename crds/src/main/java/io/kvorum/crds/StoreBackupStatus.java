@@ -40,7 +40,7 @@ public record StoreBackupStatus(
     @JsonPropertyDescription("Time of that revision.") @Nullable Instant oldestTime,
     @JsonPropertyDescription(
             "The newest verification in the destination. It is of this backup if the revisions are equal.")
-        @Nullable BackupProof verified,
+        @Nullable BackupVerification verified,
     @JsonPropertyDescription(
             "What went wrong after the backup was saved, such as a failed deletion of old ones.")
         @Nullable String warning,

@@ -26,15 +26,15 @@ import io.fabric8.kubernetes.model.annotation.Version;
     type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
     name = "Phase",
-    jsonPath = ".spec.learned.phase",
+    jsonPath = ".spec.observed.phase",
     type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
     name = "MemberID",
-    jsonPath = ".spec.learned.memberID",
+    jsonPath = ".spec.observed.memberID",
     type = AdditionalPrinterColumn.Type.STRING)
 @AdditionalPrinterColumn(
     name = "Message",
-    jsonPath = ".spec.learned.message",
+    jsonPath = ".spec.observed.message",
     type = AdditionalPrinterColumn.Type.STRING,
     priority = 1)
 @AdditionalPrinterColumn(

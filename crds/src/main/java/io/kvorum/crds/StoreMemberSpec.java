@@ -32,10 +32,10 @@ public record StoreMemberSpec(
         @ValidationRule(value = "self == oldSelf", message = "cannot be changed")
         @JsonPropertyDescription("Peer URL with which the member was added to the cluster.")
         String peerURL,
-    @JsonPropertyDescription("What the operator has learned since.") @Nullable Learned learned) {
+    @JsonPropertyDescription("What the operator has observed since.") @Nullable Observed observed) {
   /// The part that the operator updates.
   @ApiType
-  public record Learned(
+  public record Observed(
       @Required
           @JsonPropertyDescription(
               "UID of the StoreMember that this was written to. A copy that a backup tool has restored is ignored, because its volume has a new UID too.")

@@ -45,7 +45,7 @@ public record StoreUserSpec(
         @Nullable String secretName,
     @JsonPropertyDescription("Labels and annotations of that Secret.")
         @Nullable MetadataSpec secretMetadata,
-    @Default("Refuse")
+    @Default("Reject")
         @JsonPropertyDescription(
             "What to do if the store has a user of this name that the operator did not make. Adopt replaces its password and roles.")
         ExistingUser existingUser) {
@@ -65,7 +65,7 @@ public record StoreUserSpec(
 
   /// What to do with a user that somebody else has made.
   public enum ExistingUser implements ApiName {
-    REFUSE,
+    REJECT,
     ADOPT
   }
 

@@ -78,7 +78,7 @@ final class LargeObjectsTest {
       Await.until(
           "the user is reported",
           BOUND,
-          () -> json(client.resource(user).get()).contains("NoSuchCluster"));
+          () -> json(client.resource(user).get()).contains("ClusterNotFound"));
 
       assertThat(cached(operator)).hasSizeGreaterThan(3).allMatch(length -> length < 1000);
       assertThat(client.resource(user).get().getSpec()).isEqualTo(user.getSpec());

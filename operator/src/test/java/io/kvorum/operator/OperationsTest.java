@@ -48,7 +48,7 @@ final class OperationsTest {
     try {
       Await.until("the brief one is deleted", BOUND, () -> brief.get() == null);
       awaitFailure(paused, "Paused");
-      awaitFailure(unknown, "NoSuchCluster");
+      awaitFailure(unknown, "ClusterNotFound");
 
       // From now on, an operation that runs fails for another reason.
       client.resource(Demo.restored(Demo.cluster("paused: true"), "typo")).create();
@@ -59,10 +59,10 @@ final class OperationsTest {
             each.setStatus(null);
             return each;
           });
-      awaitFailure(unknown, "NoSuchCluster");
+      awaitFailure(unknown, "ClusterNotFound");
       unknown.delete();
       client.resource(Demo.restored(finished, "unknown")).create();
-      awaitFailure(unknown, "NoSuchCluster");
+      awaitFailure(unknown, "ClusterNotFound");
       assertThat(unknown.get().getStatus()).isEqualTo(finished.getStatus());
       awaitFailure(
           client.resource(client.resource(Demo.restored(finished, "copy")).create()), "Paused");

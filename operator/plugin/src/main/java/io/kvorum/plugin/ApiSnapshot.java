@@ -185,7 +185,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     0,
                     "",
                     "",
-                    Objects.requireNonNullElse(member.sickness(), ""),
+                    Objects.requireNonNullElse(member.degradation(), ""),
                     Map.of())));
       }
     }

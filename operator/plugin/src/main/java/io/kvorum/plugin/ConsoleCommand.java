@@ -75,7 +75,7 @@ final class ConsoleCommand implements Callable<Integer> {
       description = "Serve HTTPS with these files.")
   List<Path> tls = List.of();
 
-  @Option(names = "--read-only", description = "Refuse all changes.")
+  @Option(names = "--read-only", description = "Reject all changes.")
   boolean readOnly;
 
   @Option(

@@ -257,7 +257,7 @@ public record StatusView(
   }
 
   static String health(MemberStatus member, Instant now) {
-    if (member.sickness() != null) {
+    if (member.degradation() != null) {
       return "sick";
     }
     if (member.healthy()) {

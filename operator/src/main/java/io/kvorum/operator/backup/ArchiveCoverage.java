@@ -1,6 +1,6 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.StoreBackupStatus;
 import java.util.List;
 import java.util.Objects;
@@ -15,7 +15,7 @@ public record ArchiveCoverage(
     String clusterId, String location, @Nullable StoreBackupStatus newest, @Nullable Gap gap) {
 
   /// The deltas stop somewhere before this revision, for this reason.
-  public record Gap(long revision, String why) {}
+  public record Gap(long revision, String reason) {}
 
   static ArchiveCoverage empty(String clusterId, String location) {
     return new ArchiveCoverage(clusterId, location, null, null);
@@ -36,7 +36,7 @@ public record ArchiveCoverage(
         clusterId, location, result.in(null, List.of(), null, null), aged ? null : last);
   }
 
-  @Nullable BackupProof proof() {
+  @Nullable BackupVerification proof() {
     return newest == null ? null : newest.verified();
   }
 

@@ -2,7 +2,7 @@ package io.kvorum.operator.backup;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
-import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Reason;
@@ -57,7 +57,7 @@ public final class BackupMetrics {
     gauge(
         "kvorum_backup_verified_timestamp_seconds",
         "Unix time of the newest verification, or 0.",
-        (each, series) -> series.add(seconds(proof(each).map(BackupProof::time))));
+        (each, series) -> series.add(seconds(proof(each).map(BackupVerification::time))));
     gauge(
         "kvorum_backup_restore_seconds",
         "Time that the restore took in the newest verification, or 0.",
@@ -163,7 +163,7 @@ public final class BackupMetrics {
                 ready.reason().text()));
   }
 
-  private static Optional<BackupProof> proof(Figures figures) {
+  private static Optional<BackupVerification> proof(Figures figures) {
     return Optional.ofNullable(figures.status().verified());
   }
 

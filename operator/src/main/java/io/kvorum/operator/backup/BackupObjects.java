@@ -134,7 +134,7 @@ final class BackupObjects {
           deleted.getMetadata().getNamespace(),
           deleted.getMetadata().getName(),
           message);
-      events.record(deleted, true, Reason.DATA_KEPT, message);
+      events.record(deleted, true, Reason.DATA_RETAINED, message);
     }
     return state instanceof JobState.Succeeded || failure.isPresent();
   }

@@ -148,7 +148,7 @@ final class BackupRules {
           case NO_SUCH_BUCKET, DESTINATION_UNAVAILABLE -> "check spec.destination";
           case DESTINATION_IN_USE ->
               "if that owner is gone for good, set spec.existingBackups to Adopt in the schedule";
-          case STORE_REFUSED, STORE_UNAVAILABLE ->
+          case STORE_REJECTED, STORE_UNAVAILABLE ->
               "run kubectl kvorum status %s -n %s"
                   .formatted(cluster(backup), backup.getMetadata().getNamespace());
           case DISK_FULL -> "give the Job more room with spec.job.workVolume";
@@ -192,7 +192,7 @@ final class BackupRules {
     }
     Finding finding =
         Objects.requireNonNullElse(
-            obstacle, new Finding(Reason.JOB_REFUSED, "the Job is refused: " + facts.refusal()));
+            obstacle, new Finding(Reason.JOB_REJECTED, "the Job is refused: " + facts.refusal()));
     Instant since =
         Objects.requireNonNullElse(
             SavedStatus.of(backup).startTime(),
@@ -255,7 +255,7 @@ final class BackupRules {
             + (result.warning() == null ? "" : "; " + result.warning());
     return type == BackupType.VERIFIED && result.verified() != null
         ? new Finding(
-            Reason.HASHES_EQUAL,
+            Reason.HASH_MATCH,
             ScheduleStatusBuilder.proven(result.verified()) + "; " + saved + warning)
         : new Finding(Reason.BACKED_UP, saved + warning);
   }

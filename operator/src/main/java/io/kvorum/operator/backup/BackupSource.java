@@ -33,7 +33,7 @@ public record BackupSource(
           "StoreCluster %s does not exist; create it, or correct spec.clusterRef"
               .formatted(settings.naming().cluster());
       return new BackupSource(
-          "", List.of(), true, new Finding(Reason.NO_SUCH_CLUSTER, message), null);
+          "", List.of(), true, new Finding(Reason.CLUSTER_NOT_FOUND, message), null);
     }
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);

@@ -18,21 +18,21 @@ import org.jspecify.annotations.Nullable;
 /// restarted operator repeats no run. All times are by the operator's clock.
 ///
 /// @param generation the spec that the retries count for
-/// @param fullOwedSince since when a full backup is needed, whatever the schedule says
+/// @param fullDueSince since when a full backup is needed, whatever the schedule says
 /// @param current the run that has not been counted yet
 /// @param witnesses the last that were seen; `Witnesses` reads them
 public record ScheduleMemory(
     long generation,
     ArchiveCoverage coverage,
-    Map<BackupType, Turn> turns,
-    @Nullable Instant fullOwedSince,
+    Map<BackupType, LastRun> lastRuns,
+    @Nullable Instant fullDueSince,
     @Nullable Current current,
     @Nullable List<String> witnesses) {
 
   /// The history of one type of run.
   ///
   /// @param servedAt the start of the last run that did this type's work
-  public record Turn(Instant servedAt, @Nullable Failure failure) {}
+  public record LastRun(Instant servedAt, @Nullable Failure failure) {}
 
   /// The last of `count` failures in a row.
   public record Failure(int count, Instant at, Finding finding) {}
@@ -53,19 +53,19 @@ public record ScheduleMemory(
 
   public ScheduleMemory {
     Objects.requireNonNull(coverage);
-    turns = Collections.unmodifiableMap(new EnumMap<>(turns));
+    lastRuns = Collections.unmodifiableMap(new EnumMap<>(lastRuns));
   }
 
   ScheduleMemory seenBy(@Nullable List<String> present) {
-    return new ScheduleMemory(generation, coverage, turns, fullOwedSince, current, present);
+    return new ScheduleMemory(generation, coverage, lastRuns, fullDueSince, current, present);
   }
 
-  Turn turn(BackupType type) {
-    return Objects.requireNonNull(turns.get(type));
+  LastRun lastRun(BackupType type) {
+    return Objects.requireNonNull(lastRuns.get(type));
   }
 
   /// When the last run that succeeded began; empty if the destination has no backup.
   public Optional<Instant> savedAt() {
-    return Optional.of(turn(BackupType.DELTA).servedAt()).filter(_ -> coverage.newest() != null);
+    return Optional.of(lastRun(BackupType.DELTA).servedAt()).filter(_ -> coverage.newest() != null);
   }
 }

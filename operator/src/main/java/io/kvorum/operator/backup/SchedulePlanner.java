@@ -9,7 +9,7 @@ import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.operator.backup.ObservedSchedule.Run;
 import io.kvorum.operator.backup.ScheduleMemory.Current;
 import io.kvorum.operator.backup.ScheduleMemory.Failure;
-import io.kvorum.operator.backup.ScheduleMemory.Turn;
+import io.kvorum.operator.backup.ScheduleMemory.LastRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -64,9 +64,9 @@ public final class SchedulePlanner {
   private final ObservedSchedule observed;
   private final Instant now;
   private final boolean edited;
-  private final Map<BackupType, Turn> turns = new EnumMap<>(BackupType.class);
+  private final Map<BackupType, LastRun> lastRuns = new EnumMap<>(BackupType.class);
   private ArchiveCoverage coverage;
-  private @Nullable Instant fullOwedSince;
+  private @Nullable Instant fullDueSince;
   private @Nullable Current current;
   private ScheduleDecision.@Nullable Failed failed;
 
@@ -79,15 +79,15 @@ public final class SchedulePlanner {
     this.now = observed.now();
     this.coverage = memory.coverage();
     this.current = memory.current();
-    this.fullOwedSince = memory.fullOwedSince() == null ? null : past(memory.fullOwedSince());
+    this.fullDueSince = memory.fullDueSince() == null ? null : past(memory.fullDueSince());
     this.edited = memory.generation() != settings.generation();
     for (BackupType type : BackupType.values()) {
-      Turn turn = memory.turn(type);
-      Failure failure = turn.failure();
-      turns.put(
+      LastRun lastRun = memory.lastRun(type);
+      Failure failure = lastRun.failure();
+      lastRuns.put(
           type,
-          new Turn(
-              past(turn.servedAt()),
+          new LastRun(
+              past(lastRun.servedAt()),
               failure == null
                   ? null
                   : new Failure(
@@ -106,11 +106,11 @@ public final class SchedulePlanner {
   /// A schedule that has runs has lost its memory. Its deltas can go on only after a full backup.
   private static ScheduleMemory blank(ScheduleSettings settings, ObservedSchedule observed) {
     Instant now = observed.now();
-    var turn = new Turn(now, null);
+    var lastRun = new LastRun(now, null);
     return new ScheduleMemory(
         settings.generation(),
         ArchiveCoverage.empty("", settings.location()),
-        Map.of(BackupType.FULL, turn, BackupType.DELTA, turn, BackupType.VERIFIED, turn),
+        Map.of(BackupType.FULL, lastRun, BackupType.DELTA, lastRun, BackupType.VERIFIED, lastRun),
         observed.runs().isEmpty() ? null : now,
         null,
         null);
@@ -137,7 +137,7 @@ public final class SchedulePlanner {
       current = new Current(freeName(type), type, now, coverage.clusterId(), coverage.location());
     }
     return new ScheduleDecision(
-        new ScheduleMemory(settings.generation(), coverage, turns, fullOwedSince, current, null),
+        new ScheduleMemory(settings.generation(), coverage, lastRuns, fullDueSince, current, null),
         due,
         Optional.ofNullable(current).filter(run -> observed.run(run.name()).isEmpty()),
         surplus(),
@@ -156,7 +156,7 @@ public final class SchedulePlanner {
         observed.revision().orElse(Long.MAX_VALUE)
                 < Objects.requireNonNullElse(newest.revision(), 0L)
             && Stream.of(
-                    turn(BackupType.DELTA).servedAt(),
+                    lastRun(BackupType.DELTA).servedAt(),
                     Objects.requireNonNullElse(newest.time(), now))
                 .allMatch(time -> time.plus(REVISION_LAG).isBefore(now));
     // Only a backup takes a person's choice to the destination.
@@ -238,37 +238,37 @@ public final class SchedulePlanner {
   }
 
   private void fail(BackupType type, Finding finding) {
-    Turn turn = turn(type);
-    Failure before = turn.failure();
+    LastRun lastRun = lastRun(type);
+    Failure before = lastRun.failure();
     // Deltas on top of a bad chain are worthless. One full backup starts a new chain.
     if (BAD_CHAIN.contains(finding.reason())
         && (before == null || !BAD_CHAIN.contains(before.finding().reason()))) {
       oweFull();
     }
     int count = before == null ? 1 : Math.min(before.count(), MOST_DOUBLINGS) + 1;
-    turns.put(type, new Turn(turn.servedAt(), new Failure(count, now, finding)));
+    lastRuns.put(type, new LastRun(lastRun.servedAt(), new Failure(count, now, finding)));
     failed = new ScheduleDecision.Failed(type, finding);
   }
 
   private void succeed(Current started, StoreBackupStatus result) {
-    var served = new Turn(past(started.startedAt()), null);
+    var served = new LastRun(past(started.startedAt()), null);
     if (coverage.newest() == null) {
-      turns.put(BackupType.VERIFIED, served);
+      lastRuns.put(BackupType.VERIFIED, served);
     }
     coverage = coverage.with(result, hasDeltas());
-    turns.put(started.type(), served);
+    lastRuns.put(started.type(), served);
     // Every run saves the newest revision, as a delta would.
-    turns.put(BackupType.DELTA, served);
+    lastRuns.put(BackupType.DELTA, served);
     if (started.type() == BackupType.FULL) {
-      fullOwedSince = null;
+      fullDueSince = null;
     }
   }
 
   private Optional<Instant> due(BackupType type) {
-    Instant served = turn(type).servedAt();
+    Instant served = lastRun(type).servedAt();
     StoreBackupStatus newest = coverage.newest();
     if (type == BackupType.FULL) {
-      return Optional.ofNullable(fullOwedSince).or(() -> settings.next(type, served));
+      return Optional.ofNullable(fullDueSince).or(() -> settings.next(type, served));
     }
     if (newest == null) {
       return Optional.empty();
@@ -281,7 +281,7 @@ public final class SchedulePlanner {
             && Objects.equals(newest.revision(), observed.revision().getAsLong());
     Duration interval = settings.deltaInterval();
     boolean waits =
-        idle && turn(type).failure() == null && interval.compareTo(IDLE_DELTA_INTERVAL) < 0;
+        idle && lastRun(type).failure() == null && interval.compareTo(IDLE_DELTA_INTERVAL) < 0;
     return Optional.of(served.plus(waits ? IDLE_DELTA_INTERVAL : interval))
         .filter(_ -> hasDeltas());
   }
@@ -289,7 +289,7 @@ public final class SchedulePlanner {
   private Optional<BackupType> first(Map<BackupType, Instant> due) {
     boolean fullServesDelta =
         due.containsKey(BackupType.FULL)
-            && turn(BackupType.FULL).failure() == null
+            && lastRun(BackupType.FULL).failure() == null
             && !readyAt(BackupType.FULL, due).isAfter(now);
     return due.keySet().stream()
         .filter(type -> type != BackupType.DELTA || !fullServesDelta)
@@ -300,7 +300,7 @@ public final class SchedulePlanner {
   /// time of the schedule.
   private Instant readyAt(BackupType type, Map<BackupType, Instant> due) {
     Instant dueAt = Objects.requireNonNull(due.get(type));
-    Failure failure = turn(type).failure();
+    Failure failure = lastRun(type).failure();
     if (failure == null) {
       return dueAt;
     }
@@ -359,15 +359,15 @@ public final class SchedulePlanner {
   }
 
   private void oweFull() {
-    fullOwedSince = Objects.requireNonNullElse(fullOwedSince, now);
+    fullDueSince = Objects.requireNonNullElse(fullDueSince, now);
   }
 
   private void forgetFailure(BackupType type) {
-    turns.put(type, new Turn(turn(type).servedAt(), null));
+    lastRuns.put(type, new LastRun(lastRun(type).servedAt(), null));
   }
 
-  private Turn turn(BackupType type) {
-    return Objects.requireNonNull(turns.get(type));
+  private LastRun lastRun(BackupType type) {
+    return Objects.requireNonNull(lastRuns.get(type));
   }
 
   private Instant past(Instant time) {

@@ -260,7 +260,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       String why = taken ? ApiRejection.message(e) : ApiRejection.messageOf(e).orElseThrow(() -> e);
       var failure =
           new BackupStep.Fail(
-              new Finding(Reason.BACKUP_REFUSED, "Kubernetes refuses the StoreBackup: " + why));
+              new Finding(Reason.BACKUP_REJECTED, "Kubernetes refuses the StoreBackup: " + why));
       return Optional.of(
           new ObservedSchedule.Run(
               run.name(), backup.getSpec(), BackupRules.status(backup, failure, run.startedAt())));

@@ -1,6 +1,6 @@
 package io.kvorum.operator.backup;
 
-import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
@@ -103,7 +103,7 @@ public final class ScheduleStatusBuilder {
               Reason.BACKED_UP,
               "revision %d is saved in %s%s"
                   .formatted(newest.revision(), coverage.location(), warning)));
-    } else if (decision.memory().current() != null || decision.memory().fullOwedSince() != null) {
+    } else if (decision.memory().current() != null || decision.memory().fullDueSince() != null) {
       conditions.add(
           Readiness.RECONCILING,
           new Finding(
@@ -147,12 +147,12 @@ public final class ScheduleStatusBuilder {
   }
 
   private Optional<Finding> failure(BackupType type) {
-    return Optional.ofNullable(decision.memory().turn(type).failure())
+    return Optional.ofNullable(decision.memory().lastRun(type).failure())
         .map(ScheduleMemory.Failure::finding);
   }
 
   private void addVerified() {
-    BackupProof proof = coverage.proof();
+    BackupVerification proof = coverage.proof();
     Optional<Finding> failure = failure(BackupType.VERIFIED);
     if (!settings.verifies()) {
       conditions.add(
@@ -167,12 +167,12 @@ public final class ScheduleStatusBuilder {
           false,
           new Finding(Reason.NOT_YET_VERIFIED, "no backup of this cluster has been verified yet"));
     } else {
-      conditions.add(ConditionType.VERIFIED, true, new Finding(Reason.HASHES_EQUAL, proven(proof)));
+      conditions.add(ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, proven(proof)));
     }
   }
 
   /// Says what a verification showed.
-  public static String proven(BackupProof proof) {
+  public static String proven(BackupVerification proof) {
     return "revision %d was restored in %s and equalled the cluster by hash"
         .formatted(proof.revision(), proof.restoreDuration());
   }
@@ -197,7 +197,7 @@ public final class ScheduleStatusBuilder {
           new Finding(
               Reason.GAP,
               "some revisions before %d cannot be restored, and a full backup was made there: %s"
-                  .formatted(gap.revision(), gap.why()));
+                  .formatted(gap.revision(), gap.reason()));
     } else {
       conditions.add(
           ConditionType.CONTINUOUS,

@@ -51,7 +51,7 @@ public final class OperationReconciler implements Reconciler<StoreOperation> {
       progress =
           progress.to(
               OperationRequest.Phase.FAILED,
-              Reason.NO_SUCH_CLUSTER,
+              Reason.CLUSTER_NOT_FOUND,
               "StoreCluster %s not found in namespace %s".formatted(name, namespace));
     }
     if (!progress.equals(OperationRequest.Progress.NONE)) {

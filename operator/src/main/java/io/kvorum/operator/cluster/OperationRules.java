@@ -104,7 +104,7 @@ final class OperationRules {
         .orElseGet(() ->
             failed(
                 request,
-                Reason.NO_SUCH_MEMBER,
+                Reason.MEMBER_NOT_FOUND,
                 "the cluster has no member %s; its voters are %s"
                     .formatted(request.member(), names(s.ownVoters()))));
   }

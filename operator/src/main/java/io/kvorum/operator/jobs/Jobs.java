@@ -47,7 +47,7 @@ public final class Jobs {
     }
     if (!isOwn(job)) {
       return new JobState.Failed(
-          Reason.NAME_TAKEN,
+          Reason.NAME_CONFLICT,
           "Job %s exists and was not made for this %s; delete it".formatted(name, owner.getKind()),
           true);
     }

@@ -128,7 +128,7 @@ public final class MemberCalls implements MemberStatusSource {
             id, new SnapshotProgress(percent, clock.instant(), 0), SnapshotProgress::then));
     snapshots.keySet().retainAll(listed.stream().map(MemberReply::id).toList());
     replies.stream()
-        .filter(reply -> !reply.leader().isEmpty() && reply.sickness().isEmpty())
+        .filter(reply -> !reply.leader().isEmpty() && reply.degradation().isEmpty())
         .map(StatusReply::memberId)
         .filter(id -> !percents.containsKey(id))
         .forEach(snapshots::remove);
@@ -138,7 +138,7 @@ public final class MemberCalls implements MemberStatusSource {
   /// hangs, or whose messages are lost, still names a leader.
   private StatusReply confirmed(StatusReply reply, MemberEndpoint endpoint) {
     try {
-      if (!reply.sickness().isEmpty() && !reply.leader().isEmpty()) {
+      if (!reply.degradation().isEmpty() && !reply.leader().isEmpty()) {
         stores.read(endpoint);
       }
       return reply;
@@ -391,7 +391,7 @@ public final class MemberCalls implements MemberStatusSource {
                   reply.alarms(),
                   reply.dataHash(),
                   reply.clusterId(),
-                  reply.sickness())
+                  reply.degradation())
               : new MemberHealth.WrongCluster(reply.clusterId());
     };
   }

@@ -11,7 +11,7 @@ public final class MemberMapper {
   private MemberMapper() {}
 
   public static StoreMemberRecord record(StoreMember member) {
-    StoreMemberSpec.Learned learned = member.getSpec().learned();
+    StoreMemberSpec.Observed learned = member.getSpec().observed();
     if (learned == null || !learned.objectUID().equals(member.getMetadata().getUid())) {
       return StoreMemberRecord.announced(member.getSpec().peerURL());
     }
@@ -40,7 +40,7 @@ public final class MemberMapper {
         old.serial(),
         old.seed(),
         old.peerURL(),
-        new StoreMemberSpec.Learned(
+        new StoreMemberSpec.Observed(
             member.getMetadata().getUid(),
             record.phase(),
             record.memberId(),

@@ -59,7 +59,7 @@ public final class MembershipRules {
     }
     // A sick voter has an outage while it is up.
     boolean isSlow =
-        s.recordedSickness(voter).isPresent()
+        s.recordedDegradation(voter).isPresent()
             && s.diagnose(voter).reason() == Reason.NOT_RESPONDING;
     return voter.member() != null
         && (isSlow || voter.member().record().outage() == null)
@@ -105,7 +105,7 @@ public final class MembershipRules {
   private static boolean isAwayDuringMove(Situation s, ListedMember voter) {
     return !voter.healthy()
         && !isLeaving(s, voter)
-        && s.recordedSickness(voter).isEmpty()
+        && s.recordedDegradation(voter).isEmpty()
         && s.ownVoters().size() == s.size() + 1
         && s.ownVoters().stream().noneMatch(each -> due(s, each))
         && s.operation()
@@ -120,7 +120,7 @@ public final class MembershipRules {
         isAwayDuringMove(s, victim)
             && (s.isDrained(member) || s.isSuspended(member) || s.outlook(member).needsOwner());
     return s.ownVoters().stream()
-        .filter(each -> staysAway && each.healthy() && s.recordedSickness(each).isPresent())
+        .filter(each -> staysAway && each.healthy() && s.recordedDegradation(each).isPresent())
         .filter(each -> mayLose(s, each))
         .findFirst()
         .orElse(victim);
@@ -141,7 +141,7 @@ public final class MembershipRules {
         s.clusterRecord()
             .replacing(
                 new ClusterRecord.Replacement(
-                    victim.name(), now, cause, s.recordedSickness(victim).orElse(null)))
+                    victim.name(), now, cause, s.recordedDegradation(victim).orElse(null)))
             .begin(ChangeType.REMOVE_MEMBER, victim.name(), now, reason),
         ChangeType.REMOVE_MEMBER.text() + " begins for " + victim.name() + ": " + reason);
   }
@@ -255,15 +255,15 @@ public final class MembershipRules {
             .filter(o -> s.wasReplaced(failed.name()) && !isStranded(s, o))
             .map(ClusterRecord.Operation::target);
     if (successor.isEmpty()) {
-      ClusterRecord.Sickness sickness = sickness(s, failed).orElse(null);
+      ClusterRecord.Degradation degradation = degradation(s, failed).orElse(null);
       var replacement =
-          new ClusterRecord.Replacement(failed.name(), s.observed().now(), why, sickness);
+          new ClusterRecord.Replacement(failed.name(), s.observed().now(), why, degradation);
       return begin(
           s,
           s.clusterRecord().replacing(replacement),
           ChangeType.REPLACE_MEMBER,
           "replaces " + failed.name() + " because " + why,
-          sickness);
+          degradation);
     }
     return Optional.of(successor.get())
         .filter(_ -> !diagnosis.dataIsLost())
@@ -276,13 +276,13 @@ public final class MembershipRules {
   }
 
   /// What to record if the voter's replacement begins now.
-  private static Optional<ClusterRecord.Sickness> sickness(Situation s, ListedMember voter) {
-    return s.recordedSickness(voter)
+  private static Optional<ClusterRecord.Degradation> degradation(Situation s, ListedMember voter) {
+    return s.recordedDegradation(voter)
         .or(() ->
             Optional.of(voter)
                 .filter(ListedMember::sick)
                 .map(_ ->
-                    new ClusterRecord.Sickness(
+                    new ClusterRecord.Degradation(
                         voter.name(), s.diagnose(voter).why(), s.nextSerial())));
   }
 
@@ -550,7 +550,7 @@ public final class MembershipRules {
                     move.isPresent() ? ChangeType.REPLACE_MEMBER : ChangeType.ADD_MEMBER,
                     reasonToAdd(s),
                     move.filter(Move::optional)
-                        .flatMap(due -> sickness(s, due.voter()))
+                        .flatMap(due -> degradation(s, due.voter()))
                         .orElse(null))));
   }
 
@@ -599,11 +599,11 @@ public final class MembershipRules {
       ClusterRecord clusterRecord,
       ChangeType kind,
       String reason,
-      ClusterRecord.@Nullable Sickness sickness) {
+      ClusterRecord.@Nullable Degradation degradation) {
     int serial = s.nextSerial();
     String name = s.naming().member(serial);
     return new Step.UpdateClusterState(
-        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason, sickness),
+        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason, degradation),
         kind.text() + " begins with the new member " + name + ": " + reason);
   }
 }

@@ -81,7 +81,7 @@ public final class PodMapper {
         new PodState.Placement(
             name,
             node == null ? "" : node.zone(),
-            !annotation(pod, Labels.AVOIDS).isEmpty(),
+            !annotation(pod, Labels.AVOIDED_TOPOLOGY).isEmpty(),
             messageOf(pod).filter(message -> message.contains("were unschedulable")).isPresent()));
   }
 

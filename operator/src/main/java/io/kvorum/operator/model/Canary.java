@@ -88,10 +88,10 @@ public record Canary(Situation s) {
   private int attempt(ObservedMember member) {
     ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
     return latest != null
-            && latest.sickness() != null
+            && latest.degradation() != null
             && (isBetweenSizes()
                 || s.spread().voters().stream().noneMatch(voter -> s.wasReplaced(voter.name())))
-        ? member.serial() - latest.sickness().firstSerial() + 1
+        ? member.serial() - latest.degradation().firstSerial() + 1
         : 0;
   }
 

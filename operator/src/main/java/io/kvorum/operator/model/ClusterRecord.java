@@ -38,17 +38,17 @@ public record ClusterRecord(
       String target,
       Instant startedAt,
       String reason,
-      @Nullable Sickness sickness) {}
+      @Nullable Degradation degradation) {}
 
   /// The latest replacement of a member.
   public record Replacement(
-      String member, Instant at, String reason, @Nullable Sickness sickness) {}
+      String member, Instant at, String reason, @Nullable Degradation degradation) {}
 
   /// Marks the replacement of a member that was sick when it began.
   ///
   /// @param why is only shown
   /// @param firstSerial the lowest serial that its successor can have
-  public record Sickness(String member, String why, int firstSerial) {}
+  public record Degradation(String member, String reason, int firstSerial) {}
 
   /// What is needed when the members no longer respond.
   ///
@@ -95,9 +95,9 @@ public record ClusterRecord(
   }
 
   public ClusterRecord begin(
-      ChangeType type, String target, Instant now, String reason, @Nullable Sickness sickness) {
+      ChangeType type, String target, Instant now, String reason, @Nullable Degradation degradation) {
     long id = lastOperationId + 1;
-    var begun = new Operation(id, type, target, now, reason, sickness);
+    var begun = new Operation(id, type, target, now, reason, degradation);
     return new ClusterRecord(
         bootstrapped,
         clusterId,

@@ -27,7 +27,7 @@ public final class FailureDetector {
 
   /// A sound member shows these while it fetches a snapshot. Its successor would need the same one.
   private static final Set<Reason> SIGNS_OF_LAG =
-      Set.of(Reason.NOT_RESPONDING, Reason.NO_LEADER, Reason.SICK);
+      Set.of(Reason.NOT_RESPONDING, Reason.NO_LEADER, Reason.MEMBER_DEGRADED);
 
   private static final String REVERT =
       "no healthy member uses its settings, so it is not replaced; revert the last spec change";
@@ -83,7 +83,7 @@ public final class FailureDetector {
           "it returns when its Pod has its own address");
     }
     if (member.isSick()) {
-      return ofSickness("it is sick: " + up.sickness());
+      return ofDegradation("it is sick: " + up.degradation());
     }
     if (up.leaderId().isEmpty()) {
       String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
@@ -101,7 +101,7 @@ public final class FailureDetector {
 
   /// A successor shows whether the settings are the cause. But a voter without a leader is removed
   /// first, so that test would cost its copy.
-  private MemberDiagnosis ofSickness(String why) {
+  private MemberDiagnosis ofDegradation(String why) {
     String advice =
         "check "
             + (s.mayBeSickFromEdit(member) ? "the last spec change, " : "")
@@ -109,7 +109,7 @@ public final class FailureDetector {
     // A voter without a leader cannot be left: no member joins while it is there.
     if (member.seesLeader() && s.spread().voters().stream().anyMatch(this::hasRelapsed)) {
       return needsOwner(
-          Reason.SICK,
+          Reason.MEMBER_DEGRADED,
           why,
           "the last replacement did not help, so it is not replaced; "
               + advice
@@ -117,8 +117,8 @@ public final class FailureDetector {
               + kubectl("kvorum replace"));
     }
     return member.seesLeader() || s.ownVoters().stream().anyMatch(this::worksWithNextPod)
-        ? new MemberDiagnosis(Reason.SICK, why, Remedy.REPLACE_LATER, advice)
-        : ownFault(Reason.SICK, why, advice);
+        ? new MemberDiagnosis(Reason.MEMBER_DEGRADED, why, Remedy.REPLACE_LATER, advice)
+        : ownFault(Reason.MEMBER_DEGRADED, why, advice);
   }
 
   private boolean worksWithNextPod(ListedMember other) {
@@ -136,8 +136,8 @@ public final class FailureDetector {
     return latest != null
         && successor.isSick()
         && successor.seesLeader()
-        && latest.sickness() != null
-        && successor.serial() >= latest.sickness().firstSerial()
+        && latest.degradation() != null
+        && successor.serial() >= latest.degradation().firstSerial()
         && s.spread().voters().stream().allMatch(voter -> voter.serial() <= successor.serial())
         && since.isBefore(latest.at().plus(RELAPSE));
   }
@@ -270,12 +270,12 @@ public final class FailureDetector {
           case 66, 67 -> ofDamage();
           case 68 ->
               needsOwner(
-                  Reason.WRONG_VERSION,
+                  Reason.INCOMPATIBLE_VERSION,
                   "its version is too old for this cluster",
                   "set spec.version back to the newer version");
           case 69 ->
               needsOwner(
-                  Reason.BROKEN_IMAGE,
+                  Reason.INVALID_IMAGE,
                   "its image is missing a library",
                   "use a complete image for the node's platform");
           case 71 ->

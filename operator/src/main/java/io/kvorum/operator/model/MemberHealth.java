@@ -9,8 +9,8 @@ public sealed interface MemberHealth {
   String HASHING = "hashing";
 
   /// The member responds. `leaderId` is empty if it has no leader. `dataHash` is empty unless the
-  /// alarm CORRUPT is raised; it can be compared with those of the same observation. `sickness` is
-  /// the member's evidence that it serves much worse than its peers, or empty.
+  /// alarm CORRUPT is raised; it can be compared with those of the same observation. `degradation`
+  /// is the member's evidence that it serves much worse than its peers, or empty.
   record Up(
       String memberId,
       String leaderId,
@@ -19,7 +19,7 @@ public sealed interface MemberHealth {
       List<StoreAlarm> alarms,
       String dataHash,
       String clusterId,
-      String sickness)
+      String degradation)
       implements MemberHealth {
     /// A member that reports no figures and no alarm.
     public Up(String memberId, String leaderId, boolean learner) {

@@ -66,14 +66,14 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
                 listed, "its volume does not match spec.storage", Spread.Avoided.NOTHING, false));
   }
 
-  /// A move that has begun goes on. Sickness is relative, so it seems to end when the successor
+  /// A move that has begun goes on. Degradation is relative, so it seems to end when the successor
   /// loads the others, or is as slow.
   private static Optional<Move> ofSick(Situation s, List<ListedMember> own) {
     return Stream.concat(
             own.stream()
                 .flatMap(listed ->
-                    s.recordedSickness(listed).stream()
-                        .map(begun -> offItsNode(s, listed, begun.why()))),
+                    s.recordedDegradation(listed).stream()
+                        .map(begun -> offItsNode(s, listed, begun.reason()))),
             own.stream()
                 .filter(listed -> listed.sick() && s.outlook(member(listed)).isDue())
                 .map(listed -> offItsNode(s, listed, s.diagnose(listed).why())))

@@ -72,6 +72,6 @@ public record ObservedMember(
 
   /// Whether it has turned unready because it serves much worse than its peers. It may still vote.
   public boolean isSick() {
-    return health instanceof MemberHealth.Up up && !up.sickness().isEmpty();
+    return health instanceof MemberHealth.Up up && !up.degradation().isEmpty();
   }
 }

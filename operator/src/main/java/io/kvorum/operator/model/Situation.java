@@ -522,14 +522,14 @@ public final class Situation {
     return latest != null && latest.member().equals(name);
   }
 
-  /// The sickness for which the running operation replaces or removes this voter.
-  public Optional<ClusterRecord.Sickness> recordedSickness(ListedMember voter) {
-    Optional<ClusterRecord.Sickness> recorded =
+  /// The degradation for which the running operation replaces or removes this voter.
+  public Optional<ClusterRecord.Degradation> recordedDegradation(ListedMember voter) {
+    Optional<ClusterRecord.Degradation> recorded =
         operationIs(ChangeType.REMOVE_MEMBER, voter.name())
             ? Optional.ofNullable(clusterRecord().lastReplacement())
-                .map(ClusterRecord.Replacement::sickness)
-            : operation().map(ClusterRecord.Operation::sickness);
-    return recorded.filter(sickness -> sickness.member().equals(voter.name()));
+                .map(ClusterRecord.Replacement::degradation)
+            : operation().map(ClusterRecord.Operation::degradation);
+    return recorded.filter(degradation -> degradation.member().equals(voter.name()));
   }
 
   public boolean operationIs(ChangeType kind, String target) {

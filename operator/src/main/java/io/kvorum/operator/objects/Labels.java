@@ -51,7 +51,7 @@ public final class Labels {
   static final String CLASS = "kvorum.io/storage-class";
 
   /// On a Pod: the nodes and zones that the operator has kept it away from.
-  public static final String AVOIDS = "kvorum.io/avoids";
+  public static final String AVOIDED_TOPOLOGY = "kvorum.io/avoided-topology";
 
   /// On a Job and its Pods: the name of the cluster that it works for.
   public static final String JOB_OF = "kvorum.io/job-of";

@@ -95,7 +95,7 @@ final class PodScheduling {
     pod.getMetadata()
         .getAnnotations()
         .put(
-            Labels.AVOIDS,
+            Labels.AVOIDED_TOPOLOGY,
             Stream.concat(avoided.nodes().stream(), avoided.zones().stream())
                 .collect(Collectors.joining(",")));
   }

@@ -257,7 +257,7 @@ public final class RecoveryRequests {
     ObservedMember survivor = s.member(name);
     if (survivor == null) {
       return refuse(
-          Reason.NO_SUCH_MEMBER,
+          Reason.MEMBER_NOT_FOUND,
           "the cluster has no member %s; its members are %s"
               .formatted(name, names(s.observed().members())));
     }

@@ -277,7 +277,7 @@ final class PreflightRules {
               .formatted(name(set)));
     } else if (!unknown.isEmpty()) {
       risk(
-          CutOverRisk.UNKNOWN_SHAPE,
+          CutOverRisk.UNSUPPORTED_POD_SPEC,
           "The source's Pods have parts that the check does not understand (%s), so stopping them may delete the data or remove a member; leave out statefulSetRef"
               .formatted(unknown));
     }
@@ -742,7 +742,7 @@ final class PreflightRules {
         // With a StatefulSet, checkVolumes has checked the shape.
         if (isEtcd && objects.statefulSet() == null && !unknown.isEmpty()) {
           risk(
-              CutOverRisk.UNKNOWN_SHAPE,
+              CutOverRisk.UNSUPPORTED_POD_SPEC,
               "The source's Pods have parts that the check does not understand (%s), so the liveness probe may restart etcd empty and unfenced; probe /livez if the data survives a new Pod"
                   .formatted(unknown));
         }

@@ -105,7 +105,7 @@ public final class AdminClient implements AutoCloseable {
   private static final Metadata.Key<String> FEATURE_LEVEL = key("kvorum-feature-level");
 
   private static final Metadata.Key<String> THROTTLING = key("kvorum-throttling-millicores");
-  private static final Metadata.Key<String> SICKNESS = key("kvorum-sickness");
+  private static final Metadata.Key<String> DEGRADATION = key("kvorum-degradation");
   private static final Metadata.Key<String> SNAPSHOT = key("kvorum-snapshot");
   private static final Metadata.Key<String> STATE_ID = key("kvorum-state-id");
   private static final Metadata.Key<String> BY_MAJORITY = key("kvorum-corrupt-by-majority");
@@ -271,7 +271,7 @@ public final class AdminClient implements AutoCloseable {
         response.getHeader().getRevision(),
         Objects.requireNonNullElse(trailers.get(STATE_ID), ""),
         "",
-        Objects.requireNonNullElse(trailers.get(SICKNESS), ""),
+        Objects.requireNonNullElse(trailers.get(DEGRADATION), ""),
         snapshotPercents(trailers));
   }
 

@@ -162,7 +162,7 @@ public final class UserReconciler implements Reconciler<StoreUser> {
       if (isClusterGone(user)) {
         status.report(
             new Finding(
-                Reason.NO_SUCH_CLUSTER,
+                Reason.CLUSTER_NOT_FOUND,
                 "the operator sees no StoreCluster %s in namespace %s; create it, or delete this StoreUser"
                     .formatted(user.getSpec().clusterRef().name(), user.clusterNamespace())));
       }

@@ -39,7 +39,7 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
   boolean isSettled() {
     return Objects.equals(before().observedGeneration(), user.getMetadata().getGeneration())
         && !ConditionList.hasReason(
-            before().conditions(), ConditionType.READY, Reason.NO_SUCH_CLUSTER);
+            before().conditions(), ConditionType.READY, Reason.CLUSTER_NOT_FOUND);
   }
 
   /// Reports why nothing was compared with the store. The rest of the status stays, because it
@@ -131,7 +131,7 @@ record UserStatuses(KubernetesClient client, StoreUser user, Instant now) {
                 : ConditionList.Readiness.STALLED;
     // The next cluster with this name may have somebody else's user.
     boolean hasNoUser =
-        Set.of(Reason.NO_SUCH_CLUSTER, Reason.USER_EXISTS).contains(finding.reason());
+        Set.of(Reason.CLUSTER_NOT_FOUND, Reason.USER_EXISTS).contains(finding.reason());
     var status =
         new StoreUserStatus(
             generation,

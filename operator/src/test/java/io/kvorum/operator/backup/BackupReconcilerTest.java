@@ -329,7 +329,7 @@ final class BackupReconcilerTest {
         .create();
     world.end(0, BackupWorld.RESULT);
 
-    assertThat(world.ready(backup)).startsWith("NameTaken");
+    assertThat(world.ready(backup)).startsWith("NameConflict");
     assertThat(world.list(Job.class)).hasSize(1);
   }
 
@@ -348,7 +348,7 @@ final class BackupReconcilerTest {
     StoreBackup backup = world.backup("once", spec);
     world.reconcile();
 
-    assertThat(world.ready(backup)).startsWith("JobRefused").contains(expected);
+    assertThat(world.ready(backup)).startsWith("JobRejected").contains(expected);
     assertThat(world.list(Job.class)).isEmpty();
   }
 
@@ -359,7 +359,7 @@ final class BackupReconcilerTest {
     StoreBackup backup = world.backup("once", BUCKET);
     world.reconcile();
     world.reconcile();
-    assertThat(world.warnings()).containsExactly("JobRefused: the Job is refused: no room");
+    assertThat(world.warnings()).containsExactly("JobRejected: the Job is refused: no room");
 
     world.later = Duration.ofHours(3);
     world.reconcile();
@@ -370,7 +370,7 @@ final class BackupReconcilerTest {
   void cluster_isAwaited_andItsDeletionEndsTheBackup() {
     StoreBackup backup = world.backup("once", BUCKET);
     world.reconcile();
-    assertThat(world.ready(backup)).startsWith("NoSuchCluster");
+    assertThat(world.ready(backup)).startsWith("ClusterNotFound");
 
     StoreCluster cluster = world.cluster("engine: Etcd, image: {repository: quay.io/coreos/etcd}");
     world.reconcile();

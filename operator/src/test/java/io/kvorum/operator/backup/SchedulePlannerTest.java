@@ -35,7 +35,7 @@ final class SchedulePlannerTest {
     var world = new ScheduleSimulation(DAILY);
     world.run(ofMinutes(1));
     assertThat(world.starts).map(ScheduleSimulation.Start::type).containsExactly(FULL, VERIFIED);
-    assertThat(world.condition(ConditionType.VERIFIED)).isEqualTo("True HashesEqual");
+    assertThat(world.condition(ConditionType.VERIFIED)).isEqualTo("True HashMatch");
     world.starts.clear();
     return world;
   }
@@ -253,7 +253,7 @@ final class SchedulePlannerTest {
           assertThat(world.starts(VERIFIED)).hasSizeBetween(1, 4);
           assertThat(world.starts(DELTA)).isNotEmpty();
           assertThat(world.condition(ConditionType.READY)).isEqualTo("True BackedUp");
-          assertThat(world.condition(ConditionType.VERIFIED)).isEqualTo("True HashesEqual");
+          assertThat(world.condition(ConditionType.VERIFIED)).isEqualTo("True HashMatch");
         });
   }
 

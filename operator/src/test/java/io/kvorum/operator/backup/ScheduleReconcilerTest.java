@@ -161,7 +161,7 @@ final class ScheduleReconcilerTest {
     StoreBackupSchedule schedule = world.schedule("nightly", BUCKET);
     world.reconcile();
     assertThat(world.ready(schedule))
-        .isEqualTo("BackupRefused: Kubernetes refuses the StoreBackup: no room");
+        .isEqualTo("BackupRejected: Kubernetes refuses the StoreBackup: no room");
 
     world.forbidden = "";
     world.later = Duration.ofMinutes(1);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.ConditionType;
 import io.kvorum.crds.Finding;
@@ -57,7 +57,7 @@ final class ScheduleSimulation {
   /// By cluster ID: the newest revision that was saved, and the newest proof.
   private final Map<String, Long> saved = new HashMap<>();
 
-  private final Map<String, BackupProof> proofs = new HashMap<>();
+  private final Map<String, BackupVerification> proofs = new HashMap<>();
   private final Map<String, Long> secondsRun = new HashMap<>();
   private ScheduleSettings settings;
   private @Nullable StoreBackupScheduleStatus status;
@@ -159,7 +159,7 @@ final class ScheduleSimulation {
       phase = RunPhase.SUCCEEDED;
       saved.put(clusterId, revision);
       if (run.type() == BackupType.VERIFIED) {
-        proofs.put(clusterId, new BackupProof(revision, now, "1500ms"));
+        proofs.put(clusterId, new BackupVerification(revision, now, "1500ms"));
       }
       result =
           new StoreBackupStatus(

@@ -557,7 +557,7 @@ final class BuggyPlanners {
                             up.alarms(),
                             hash,
                             up.clusterId(),
-                            up.sickness()))
+                            up.degradation()))
                     : m);
   }
 }

@@ -3,7 +3,7 @@ package io.kvorum.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackupSchedule;
@@ -91,7 +91,7 @@ final class FakeBackups {
     wakeAt = decision.wakeAt().orElse(world.now);
     assertThat(
             decision.memory().savedAt().isPresent()
-                || decision.memory().fullOwedSince() != null
+                || decision.memory().fullDueSince() != null
                 || !settings.equals(USUAL))
         .as("a first backup is made or owed")
         .isTrue();
@@ -204,7 +204,7 @@ final class FakeBackups {
             null,
             null,
             null,
-            new BackupProof(revision, world.now, "1s"),
+            new BackupVerification(revision, world.now, "1s"),
             null,
             cluster.timeline,
             cluster.forks.isEmpty() ? null : cluster.forks.toString()));

@@ -280,7 +280,7 @@ public final class FakeUsers {
             null,
             hasForeignUsers && parts[0].equals("default")
                 ? StoreUserSpec.ExistingUser.ADOPT
-                : StoreUserSpec.ExistingUser.REFUSE));
+                : StoreUserSpec.ExistingUser.REJECT));
     apply(user);
   }
 

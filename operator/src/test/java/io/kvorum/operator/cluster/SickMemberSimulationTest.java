@@ -62,7 +62,7 @@ final class SickMemberSimulationTest {
         .asString()
         .contains("demo-2", "it is sick: evidence", "replaces it at");
     assertThat(status.members())
-        .map(MemberStatus::sickness)
+        .map(MemberStatus::degradation)
         .containsExactly(null, "evidence", null);
     assertThat(world.members()).hasSize(3);
     runMinutes(3);
@@ -75,7 +75,7 @@ final class SickMemberSimulationTest {
   void cutOffVoter_isReplacedAfterTheSameTime() {
     volume("demo-2").cutOff = true;
     runMinutes(1);
-    scenario.status.requireReason(ConditionType.DEGRADED, Reason.SICK);
+    scenario.status.requireReason(ConditionType.DEGRADED, Reason.MEMBER_DEGRADED);
     runMinutes(3);
     assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
   }
@@ -260,7 +260,7 @@ final class SickMemberSimulationTest {
     runMinutes(26 * 60);
     assertThat(world.members()).containsExactly("demo-1", "demo-3", "demo-4");
     assertThat(world.nextName()).isEqualTo("demo-5");
-    scenario.status.requireReason(ConditionType.STALLED, Reason.SICK);
+    scenario.status.requireReason(ConditionType.STALLED, Reason.MEMBER_DEGRADED);
   }
 
   @Test
@@ -273,7 +273,7 @@ final class SickMemberSimulationTest {
         () -> world.kubernetes.volumes.forEach((name, each) -> each.slow = !sound.contains(name));
     runMinutes(45);
     assertThat(world.nextName()).isEqualTo("demo-7");
-    scenario.status.requireReason(ConditionType.STALLED, Reason.SICK);
+    scenario.status.requireReason(ConditionType.STALLED, Reason.MEMBER_DEGRADED);
 
     world.afterTick = () -> {};
     volume("demo-6").slow = false;
@@ -380,7 +380,7 @@ final class SickMemberSimulationTest {
 
   @Test
   @Tag("slow")
-  void sicknessAmongOtherFaults_costsNeitherQuorumNorData() {
+  void degradationAmongOtherFaults_costsNeitherQuorumNorData() {
     Seeds.forEach(
         30,
         random -> {
@@ -400,7 +400,7 @@ final class SickMemberSimulationTest {
   /// No owner helps, and the fault ends only for a canary that is cut off, which is not replaced.
   @Test
   @Tag("slow")
-  void sicknessAmongEditsAndScaling_endsWithoutAPerson() {
+  void degradationAmongEditsAndScaling_endsWithoutAPerson() {
     Seeds.forEach(
         40,
         random -> {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.BackupVerification;
 import io.kvorum.crds.BackupType;
 import io.kvorum.crds.ChangeType;
 import io.kvorum.crds.Finding;
@@ -55,7 +55,7 @@ final class StoreStatesTest {
             "hash",
             new RestoreRecord.Failure("j", Reason.DAMAGED, "x.db", 2, TIME),
             data);
-    var sickness = new ClusterRecord.Sickness("demo-2", "it is slow", 4);
+    var degradation = new ClusterRecord.Degradation("demo-2", "it is slow", 4);
     assertStored(
         "cluster",
         new ClusterRecord(
@@ -63,8 +63,8 @@ final class StoreStatesTest {
             "c1",
             4,
             new ClusterRecord.Operation(
-                5, ChangeType.REPLACE_MEMBER, "demo-2", TIME, "it is down", sickness),
-            new ClusterRecord.Replacement("demo-2", TIME, "it is down", sickness),
+                5, ChangeType.REPLACE_MEMBER, "demo-2", TIME, "it is down", degradation),
+            new ClusterRecord.Replacement("demo-2", TIME, "it is down", degradation),
             null,
             5,
             new DataOrigin(
@@ -110,11 +110,11 @@ final class StoreStatesTest {
             "a gap",
             1L,
             TIME,
-            new BackupProof(7L, TIME, "1500ms"),
+            new BackupVerification(7L, TIME, "1500ms"),
             "a warning",
             "c1-1",
             "a fork");
-    var served = new ScheduleMemory.Turn(TIME, null);
+    var served = new ScheduleMemory.LastRun(TIME, null);
     assertStored(
         "schedule",
         new ScheduleMemory(
@@ -126,7 +126,7 @@ final class StoreStatesTest {
                 BackupType.DELTA,
                 served,
                 BackupType.VERIFIED,
-                new ScheduleMemory.Turn(TIME, new ScheduleMemory.Failure(2, TIME, FAILURE))),
+                new ScheduleMemory.LastRun(TIME, new ScheduleMemory.Failure(2, TIME, FAILURE))),
             TIME,
             new ScheduleMemory.Current("run", BackupType.DELTA, TIME, "c1", "s3://safe"),
             List.of("p")));

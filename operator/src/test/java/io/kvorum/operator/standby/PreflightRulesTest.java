@@ -73,7 +73,7 @@ final class PreflightRulesTest {
     String script =
         "/etcd/command = [sh, -c, 'A=/a; %s etcd --data-dir=$A']".formatted("A=$A$A; ".repeat(40));
     for (String edits : List.of(variables, script)) {
-      assertThat(check(edits)).anyMatch(line -> line.contains("UnknownShape"));
+      assertThat(check(edits)).anyMatch(line -> line.contains("UnsupportedPodSpec"));
     }
   }
 
@@ -296,7 +296,7 @@ final class PreflightRulesTest {
     assertThat(
             check(
                 "/etcd/command = [sh, -c, 'A=; etcd --initial-cluster-token $A --data-dir=/data']"))
-        .anyMatch(line -> line.matches("damage.*UnknownShape.*"));
+        .anyMatch(line -> line.matches("damage.*UnsupportedPodSpec.*"));
   }
 
   @Test
@@ -308,7 +308,7 @@ final class PreflightRulesTest {
         /etcd/volumeMounts = [{name: data, mountPath: /data}, {name: c, mountPath: /conf}]
         /set/spec/template/spec/volumes = [{name: c, configMap: {name: config}}]
         """;
-    assertThat(check(edits)).anyMatch(line -> line.matches("damage.*UnknownShape.*"));
+    assertThat(check(edits)).anyMatch(line -> line.matches("damage.*UnsupportedPodSpec.*"));
   }
 
   @Test
@@ -334,7 +334,7 @@ final class PreflightRulesTest {
     String flag = "args: [--data-dir=/data]";
     for (String fields : List.of(flag, mount, mount + ", command: [sh, -c, 'rm -r /data; etcd']")) {
       assertThat(check(edits.formatted(fields)))
-          .anyMatch(line -> line.matches("rejected.*empty and unfenced.*UnknownShape.*"));
+          .anyMatch(line -> line.matches("rejected.*empty and unfenced.*UnsupportedPodSpec.*"));
     }
     assertThat(check(edits.formatted(mount + ", " + flag)))
         .noneMatch(line -> line.startsWith("rejected"));
@@ -403,7 +403,7 @@ final class PreflightRulesTest {
   void scriptThatIsCutShort_isRejected() {
     String script = "etcd --data-dir=/data; ".repeat(32) + "etcd --data-dir=/tmp";
     assertThat(check("/etcd/command = [sh, -c, '" + script + "']"))
-        .anyMatch(line -> line.contains("UnknownShape"));
+        .anyMatch(line -> line.contains("UnsupportedPodSpec"));
   }
 
   @Test

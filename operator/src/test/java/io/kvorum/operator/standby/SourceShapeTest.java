@@ -91,7 +91,7 @@ final class SourceShapeTest {
                 "volumeMounts = [{name: data, mountPath: /data}, {name: a, mountPath: /usr/local/bin}]",
                 "volumeMounts = [{name: data, mountPath: /data}, {name: a, mountPath: /data/etcd/member/snap/db}]"))
         .allMatch(edit -> !passes("/etcd/" + edit))
-        .allMatch(edit -> passes("/cutOver/accept = [UnknownShape]\n/etcd/" + edit));
+        .allMatch(edit -> passes("/cutOver/accept = [UnsupportedPodSpec]\n/etcd/" + edit));
   }
 
   @Test

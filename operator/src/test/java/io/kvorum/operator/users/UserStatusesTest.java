@@ -323,7 +323,7 @@ final class UserStatusesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"NOT_ALLOWED", "NO_SUCH_CLUSTER"})
+  @EnumSource(names = {"NOT_ALLOWED", "CLUSTER_NOT_FOUND"})
   void readmission_revivesOnlyTheRotationsThatStillWorked(Reason absence) {
     pass();
     apply(1, "24h");

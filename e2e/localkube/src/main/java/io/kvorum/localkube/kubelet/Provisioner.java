@@ -5,15 +5,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.json.Json;
 
-/// Creates, grows and deletes the volumes of the provisioner `kvorum.io/folders`, which are local
-/// directories. Kubernetes binds them to their claims.
+/// Creates, grows and deletes the volumes of the provisioner `kvorum.io/local-path`, which are
+/// local directories. Kubernetes binds them to their claims.
 ///
 /// A volume is created when the scheduler has chosen a node for the claim's first Pod, and is tied
 /// to that node like a local disk. With `volumeBindingMode: Immediate`, it is created immediately
 /// and works on any node, like a network disk.
 final class Provisioner {
 
-  private static final String NAME = "kvorum.io/folders";
+  private static final String NAME = "kvorum.io/local-path";
   private static final String CLASSES = "/apis/storage.k8s.io/v1/storageclasses";
 
   /// Kubernetes sets this annotation when a claim is due for a volume.

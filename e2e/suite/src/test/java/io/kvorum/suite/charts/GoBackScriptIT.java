@@ -18,8 +18,8 @@ final class GoBackScriptIT {
     Program.Result result =
         Program.command(
                 "bash",
-                Path.of("src/test/resources/go-back-faults.sh").toAbsolutePath().toString(),
-                ProjectRoot.find().resolve("manifests/go-back.sh").toString())
+                Path.of("src/test/resources/rollback-faults.sh").toAbsolutePath().toString(),
+                ProjectRoot.find().resolve("manifests/rollback.sh").toString())
             .in(directory)
             .run(Duration.ofMinutes(10));
 

@@ -50,7 +50,7 @@ final class DamageIT {
       "remove this member from the cluster, delete its data directory and add a new member";
   private static final int CONFIGURATION = 1;
   private static final String DELETE = "delete the data directory";
-  private static final String GO_BACK = "start the newer version again";
+  private static final String ROLLBACK = "start the newer version again";
 
   @TempDir private Path folder;
 
@@ -82,7 +82,7 @@ final class DamageIT {
             m -> Files.writeString(m.resolve("FORMAT"), "2\n"),
             68,
             "has format 2",
-            GO_BACK),
+            ROLLBACK),
         new Row(
             "removed before",
             m -> Files.writeString(m.resolve("REMOVED"), "yes\n"),

@@ -142,7 +142,7 @@ final class KubeletIT {
         apiVersion: storage.k8s.io/v1
         kind: StorageClass
         metadata: {name: attached}
-        provisioner: kvorum.io/folders
+        provisioner: kvorum.io/local-path
         """);
     claim("disk", "attached");
     shell("first", WAIT, mount("disk", false), volume("disk") + ", nodeName: node-1");

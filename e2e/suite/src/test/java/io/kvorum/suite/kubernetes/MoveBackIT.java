@@ -31,7 +31,7 @@ final class MoveBackIT {
 
   @AfterEach
   void deleteEverything() {
-    kubernetes.kubectl("delete", "pods", "-l=kvorum.io/go-back");
+    kubernetes.kubectl("delete", "pods", "-l=kvorum.io/rollback");
     kubernetes.kubectl("delete", "statefulset,kvo", "--all");
     trial.deleteEverything();
   }

@@ -17,7 +17,7 @@ final class NetworkVolumeIT {
       apiVersion: storage.k8s.io/v1
       kind: StorageClass
       metadata: {name: network}
-      provisioner: kvorum.io/folders
+      provisioner: kvorum.io/local-path
       volumeBindingMode: Immediate
       ---
       apiVersion: kvorum.io/v1beta1

@@ -86,7 +86,7 @@ final class OrdinaryDaysIT {
         apiVersion: storage.k8s.io/v1
         kind: StorageClass
         metadata: {name: other}
-        provisioner: kvorum.io/folders
+        provisioner: kvorum.io/local-path
         volumeBindingMode: WaitForFirstConsumer
         """);
     apply("", "storageClassName: typo,");

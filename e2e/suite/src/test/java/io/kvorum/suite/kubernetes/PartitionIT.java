@@ -75,7 +75,7 @@ final class PartitionIT {
         assertThat(watched(kubernetes)).hasSize(1).doesNotContain(sick);
         client.finish();
         assertThat(client.timeWithoutWrites()).isLessThan(Duration.ofSeconds(10));
-        assertThat(kubernetes.kubectl("get", "events", "--field-selector=reason=Sick"))
+        assertThat(kubernetes.kubectl("get", "events", "--field-selector=reason=MemberDegraded"))
             .contains(sick, "cut off");
         assertThat(Kubernetes.mustSucceed(kubernetes.plugin("status", "demo")))
             .containsPattern(sick + " +Voter +sick .*cut off");

@@ -255,7 +255,7 @@ final class UsersIT {
         "late",
         "app",
         "permissions: [{prefix: /app/}], credentials: {passwordSecretRef: {name: given}}");
-    assertThat(trial.awaitReason("storeusers/app", "NoSuchCluster")).contains("StoreCluster late");
+    assertThat(trial.awaitReason("storeusers/app", "ClusterNotFound")).contains("StoreCluster late");
     trial.applyCluster("late", "auth: {rootPasswordSecretRef: {name: chart}}");
     kubernetes.awaitCondition("late", "Stalled", "Secret chart does not exist");
     try (var anybody = client("late", Map.of("endpoints", "http://late-client:2379"))) {
@@ -414,7 +414,7 @@ final class UsersIT {
                   .startsWith("-----BEGIN CERTIFICATE"));
       awaitAnswer("OK", () -> putOnce(secret, kubernetes.service("shared")));
       kubernetes.kubectl("delete", "kvc", "shared");
-      new BackupTrial(team).awaitReason("storeusers/app", "NoSuchCluster");
+      new BackupTrial(team).awaitReason("storeusers/app", "ClusterNotFound");
       team.kubectl("delete", "kvu", "app");
     }
   }

@@ -24,7 +24,7 @@ public final class ArchiveException extends RuntimeException {
     OUT_OF_RANGE("OutOfRange"),
     HASH_MISMATCH("HashMismatch"),
     STORE_UNAVAILABLE("StoreUnavailable"),
-    STORE_REFUSED("StoreRefused"),
+    STORE_REJECTED("StoreRejected"),
     DISK_FULL("DiskFull"),
     DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
     NO_DATA("NoData"),

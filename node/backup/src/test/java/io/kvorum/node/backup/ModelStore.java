@@ -200,7 +200,7 @@ final class ModelStore implements LiveStore {
   public void hold(ClusterFolder folder, long firstRevision, long maxBytes) {
     atCall.run();
     if (!isReadable(firstRevision)) {
-      throw new ArchiveException(ArchiveException.Reason.STORE_REFUSED, "compacted");
+      throw new ArchiveException(ArchiveException.Reason.STORE_REJECTED, "compacted");
     }
     heldFrom = isEtcd ? 0 : firstRevision;
     heldTimeline = folder.number();

@@ -189,7 +189,7 @@ final class ClusteringFlags {
           CLUSTERING,
           SWITCH,
           "true",
-          "Refuse membership changes that would endanger the quorum.");
+          "Reject membership changes that would endanger the quorum.");
   static final Flag<Long> MAX_LEARNERS =
       works(
           "max-learners",

@@ -40,7 +40,7 @@ final class SecurityFlags {
           SECURITY,
           SWITCH,
           "false",
-          "Refuse clients until authentication has been enabled or disabled once, through the admin port.");
+          "Reject clients until authentication has been enabled or disabled once, through the admin port.");
   static final Flag<String> BACKUP_PASSWORD_FILE =
       works(
           "backup-password-file",

@@ -75,7 +75,7 @@ final class StallDetector {
                 .filter(_ -> observed.certificates().usable())
                 .map(why ->
                     new Finding(
-                        Reason.POD_REFUSED,
+                        Reason.POD_REJECTED,
                         "no Pod can be made from this spec, so existing Pods are left unchanged: "
                             + why)))
         .or(() ->

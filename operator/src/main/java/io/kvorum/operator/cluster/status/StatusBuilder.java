@@ -218,7 +218,7 @@ public final class StatusBuilder {
             .map(each -> each.diagnosis().why())
             .orElse(
                 member.record().phase() == MemberPhase.REMOVED ? member.record().reason() : null),
-        member.isSick() && member.health() instanceof MemberHealth.Up up ? up.sickness() : null,
+        member.isSick() && member.health() instanceof MemberHealth.Up up ? up.degradation() : null,
         details.version(),
         details.node(),
         details.databaseBytes() == 0 ? null : size(member.name(), details.databaseBytes()),

@@ -35,7 +35,7 @@ final class Warnings {
             Optional.ofNullable(cluster.result().undeclared()).filter(_ -> wasRestored(cluster)),
             SuspensionRules.refusal(settings.desired(), cluster.observed())
                 .map(
-                    why -> new Finding(Reason.SUSPENSION_REFUSED, "spec.suspendedMembers: " + why)),
+                    why -> new Finding(Reason.SUSPENSION_REJECTED, "spec.suspendedMembers: " + why)),
             zones.stream()
                 .findFirst()
                 .map(_ ->

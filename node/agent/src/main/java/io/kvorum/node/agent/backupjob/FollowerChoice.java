@@ -123,7 +123,7 @@ final class FollowerChoice {
     }
     boolean mayPass = failures.stream().allMatch(ArchiveException::mayPass);
     throw new ArchiveException(
-        mayPass ? Reason.STORE_UNAVAILABLE : Reason.STORE_REFUSED,
+        mayPass ? Reason.STORE_UNAVAILABLE : Reason.STORE_REJECTED,
         failures.stream().map(ArchiveException::text).collect(Collectors.joining(". ")));
   }
 

@@ -229,7 +229,7 @@ record RemoteMember(
   static ArchiveException failure(String member, ErrorType type, String words) {
     return type.isDenied() || type == ErrorType.CORRUPT || type == ErrorType.REJECTED
         ? new ArchiveException(
-            Reason.STORE_REFUSED,
+            Reason.STORE_REJECTED,
             "%s refuses: %s; a backup needs a sound member, and the role root (--user, --cert)"
                 .formatted(member, words))
         : new ArchiveException(

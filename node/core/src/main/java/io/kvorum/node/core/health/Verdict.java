@@ -44,7 +44,7 @@ public record Verdict(
   }
 
   /// The evidence in words, if it is bad enough to make the member unready.
-  public Optional<String> sickness() {
+  public Optional<String> degradation() {
     return evidence.filter(_ -> step.isAtLeast(Step.UNREADY)).map(Evidence::describe);
   }
 }

@@ -103,9 +103,9 @@ public final class MemberBackend implements Backend, Proposer, WatchSource, Loca
     unreadiness().ifPresent(why -> probes.forEach(probe -> probe.complete(why)));
   }
 
-  /// Only sickness fails a probe at once. Any other trouble may be that of all members.
+  /// Only degradation fails a probe at once. Any other trouble may be that of all members.
   private Optional<Probe> unreadiness() {
-    return verdict.sickness().map(why -> new Probe.Unhealthy("this member is sick: " + why));
+    return verdict.degradation().map(why -> new Probe.Unhealthy("this member is sick: " + why));
   }
 
   @Override

@@ -14,7 +14,7 @@ final class OpenStreamsTest {
     for (String host : List.of("leaves", "stays")) {
       var _ = streams.register(host, _ -> ended.add(host));
     }
-    for (int sickness = 0; sickness < 2; sickness++) {
+    for (int degradation = 0; degradation < 2; degradation++) {
       streams.endResumable(true);
       streams.endLeftBehind();
       assertThat(ended).isEmpty();

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs go-back.sh (the first argument) against a fake kubectl, and prints each rule that it breaks.
+# Runs rollback.sh (the first argument) against a fake kubectl, and prints each rule that it breaks.
 # The state is a file of assignments in the working directory. "revision" counts the clients' writes.
 script=$1
 export CLUSTER=store STATEFULSET=etcd REPLICAS=1 SERVICE=etcd DATA_DIR=/data/etcd PEER_URL=http://POD.peers:2380
@@ -76,7 +76,7 @@ kubectl() {
         if [ "$2" = "service/$second" ]; then put second=; else put service=etcd; fi ;;
       'patch kvc/'*)
         put store=0 generation=$((generation + store))
-        [[ ! $* =~ go-back:\ ([^\}]*) ]] || put "note=${BASH_REMATCH[1]}" ;;
+        [[ ! $* =~ rollback:\ ([^\}]*) ]] || put "note=${BASH_REMATCH[1]}" ;;
       'wait kvc/'*) ((!store)) ;;
       'wait pods '*) put "store_pods=$store" ;;
       'patch statefulset/'*)

@@ -8,7 +8,7 @@ set -euo pipefail
 options=("$@")
 kube() { kubectl ${options[@]+"${options[@]}"} "$@"; }
 field() { kube get "$1" -o "jsonpath={$2}"; }
-fail() { echo "go-back: $*" >&2; exit 1; }
+fail() { echo "rollback: $*" >&2; exit 1; }
 
 # Each field is assigned before it is used, because only then does a failed call end the script.
 etcd=statefulset/$STATEFULSET store=kvc/$CLUSTER
@@ -39,7 +39,7 @@ left_out=$(kube get "pvc/$claim-$STATEFULSET-$REPLICAS" --ignore-not-found -o na
 
 # Step 3 notes the directory as it stops Kvorum. After another edit Kvorum may have run again, so the copy may be old.
 # Another StatefulSet has no such directory, and would start empty.
-note=$(field "$store" '.metadata.annotations.kvorum\.io/go-back')
+note=$(field "$store" '.metadata.annotations.kvorum\.io/rollback')
 generation=$(field "$store" .metadata.generation)
 directory=${note%@*}
 [ "$note" = "$directory@$generation/$STATEFULSET" ] || directory=restored-$(date -u +%Y%m%d-%H%M%S)
@@ -52,7 +52,7 @@ containers=$(kube get "$etcd" -o go-template='
   ], {{end}}{{end}}')
 etcd_patch="spec: {replicas: $REPLICAS, template: {spec: {$containers}}}"
 
-delete_pods() { kube delete pods -l "kvorum.io/go-back=$CLUSTER" >/dev/null; }
+delete_pods() { kube delete pods -l "kvorum.io/rollback=$CLUSTER" >/dev/null; }
 
 start_etcd() {
   kube wait "$store" '--for=jsonpath={.status.health}=Hibernated' "--timeout=${TIMEOUT_SECONDS}s"
@@ -73,7 +73,7 @@ if [ "$note" = "$directory@$generation/$STATEFULSET" ]; then
   exit
 fi
 [[ $note != "$sub_path"@* ]] \
-  || fail "etcd is back already, and may have newer data than $CLUSTER; after another cut-over, remove the annotation kvorum.io/go-back of $store"
+  || fail "etcd is back already, and may have newer data than $CLUSTER; after another cut-over, remove the annotation kvorum.io/rollback of $store"
 standby=$(field "$store" .status.standby)
 available=$(field "$store" ".status.conditions[?(@.type=='Available')].reason")
 [[ -z $standby && $available != Standby ]] || fail "the cut-over of $CLUSTER has not finished"
@@ -273,13 +273,13 @@ patch_services() {
 
 # step NAME IMAGE MOUNT WORD...: prints a container.
 step() {
-  echo "{name: $1, image: '$2', command: [$(printf "'%s'," "${@:4}")], securityContext: ${security:-null}, volumeMounts: [$3, {name: go-back-work, mountPath: /tmp}]}"
+  echo "{name: $1, image: '$2', command: [$(printf "'%s'," "${@:4}")], securityContext: ${security:-null}, volumeMounts: [$3, {name: rollback-work, mountPath: /tmp}]}"
 }
 
 suffix=
 # The admin port takes a peer's certificate, whatever TLS and passwords the clients have.
 ctl() {
-  step "$1" "$store_image" '{name: go-back-tls, mountPath: /tls}' ctl "${@:2}" --dial-timeout=1m "--command-timeout=${TIMEOUT_SECONDS}s" \
+  step "$1" "$store_image" '{name: rollback-tls, mountPath: /tls}' ctl "${@:2}" --dial-timeout=1m "--command-timeout=${TIMEOUT_SECONDS}s" \
     "--endpoints=https://$member.$CLUSTER-peer.$namespace.svc$suffix:2382" --cacert=/tls/ca.crt --cert=/tls/tls.crt --key=/tls/tls.key
 }
 
@@ -296,15 +296,15 @@ restore() {
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: $pod-$1, labels: {kvorum.io/go-back: $CLUSTER, kvorum.io/job-of: $CLUSTER}}
+metadata: {name: $pod-$1, labels: {kvorum.io/rollback: $CLUSTER, kvorum.io/job-of: $CLUSTER}}
 spec:
 $inherited
   restartPolicy: Never
   enableServiceLinks: false
   volumes:
     - {name: $claim, persistentVolumeClaim: {claimName: $claim-$pod}}
-    - {name: go-back-tls, secret: {secretName: $CLUSTER-peer-bundle}}
-    - {name: go-back-work, emptyDir: {}}
+    - {name: rollback-tls, secret: {secretName: $CLUSTER-peer-bundle}}
+    - {name: rollback-work, emptyDir: {}}
   initContainers:
     $finds_domain
     - $finds_data
@@ -337,7 +337,7 @@ kube patch "$store" --type=merge -p 'spec: {replicas: 0}' --dry-run=server >/dev
 users_before=$(restore rehearse '' "$old_mount" /tmp/rehearsal 90)
 
 echo "2. Fencing $CLUSTER, and restoring into $directory on each claim"
-trap 'echo "go-back: $CLUSTER may be fenced; run this again, or give up with alarm disarm as docs/run/migration.md says" >&2' EXIT
+trap 'echo "rollback: $CLUSTER may be fenced; run this again, or give up with alarm disarm as docs/run/migration.md says" >&2' EXIT
 # The member that has answered the fence has every acknowledged write, so each Pod asks it for both.
 # etcd's user creates the directory. As a subPath it would belong to root, and some volumes ignore fsGroup.
 new_data=${mount_path%/}/$directory${DATA_DIR#"${mount_path%/}"}
@@ -352,6 +352,6 @@ echo "3. Stopping $CLUSTER"
 # The Service changes first, so that no client logs in at a member that is about to stop.
 patch_services
 kube patch "$store" --type=merge -p "
-metadata: {annotations: {kvorum.io/go-back: $directory@$((generation + 1))/$STATEFULSET}}
+metadata: {annotations: {kvorum.io/rollback: $directory@$((generation + 1))/$STATEFULSET}}
 spec: {replicas: 0}"
 start_etcd

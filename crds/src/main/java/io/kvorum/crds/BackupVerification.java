@@ -6,7 +6,7 @@ import java.time.Instant;
 
 /// The result of a verification: the backups were restored, and equalled the cluster by hash.
 @ApiType
-public record BackupProof(
+public record BackupVerification(
     @Required @JsonPropertyDescription("Revision at which the hashes were equal.") Long revision,
     @Required @JsonPropertyDescription("Time of the verification.") Instant time,
     @Required @JsonPropertyDescription("How long the restore took.") String restoreDuration) {}
