@@ -20,7 +20,7 @@ groups:
           description: '{{ $labels.namespace }}/{{ $labels.name }} cannot serve reads or writes. Ready voters: {{ $value }}.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumnoquorum
 
-      - alert: KvorumWritesRefused
+      - alert: KvorumWritesRejected
         expr: |
           max by (namespace, name, reason) (kvorum_cluster_condition{type="Available", reason=~"NoSpace|Corrupt"})
           unless on (namespace, name) kvorum_cluster_in_service == 0
@@ -29,7 +29,7 @@ groups:
         annotations:
           summary: The cluster is rejecting writes.
           description: '{{ $labels.namespace }}/{{ $labels.name }} has raised the alarm {{ $labels.reason }} and is rejecting writes.'
-          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumwritesrefused
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumwritesrejected
 
       - alert: KvorumMemberMissing
         expr: |
@@ -88,7 +88,7 @@ groups:
       - alert: KvorumOneZoneHoldsQuorum
         expr: |
           max by (namespace, name) (kvorum_cluster_condition{type="Spread", reason="QuorumInOneZone"})
-          and on (namespace, name) kvorum_cluster_voters{state="wanted"} >= 3
+          and on (namespace, name) kvorum_cluster_voters{state="desired"} >= 3
         for: 1h
         labels: {severity: info}
         annotations:
@@ -153,7 +153,7 @@ groups:
           description: 'No member of {{ $labels.namespace }}/{{ $labels.name }} has a leader.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumnoleader
 
-      - alert: KvorumMemberCutOff
+      - alert: KvorumMemberPartitioned
         expr: |
           max by (namespace, name, pod) (etcd_server_has_leader{name!=""}) == 0
           and on (namespace, name) etcd_server_has_leader == 1
@@ -163,19 +163,19 @@ groups:
         annotations:
           summary: A member cannot reach the leader.
           description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has no leader, but other members have one.'
-          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembercutoff
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummemberpartitioned
 
       # By default the operator has replaced the member long before.
-      - alert: KvorumMemberSick
+      - alert: KvorumMemberDegraded
         expr: |
-          max by (namespace, name, pod) (kvorum_sick{name!=""}) == 1
+          max by (namespace, name, pod) (kvorum_member_degraded{name!=""}) == 1
           unless on (namespace, name, pod) etcd_server_has_leader == 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: A member is much slower than its peers.
           description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} is sick, and has not been replaced.'
-          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembersick
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummemberdegraded
 
       # Changes move the leader on purpose. One that starts and ends between two scrapes shows only in the counter.
       - alert: KvorumFrequentLeaderChanges

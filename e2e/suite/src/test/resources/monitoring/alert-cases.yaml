@@ -8,7 +8,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'kvorum_cluster_voters{namespace="a", name="gone", state="ready"}', values: '3x4 0x25'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="gone", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="gone", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="gone"}', values: '2x30'}
       - {series: 'kvorum_cluster_in_service{namespace="a", name="gone"}', values: '1x30'}
       - {series: 'etcd_server_has_leader{namespace="a", name="gone", pod="gone-1"}', values: '1x4 stale'}
@@ -34,24 +34,24 @@ tests:
     interval: 1m
     input_series:
       - {series: 'kvorum_cluster_voters{namespace="a", name="one-left", state="ready"}', values: '1x30'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="one-left", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="one-left", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="one-left"}', values: '2x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="two-left", state="ready"}', values: '2x30'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="two-left", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="two-left", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="two-left"}', values: '2x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="election", state="ready"}', values: '3x8 0 3x20'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="election", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="election", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="election"}', values: '2x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="asleep", state="ready"}', values: '0x30'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="asleep", state="wanted"}', values: '0x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="asleep", state="desired"}', values: '0x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="asleep"}', values: '2x30'}
       - {series: 'kvorum_cluster_in_service{namespace="a", name="asleep"}', values: '0x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="forming", state="ready"}', values: '0x30'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="forming", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="forming", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="forming"}', values: '2x30'}
       - {series: 'kvorum_cluster_in_service{namespace="a", name="forming"}', values: '0x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="out-of-reach", state="ready"}', values: '0x30'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="out-of-reach", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="out-of-reach", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="out-of-reach"}', values: '2x30'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="out-of-reach", type="Available", status="Unknown"}', values: '1x30'}
     promql_expr_test:
@@ -70,13 +70,13 @@ tests:
     interval: 1m
     input_series:
       - {series: 'kvorum_cluster_voters{namespace="a", name="short", state="ready"}', values: '2x30'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="short", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="short", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="short"}', values: '2x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="replaced", state="ready"}', values: '2x15 3x15'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="replaced", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="replaced", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="replaced"}', values: '2x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="shrinking", state="ready"}', values: '3x30'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="shrinking", state="wanted"}', values: '3x30'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="shrinking", state="desired"}', values: '3x30'}
       - {series: 'kvorum_cluster_quorum{namespace="a", name="shrinking"}', values: '2x30'}
       - {series: 'kvorum_cluster_voters{namespace="a", name="shrinking", state="listed"}', values: '4x30'}
     promql_expr_test:
@@ -133,7 +133,7 @@ tests:
       - eval_time: 15m
         expr: *firing
         exp_samples:
-          - {labels: '{alertname="KvorumWritesRefused", severity="critical", name="full"}', value: 1}
+          - {labels: '{alertname="KvorumWritesRejected", severity="critical", name="full"}', value: 1}
           - {labels: '{alertname="KvorumClusterStalled", severity="warning", name="stalled"}', value: 1}
 
   - name: changes
@@ -159,11 +159,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'kvorum_cluster_condition{namespace="a", name="crowded", type="Spread", reason="QuorumInOneZone"}', values: '1x70'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="crowded", state="wanted"}', values: '3x70'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="crowded", state="desired"}', values: '3x70'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="shared", type="Spread", reason="SharedNode"}', values: '1x70'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="shared", state="wanted"}', values: '3x70'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="shared", state="desired"}', values: '3x70'}
       - {series: 'kvorum_cluster_condition{namespace="a", name="single", type="Spread", reason="QuorumInOneZone"}', values: '1x70'}
-      - {series: 'kvorum_cluster_voters{namespace="a", name="single", state="wanted"}', values: '1x70'}
+      - {series: 'kvorum_cluster_voters{namespace="a", name="single", state="desired"}', values: '1x70'}
     promql_expr_test:
       - eval_time: 65m
         expr: *firing
@@ -251,18 +251,18 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="KvorumNoLeader", severity="critical", name="leaderless"}', value: 1}
-          - {labels: '{alertname="KvorumMemberCutOff", severity="warning", name="split"}', value: 1}
+          - {labels: '{alertname="KvorumMemberPartitioned", severity="warning", name="split"}', value: 1}
 
   - name: sick members
     interval: 1m
     input_series:
-      - {series: 'kvorum_sick{namespace="a", name="kept", pod="k-1", symptom="slow_disk"}', values: '1x30'}
-      - {series: 'kvorum_sick{namespace="a", name="cured", pod="c-1", symptom="slow_disk"}', values: '1x3 0x26'}
+      - {series: 'kvorum_member_degraded{namespace="a", name="kept", pod="k-1", symptom="slow_disk"}', values: '1x30'}
+      - {series: 'kvorum_member_degraded{namespace="a", name="cured", pod="c-1", symptom="slow_disk"}', values: '1x3 0x26'}
     promql_expr_test:
       - eval_time: 11m
         expr: *firing
         exp_samples:
-          - {labels: '{alertname="KvorumMemberSick", severity="warning", name="kept"}', value: 1}
+          - {labels: '{alertname="KvorumMemberDegraded", severity="warning", name="kept"}', value: 1}
 
   - name: leader changes
     interval: 1m

@@ -106,7 +106,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
     var done = new ArrayList<KeyDifference>();
     PutBack.Report report =
         (difference, fate) -> {
-          if (fate == PutBack.Fate.PUT_BACK) {
+          if (fate == PutBack.Fate.REVERTED) {
             done.add(difference);
           } else {
             skipped.add(new Skipped(difference.key(), fate));
@@ -181,7 +181,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
                 .commitOnce(copying(found))
                 .getSucceeded())) {
       for (KeyDifference each : found) {
-        report.add(each, PutBack.Fate.PUT_BACK);
+        report.add(each, PutBack.Fate.REVERTED);
       }
     } else if (found.size() == 1) {
       report.add(found.getFirst(), PutBack.Fate.CHANGED_AGAIN);

@@ -4,7 +4,7 @@ import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
-import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.archive.ClockRequest;
 import java.io.IOException;
 import java.util.List;
@@ -63,9 +63,9 @@ record RevisionTimes(VisibleKeys keys) {
           .read(
               ArchiveGrpc.getClockMethod(),
               ClockRequest.newBuilder().addAllRevisions(revisions).build())
-          .getNotesList()
+          .getSamplesList()
           .stream()
-          .map(ClockNote::getUnixMillis)
+          .map(ClockSample::getUnixMillis)
           .toList();
     } catch (CtlFailure e) {
       if (e.type() == ErrorType.UNIMPLEMENTED) {

@@ -13,7 +13,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.operator.certificates.CertificateObserver;
@@ -215,7 +215,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                 .setRecord(
                     StandbyRecord.newBuilder()
                         .setSource(
-                            SourceFacts.newBuilder()
+                            SourceStatus.newBuilder()
                                 .setVersion(status.sourceVersion())
                                 .setVoters(status.sourceVoters())
                                 .addAllAlarms(Collections.nCopies(status.sourceAlarms(), 0L))))

@@ -128,8 +128,8 @@ record RecoveryView(
             .map(last ->
                 new Backup(name, false, number(last.revision()), StatusView.cell(last.time()))),
         Stream.ofNullable(status.verified())
-            .map(proof ->
-                new Backup(name, true, number(proof.revision()), StatusView.cell(proof.time()))));
+            .map(verification ->
+                new Backup(name, true, number(verification.revision()), StatusView.cell(verification.time()))));
   }
 
   private static long number(@Nullable Long revision) {

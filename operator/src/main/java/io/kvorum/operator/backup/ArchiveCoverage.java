@@ -36,7 +36,7 @@ public record ArchiveCoverage(
         clusterId, location, result.in(null, List.of(), null, null), aged ? null : last);
   }
 
-  @Nullable BackupVerification proof() {
+  @Nullable BackupVerification verification() {
     return newest == null ? null : newest.verified();
   }
 

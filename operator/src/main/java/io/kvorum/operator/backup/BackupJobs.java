@@ -48,7 +48,7 @@ final class BackupJobs {
     schedule.ifPresent(each -> {
       job.flag("owner", each.owner());
       job.flag(
-          "take-over",
+          "adopt",
           each.spec().existingBackups() == StoreBackupScheduleSpec.ExistingBackups.ADOPT
               ? true
               : null);

@@ -57,14 +57,14 @@ public final class BackupMetrics {
     gauge(
         "kvorum_backup_verified_timestamp_seconds",
         "Unix time of the newest verification, or 0.",
-        (each, series) -> series.add(seconds(proof(each).map(BackupVerification::time))));
+        (each, series) -> series.add(seconds(verification(each).map(BackupVerification::time))));
     gauge(
         "kvorum_backup_restore_seconds",
         "Time that the restore took in the newest verification, or 0.",
         (each, series) ->
             series.add(
-                proof(each)
-                    .map(proof -> GoDuration.parse(proof.restoreDuration()).toMillis() / 1000.0)
+                verification(each)
+                    .map(verification -> GoDuration.parse(verification.restoreDuration()).toMillis() / 1000.0)
                     .orElse(0.0)));
     gauge(
         "kvorum_backup_unarchived_revisions",
@@ -163,7 +163,7 @@ public final class BackupMetrics {
                 ready.reason().text()));
   }
 
-  private static Optional<BackupVerification> proof(Figures figures) {
+  private static Optional<BackupVerification> verification(Figures figures) {
     return Optional.ofNullable(figures.status().verified());
   }
 

@@ -110,9 +110,9 @@ final class BackupRules {
         }
       }
       fields.set("fullBackupReason", fields.get("gap"));
-      if (fields.get("verified") instanceof ObjectNode proof) {
-        proof.put("restoreDuration", Jobs.restoreDuration(proof));
-        if (Jobs.time(proof, "time") == null || !proof.hasNonNull("revision")) {
+      if (fields.get("verified") instanceof ObjectNode verification) {
+        verification.put("restoreDuration", Jobs.restoreDuration(verification));
+        if (Jobs.time(verification, "time") == null || !verification.hasNonNull("revision")) {
           return Optional.empty();
         }
       }

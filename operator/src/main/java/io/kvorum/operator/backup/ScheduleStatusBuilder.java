@@ -152,7 +152,7 @@ public final class ScheduleStatusBuilder {
   }
 
   private void addVerified() {
-    BackupVerification proof = coverage.proof();
+    BackupVerification verification = coverage.verification();
     Optional<Finding> failure = failure(BackupType.VERIFIED);
     if (!settings.verifies()) {
       conditions.add(
@@ -161,20 +161,20 @@ public final class ScheduleStatusBuilder {
           new Finding(Reason.VERIFICATION_DISABLED, "spec.verification.mode is Disabled"));
     } else if (failure.isPresent()) {
       conditions.add(ConditionType.VERIFIED, false, failure.get());
-    } else if (proof == null) {
+    } else if (verification == null) {
       conditions.add(
           ConditionType.VERIFIED,
           false,
           new Finding(Reason.NOT_YET_VERIFIED, "no backup of this cluster has been verified yet"));
     } else {
-      conditions.add(ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, proven(proof)));
+      conditions.add(ConditionType.VERIFIED, true, new Finding(Reason.HASH_MATCH, proven(verification)));
     }
   }
 
   /// Says what a verification showed.
-  public static String proven(BackupVerification proof) {
+  public static String proven(BackupVerification verification) {
     return "revision %d was restored in %s and equalled the cluster by hash"
-        .formatted(proof.revision(), proof.restoreDuration());
+        .formatted(verification.revision(), verification.restoreDuration());
   }
 
   private void addContinuous() {

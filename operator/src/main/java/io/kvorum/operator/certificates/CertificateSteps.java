@@ -48,7 +48,7 @@ public final class CertificateSteps {
         case COPY_SOURCE -> write(of, of.copyOfSource(), null);
         case UPDATE_APPLICATION_SECRET -> write(of, of.application(), of.applicationMetadata());
       }
-      return new StepOutcome.Made();
+      return new StepOutcome.Applied();
     } catch (GeneralSecurityException e) {
       return new StepOutcome.Refused(String.valueOf(e.getMessage()));
     } catch (KubernetesClientException e) {
@@ -69,7 +69,7 @@ public final class CertificateSteps {
                   KubernetesClients.patch(PatchType.JSON_MERGE),
                   Serialization.asJson(
                       Map.of("metadata", Map.of("annotations", Map.ofEntries(of.refreshed()))))));
-      return new StepOutcome.Made();
+      return new StepOutcome.Applied();
     } catch (CertificateException e) {
       return new StepOutcome.Refused(String.valueOf(e.getMessage()));
     }

@@ -176,7 +176,7 @@ final class ManagedCluster implements AutoCloseable {
     users.publish(ofUsers(view, hasOwnUsers));
     StepOutcome outcome = perform(view, step);
     // After a step the observation is out of date, and the next one may be urgent.
-    boolean isFresh = !(outcome instanceof StepOutcome.Made);
+    boolean isFresh = !(outcome instanceof StepOutcome.Applied);
     boolean usersWait = isFresh && hasOwnUsers && users.sync(shared.informers().users(id));
     var result =
         new StepResult(
@@ -194,7 +194,7 @@ final class ManagedCluster implements AutoCloseable {
     announce(cluster, step, outcome);
     // After a write, the next reconciliation starts immediately and can save minor changes.
     boolean canWait =
-        outcome instanceof StepOutcome.Made
+        outcome instanceof StepOutcome.Applied
             && before != null
             && (step instanceof Step.UpdateOperationStatus
                 || essentials(status).equals(essentials(before)));
@@ -357,8 +357,8 @@ final class ManagedCluster implements AutoCloseable {
 
   private static Duration pause(Step step, StepOutcome outcome) {
     return switch (outcome) {
-      case StepOutcome.Made _, StepOutcome.Refused _ -> AFTER_A_WRITE;
-      case StepOutcome.Conflict _, StepOutcome.NotMade _ -> AFTER_A_REFUSAL;
+      case StepOutcome.Applied _, StepOutcome.Refused _ -> AFTER_A_WRITE;
+      case StepOutcome.Conflict _, StepOutcome.NotApplied _ -> AFTER_A_REFUSAL;
       case StepOutcome.Nothing _ ->
           step instanceof Step.Done ? STABLE_POLL_INTERVAL : WHILE_WAITING;
     };
@@ -373,10 +373,10 @@ final class ManagedCluster implements AutoCloseable {
             + switch (outcome) {
               case StepOutcome.Refused(String why) -> "; rejected by Kubernetes: " + why;
               case StepOutcome.Conflict(String why) -> "; failed: " + why;
-              case StepOutcome.NotMade(String why) -> "; failed: " + why;
-              case StepOutcome.Made _, StepOutcome.Nothing _ -> "";
+              case StepOutcome.NotApplied(String why) -> "; failed: " + why;
+              case StepOutcome.Applied _, StepOutcome.Nothing _ -> "";
             };
-    boolean made = outcome instanceof StepOutcome.Made;
+    boolean made = outcome instanceof StepOutcome.Applied;
     if (made || !line.equals(logged)) {
       LOG.info("{}/{} {}", id.getNamespace().orElse(""), id.getName(), line);
     }

@@ -107,7 +107,7 @@ public final class Ownership {
     volumes(settings)
         .filter(volume -> volume.getMetadata().getName().equals(step.member()))
         .forEach(volume -> claim(settings, volume, step.owned()));
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   /// False for an orphaning deletion. Kubernetes then sets a finalizer while it removes the owner
@@ -152,7 +152,7 @@ public final class Ownership {
       return new StepOutcome.Conflict(name.name() + " is no longer an object of this cluster");
     }
     return ClusterObjects.hasItsMetadata(settings, claim(settings, there))
-        ? new StepOutcome.Made()
+        ? new StepOutcome.Applied()
         : new StepOutcome.Refused(
             "Kubernetes changed the metadata while storing it; check its admission webhooks");
   }
@@ -191,7 +191,7 @@ public final class Ownership {
         .map(Labels::clusterOf)
         .findFirst()
         .ifPresent(earlier -> inherit(settings, earlier));
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   private void inherit(ClusterSettings settings, String earlier) {
@@ -292,7 +292,7 @@ public final class Ownership {
     } else if (there != null) {
       PrimaryUpdateAndCacheUtils.removeFinalizer(client, there, Labels.FINALIZER);
     }
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   /// Patches with optimistic locking.

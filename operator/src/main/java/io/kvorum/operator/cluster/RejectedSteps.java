@@ -71,7 +71,7 @@ public final class RejectedSteps {
   public StepOutcome record(Step step, StepOutcome outcome, Instant now) {
     othersHadTurn = true;
     StepOutcome result = count(step, outcome, now);
-    if (!(result instanceof StepOutcome.Made)) {
+    if (!(result instanceof StepOutcome.Applied)) {
       repeats.clear();
     }
     return result;
@@ -79,10 +79,10 @@ public final class RejectedSteps {
 
   private StepOutcome count(Step step, StepOutcome outcome, Instant now) {
     busy =
-        outcome instanceof StepOutcome.NotMade
+        outcome instanceof StepOutcome.NotApplied
             ? step.yieldsAfterFailure()
             : !(outcome instanceof StepOutcome.Nothing);
-    if (!(outcome instanceof StepOutcome.Made)) {
+    if (!(outcome instanceof StepOutcome.Applied)) {
       repeats.remove(step);
     } else if (isUndone(step, now)) {
       return count(
@@ -95,7 +95,7 @@ public final class RejectedSteps {
     }
     if (outcome instanceof StepOutcome.Refused(String why)) {
       add(step, why, now);
-    } else if (outcome instanceof StepOutcome.NotMade(String why) && step.yieldsAfterFailure()) {
+    } else if (outcome instanceof StepOutcome.NotApplied(String why) && step.yieldsAfterFailure()) {
       add(step, why, now);
     } else {
       conflicts.keySet().removeIf(each -> each.equals(step) || step instanceof Step.Done);
@@ -107,7 +107,7 @@ public final class RejectedSteps {
   StepOutcome recordUrgent(Step step, StepOutcome outcome, Instant now) {
     StepOutcome result = count(step, outcome, now);
     if (result instanceof StepOutcome.Refused(String why)
-        && !(outcome instanceof StepOutcome.Made)) {
+        && !(outcome instanceof StepOutcome.Applied)) {
       steps.put(step.identity(), new Refusal(why, now, true));
       othersHadTurn = false;
     }

@@ -88,7 +88,7 @@ public final class StepExecutor {
   public StepOutcome perform(ClusterSettings settings, ClusterView view, Step step) {
     try {
       return step.mustBeFresh() && !isUpToDate(settings, view)
-          ? new StepOutcome.NotMade("the StoreState changed in the meantime")
+          ? new StepOutcome.NotApplied("the StoreState changed in the meantime")
           : write(settings, view, step);
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_CONFLICT
@@ -230,7 +230,7 @@ public final class StepExecutor {
   /// A step that was decided before a recovery must not start a member of the old cluster.
   private StepOutcome createPod(ClusterSettings settings, ClusterView view, Step.CreatePod step) {
     if (!storedRecord(settings).origin().equals(view.observed().clusterRecord().origin())) {
-      return new StepOutcome.NotMade("a restore or recovery has moved on in the meantime");
+      return new StepOutcome.NotApplied("a restore or recovery has moved on in the meantime");
     }
     Instant since =
         Objects.requireNonNullElse(rejectedSince.remove(step.member()), view.observed().now());
@@ -291,7 +291,7 @@ public final class StepExecutor {
             .withName(add.member())
             .get();
     return there == null
-        ? new StepOutcome.NotMade("StoreMember " + add.member() + " no longer exists")
+        ? new StepOutcome.NotApplied("StoreMember " + add.member() + " no longer exists")
         : onStore(view, null, endpoint -> stores.addLearner(endpoint, add.peerUrl()));
   }
 
@@ -314,7 +314,7 @@ public final class StepExecutor {
     StoreMember there =
         client.resources(StoreMember.class).inNamespace(namespace).withName(save.member()).get();
     if (there == null) {
-      return new StepOutcome.NotMade("StoreMember " + save.member() + " no longer exists");
+      return new StepOutcome.NotApplied("StoreMember " + save.member() + " no longer exists");
     }
     StoreMember seen = view.records().get(save.member());
     if (seen == null
@@ -322,7 +322,7 @@ public final class StepExecutor {
             .getMetadata()
             .getResourceVersion()
             .equals(seen.getMetadata().getResourceVersion())) {
-      return new StepOutcome.NotMade("StoreMember " + save.member() + " changed in the meantime");
+      return new StepOutcome.NotApplied("StoreMember " + save.member() + " changed in the meantime");
     }
     if (!save.record().peerUrl().equals(save.before().peerUrl())) {
       recordScheme(namespace, save.member(), save.record());
@@ -339,7 +339,7 @@ public final class StepExecutor {
     if (there == null
         || !there.getMetadata().getUid().equals(seen.uid())
         || !OperationMapper.progress(there).equals(seen.progress())) {
-      return new StepOutcome.NotMade("StoreOperation %s has changed".formatted(seen.name()));
+      return new StepOutcome.NotApplied("StoreOperation %s has changed".formatted(seen.name()));
     }
     return written(OperationMapper.write(client, there, save.progress(), now));
   }
@@ -416,20 +416,20 @@ public final class StepExecutor {
       Resource<T> resource, String name, String uid) {
     T there = resource.get();
     if (there == null || !uid.equals(there.getMetadata().getUid())) {
-      return new StepOutcome.NotMade(name + " was deleted or recreated in the meantime");
+      return new StepOutcome.NotApplied(name + " was deleted or recreated in the meantime");
     }
     if (there.isMarkedForDeletion()) {
       return new StepOutcome.Nothing();
     }
     resource.lockResourceVersion(there.getMetadata().getResourceVersion()).delete();
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   private StepOutcome written(@Nullable HasMetadata object) {
     if (object != null) {
       recent.wrote(object);
     }
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   /// A member may report its status while an earlier defragmentation still blocks it. So every
@@ -451,19 +451,19 @@ public final class StepExecutor {
           && up.memberId().equals(Objects.requireNonNullElse(id, up.leaderId()))) {
         MemberEndpoint endpoint = view.endpoints().get(member.name());
         return endpoint == null
-            ? new StepOutcome.NotMade(member.name() + " has no IP address")
+            ? new StepOutcome.NotApplied(member.name() + " has no IP address")
             : tried(endpoint, call);
       }
     }
-    return new StepOutcome.NotMade("the leader is not responding");
+    return new StepOutcome.NotApplied("the leader is not responding");
   }
 
   private static StepOutcome tried(MemberEndpoint endpoint, Consumer<MemberEndpoint> call) {
     try {
       call.accept(endpoint);
-      return new StepOutcome.Made();
+      return new StepOutcome.Applied();
     } catch (StoreException e) {
-      return new StepOutcome.NotMade(Objects.requireNonNullElse(e.getMessage(), "refused"));
+      return new StepOutcome.NotApplied(Objects.requireNonNullElse(e.getMessage(), "refused"));
     }
   }
 }

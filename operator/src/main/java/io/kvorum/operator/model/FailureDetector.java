@@ -320,7 +320,7 @@ public final class FailureDetector {
               + revert
               + (lost < spread.voters().size()
                   ? "run " + s.naming().kubectl("kvorum recover", s.naming().cluster())
-                  : "restore a backup into a new cluster, or read what is left with ETCD_FORGET_DAMAGE=true in spec.podTemplate"));
+                  : "restore a backup into a new cluster, or read what is left with ETCD_IGNORE_DAMAGE=true in spec.podTemplate"));
     }
     return s.hasProvenSettings(member)
         ? new MemberDiagnosis(Reason.DAMAGED, why, Remedy.REPLACE_DAMAGED, "it cannot come back")

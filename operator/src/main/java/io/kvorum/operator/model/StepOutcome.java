@@ -4,7 +4,7 @@ package io.kvorum.operator.model;
 public sealed interface StepOutcome {
 
   /// The write succeeded, now or earlier.
-  record Made() implements StepOutcome {}
+  record Applied() implements StepOutcome {}
 
   /// Kubernetes rejected the write, and would reject it again.
   record Refused(String why) implements StepOutcome {}
@@ -13,7 +13,7 @@ public sealed interface StepOutcome {
   record Conflict(String why) implements StepOutcome {}
 
   /// The store rejected the call or did not respond, or the observation was stale.
-  record NotMade(String why) implements StepOutcome {}
+  record NotApplied(String why) implements StepOutcome {}
 
   /// The step needed no write.
   record Nothing() implements StepOutcome {}

@@ -52,7 +52,7 @@ public final class RecoverySteps {
           job.maybeClaimWorkVolume(client);
         }
         new Jobs(client, owner()).create(job.build(owner(), Naming.restoreJob(step.member())));
-        yield new StepOutcome.Made();
+        yield new StepOutcome.Applied();
       }
     };
   }
@@ -64,7 +64,7 @@ public final class RecoverySteps {
       withoutDefaultClaim.add(step.member());
     }
     jobs.delete(name);
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   private StoreCluster owner() {
@@ -91,7 +91,7 @@ public final class RecoverySteps {
     object.getMetadata().getLabels().remove(Labels.CLUSTER);
     object.getMetadata().setOwnerReferences(List.of(ClusterObjects.owner(settings)));
     client.resource(object).create();
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   /// Throws if Kubernetes would reject one of [RecoveryRules#dryRuns].
@@ -120,14 +120,14 @@ public final class RecoverySteps {
         .inNamespace(namespace)
         .withName(step.member())
         .patch(options, relabel(step.uid(), labels));
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   public StepOutcome retire(Step.RetireVolume step, PatchContext options) {
     var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(step.member());
     HasMetadata there = claim.get();
     if (there == null || !Labels.areOf(settings, there.getMetadata().getLabels())) {
-      return new StepOutcome.NotMade(step.member() + " is no longer a volume of this cluster");
+      return new StepOutcome.NotApplied(step.member() + " is no longer a volume of this cluster");
     }
     var labels = new TreeMap<String, @Nullable String>();
     labels.put(Labels.CLUSTER, null);
@@ -139,7 +139,7 @@ public final class RecoverySteps {
     Optional.ofNullable(step.recovery().data())
         .ifPresent(data -> labels.put(Labels.SUCCESSOR_CLUSTER_ID, data.clusterID()));
     claim.patch(options, relabel(there.getMetadata().getUid(), labels));
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   /// A merge patch that removes the labels whose value is null. The UID guards against races.

@@ -68,7 +68,7 @@ public final class StandbySteps {
       case Step.UpdateStandby update -> update(update, store);
       case Step.OpenStandby open -> {
         StepOutcome opened = update(open.update(), store);
-        yield opened instanceof StepOutcome.Made && open.redirect() != null
+        yield opened instanceof StepOutcome.Applied && open.redirect() != null
             ? redirect(open.redirect())
             : opened;
       }
@@ -80,12 +80,12 @@ public final class StandbySteps {
 
   private StepOutcome create(HasMetadata object) {
     client.resource(object).create();
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   private StepOutcome delete(Class<? extends HasMetadata> type, String name) {
     client.resources(type).inNamespace(namespace).withName(name).delete();
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   /// A call that keeps failing counts as a conflict, so that repairs get their turn.
@@ -100,11 +100,11 @@ public final class StandbySteps {
           attempt++) {
         UpdateStandbyResponse response = store.apply(CoordinatorRules.update(state, step.record()));
         if (response.getResult() == UpdateStandbyResponse.Result.APPLIED) {
-          return new StepOutcome.Made();
+          return new StepOutcome.Applied();
         }
         state = response.getState();
       }
-      return new StepOutcome.NotMade("the standby's record changed in the meantime");
+      return new StepOutcome.NotApplied("the standby's record changed in the meantime");
     } catch (StoreException e) {
       return new StepOutcome.Conflict(String.valueOf(e.getMessage()));
     }
@@ -127,7 +127,7 @@ public final class StandbySteps {
     if (step.statefulSet() != null) {
       scaleDown(step.statefulSet(), List.of());
     }
-    return new StepOutcome.Made();
+    return new StepOutcome.Applied();
   }
 
   /// Why Kubernetes rejects a dry run of the changes to the Service and the StatefulSet.

@@ -100,7 +100,7 @@ final class CertificateStepsIT {
                 step instanceof Step.RefreshMount refresh
                     ? observer.steps(settings).perform(refresh, _ -> {})
                     : observer.steps(settings).perform((Step.UpdateCertificates) step))
-            .isEqualTo(new StepOutcome.Made()));
+            .isEqualTo(new StepOutcome.Applied()));
     return next.isPresent();
   }
 

@@ -75,7 +75,7 @@ final class OwnershipTest {
 
   private void repair(HasMetadata object) {
     assertThat(new Ownership(client, _ -> {}).repair(cluster("Delete"), Ownership.name(object)))
-        .isEqualTo(new StepOutcome.Made());
+        .isEqualTo(new StepOutcome.Applied());
   }
 
   private List<PersistentVolumeClaim> claims() {

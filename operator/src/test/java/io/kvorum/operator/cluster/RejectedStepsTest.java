@@ -33,16 +33,16 @@ final class RejectedStepsTest {
   @Test
   void writeThatKeepsEndingInAConflict_isPassedOver() {
     assertThat(after(4, CONFLICT)).isEmpty();
-    assertThat(after(1, new StepOutcome.Made())).isEmpty();
+    assertThat(after(1, new StepOutcome.Applied())).isEmpty();
     assertThat(after(4, CONFLICT)).isEmpty();
     assertThat(after(1, CONFLICT)).containsEntry(STEP, "it has been modified");
   }
 
   @Test
   void writeThatIsUndoneAgainAndAgain_isPassedOver() {
-    assertThat(after(100, new StepOutcome.Made())).as("while a cache may lag").isEmpty();
+    assertThat(after(100, new StepOutcome.Applied())).as("while a cache may lag").isEmpty();
     Instant later = Instant.EPOCH.plusSeconds(30);
-    refusals.record(STEP, new StepOutcome.Made(), later);
+    refusals.record(STEP, new StepOutcome.Applied(), later);
     assertThat(refusals.at(later)).containsKey(STEP);
   }
 
@@ -59,7 +59,7 @@ final class RejectedStepsTest {
 
   @Test
   void whatTheStoreDoesNotMakeYet_isTriedOn() {
-    assertThat(after(100, new StepOutcome.NotMade("the learner is not in sync"))).isEmpty();
+    assertThat(after(100, new StepOutcome.NotApplied("the learner is not in sync"))).isEmpty();
   }
 
   @Test
@@ -76,8 +76,8 @@ final class RejectedStepsTest {
   @Test
   void cacheThatLagsAfterOtherSlowWrites_isNoRejection() {
     refusals.record(
-        new Step.ApplyPeerService(""), new StepOutcome.Made(), Instant.EPOCH.minusSeconds(30));
-    assertThat(after(20, new StepOutcome.Made())).isEmpty();
+        new Step.ApplyPeerService(""), new StepOutcome.Applied(), Instant.EPOCH.minusSeconds(30));
+    assertThat(after(20, new StepOutcome.Applied())).isEmpty();
   }
 
   @Test
@@ -88,7 +88,7 @@ final class RejectedStepsTest {
     for (int second = 1; second < 4; second++) {
       Instant now = Instant.EPOCH.plusSeconds(second);
       assertThat(refusals.at(now)).containsKey(REDIRECT);
-      refusals.record(STEP, new StepOutcome.Made(), now);
+      refusals.record(STEP, new StepOutcome.Applied(), now);
       assertThat(refusals.at(now)).isEmpty();
       refusals.recordUrgent(REDIRECT, CONFLICT, now);
     }
@@ -100,7 +100,7 @@ final class RejectedStepsTest {
     for (int second = 0; second <= 30; second++) {
       now = now.plusSeconds(1);
       refusals.recordUrgent(REDIRECT, CONFLICT, now);
-      refusals.record(STEP, new StepOutcome.Made(), now);
+      refusals.record(STEP, new StepOutcome.Applied(), now);
     }
     assertThat(refusals.at(now)).containsKey(STEP);
   }

@@ -247,7 +247,7 @@ public final class StepExecutorTest {
             perform(
                 new Step.UpdateOperationStatus(
                     seen, seen.progress().to(OperationRequest.Phase.RUNNING, Reason.RUNNING, ""))))
-        .isEqualTo(new StepOutcome.NotMade("StoreOperation op has changed"));
+        .isEqualTo(new StepOutcome.NotApplied("StoreOperation op has changed"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 
@@ -296,7 +296,7 @@ public final class StepExecutorTest {
         .always();
     assertThat(perform(new Step.DeleteVolume("demo-1", "u", "it is not needed")))
         .isEqualTo(perform(new Step.DeletePod("demo-1", "u", false, "its template has changed")))
-        .isEqualTo(new StepOutcome.NotMade("the StoreState changed in the meantime"));
+        .isEqualTo(new StepOutcome.NotApplied("the StoreState changed in the meantime"));
     assertThat(server.getRequestCount()).isEqualTo(2);
   }
 
@@ -311,13 +311,13 @@ public final class StepExecutorTest {
         .always();
 
     assertThat(perform(new Step.CreateVolume("demo-2", 100, Scheme.HTTP, true, "it is new")))
-        .isEqualTo(new StepOutcome.NotMade("the StoreState changed in the meantime"));
+        .isEqualTo(new StepOutcome.NotApplied("the StoreState changed in the meantime"));
   }
 
   @Test
   void memberWhoseRecordIsGone_isNotAnnounced() {
     assertThat(perform(new Step.AddLearner("demo-2", "http://demo-2:2380", "2 are wanted")))
-        .isEqualTo(new StepOutcome.NotMade("StoreMember demo-2 no longer exists"));
+        .isEqualTo(new StepOutcome.NotApplied("StoreMember demo-2 no longer exists"));
   }
 
   @Test
@@ -339,7 +339,7 @@ public final class StepExecutorTest {
         .always();
     StoreMemberRecord seen = StoreMemberRecord.announced("http://demo-2:2380");
     assertThat(perform(new Step.UpdateMemberState("demo-2", seen, seen, "it has a volume")))
-        .isEqualTo(new StepOutcome.NotMade("StoreMember demo-2 changed in the meantime"));
+        .isEqualTo(new StepOutcome.NotApplied("StoreMember demo-2 changed in the meantime"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 
@@ -353,7 +353,7 @@ public final class StepExecutorTest {
         .andReturn(200, new PodBuilder().withNewMetadata().withUid("next").endMetadata().build())
         .always();
     assertThat(perform(new Step.DeletePod("demo-1", "u", true, "it left the cluster")))
-        .isEqualTo(new StepOutcome.NotMade("demo-1 was deleted or recreated in the meantime"));
+        .isEqualTo(new StepOutcome.NotApplied("demo-1 was deleted or recreated in the meantime"));
   }
 
   @Test
@@ -401,7 +401,7 @@ public final class StepExecutorTest {
           .isEqualTo(new StepOutcome.Refused("no"));
 
       assertThat(executor.perform(edited, besideACanary(seconds), CREATE_POD))
-          .isEqualTo(getsThem ? new StepOutcome.Made() : new StepOutcome.Refused("no"));
+          .isEqualTo(getsThem ? new StepOutcome.Applied() : new StepOutcome.Refused("no"));
     }
     var last = server.getLastRequest();
     assertThat(last.getPath().endsWith("pods") && last.getUtf8Body().contains(":edited"))
@@ -514,7 +514,7 @@ public final class StepExecutorTest {
         .withPath(path + "?fieldManager=kvorum-operator&force=true")
         .andReturn(200, there)
         .always();
-    assertThat(perform(new Step.ApplyClientService(""))).isEqualTo(new StepOutcome.Made());
+    assertThat(perform(new Step.ApplyClientService(""))).isEqualTo(new StepOutcome.Applied());
     assertThat(server.getLastRequest().getBody().readUtf8()).contains("\"uid\":\"seen\"");
   }
 }

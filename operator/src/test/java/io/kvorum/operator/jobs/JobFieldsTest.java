@@ -19,7 +19,7 @@ final class JobFieldsTest {
           RESTORE  | missing hash but --skip-hash-check=false: it was copied (then use --skip-hash-check) | missing hash: it was copied
           BACKUP   | cannot write to /w: full; choose another --work-dir     | cannot write to /w: full; choose another spec.job.workVolume
           BACKUP   | forked. To go on, set --supersede=a-1/3/4,b-2/1/9 --supersede-by=c-1 | forked. To go on, set the schedule's spec.supersede to {timelines: [a-1/3/4,b-2/1/9], by: c-1}
-          BACKUP   | take this one over (--take-over) if that owner is gone  | take this one over if that owner is gone
+          BACKUP   | take this one over (--adopt) if that owner is gone  | take this one over if that owner is gone
           BACKUP   | s3://a--b/c: denied; try --a-later-flag; ask its owner  | s3://a--b/c: denied; ask its owner
           BACKUP   | Job j failed: x; see kubectl describe job j -n team     | Job j failed: x; see kubectl describe job j -n team
           RECOVERY | Job j failed: x; see kubectl describe job j -n team     | Job j failed: x

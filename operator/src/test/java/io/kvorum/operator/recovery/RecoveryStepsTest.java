@@ -278,7 +278,7 @@ final class RecoveryStepsTest {
         .andReturn(200, Demo.state(ClusterRecord.NONE.recovering(recovery)))
         .always();
     for (Step step : List.of(pod(PodState.Role.VOTER), RESTORE)) {
-      assertThat(perform(BUCKET, step)).isInstanceOf(StepOutcome.NotMade.class);
+      assertThat(perform(BUCKET, step)).isInstanceOf(StepOutcome.NotApplied.class);
     }
   }
 

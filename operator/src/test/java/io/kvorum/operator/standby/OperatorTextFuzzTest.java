@@ -36,7 +36,7 @@ final class OperatorTextFuzzTest extends FuzzTarget {
             .seeds("/usr/bin/etcd --name a --data-dir=/d"),
         schedules().seeds("*/15 2 * * MON-FRI", "0,30 0-23/2 29 feb *").findings("0 0-23/ * * *"),
         FuzzedParser.ofText(JobFields.BACKUP::translate)
-            .seeds("full: give a --work-dir (--take-over); set --supersede=a --supersede-by=b"));
+            .seeds("full: give a --work-dir (--adopt); set --supersede=a --supersede-by=b"));
   }
 
   private static void read(List<String> words) {

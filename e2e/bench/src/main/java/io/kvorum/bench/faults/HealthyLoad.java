@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 /// A mixed load at full speed, spread evenly over three members. It must not look like a fault.
 public record HealthyLoad(BenchCluster cluster) {
 
-  private static final String STEPS = "kvorum_health_steps_total";
+  private static final String STEPS = "kvorum_health_escalations_total";
   private static final String LEADER_CHANGES = "etcd_server_leader_changes_seen_total";
 
   /// After each round the history is compacted, and the metrics are checked.

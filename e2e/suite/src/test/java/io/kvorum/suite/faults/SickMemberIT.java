@@ -80,7 +80,7 @@ final class SickMemberIT {
       awaitWrites(cluster, cluster.member(cluster.indexOf(sick) + 1));
       client.finish();
       assertThat(page(sick, "/readyz")).contains("this member is sick: it has been cut off");
-      assertThat(page(sick, "/metrics")).contains("kvorum_sick{symptom=\"partitioned\"} 1");
+      assertThat(page(sick, "/metrics")).contains("kvorum_member_degraded{symptom=\"partitioned\"} 1");
       return client.timeWithoutWrites();
     }
   }

@@ -153,12 +153,12 @@ final class ScheduledBackupIT {
             return runs.size() >= wanted;
           });
     }
-    JsonNode proof =
+    JsonNode verification =
         trial
             .await(SCHEDULE, "it is verified", schedule -> schedule.path("status").has("verified"))
             .at("/status/verified");
-    assertThat(proof.path("revision").asLong()).isGreaterThanOrEqualTo(runs.firstKey());
-    assertThat(proof.path("restoreDuration").asText()).containsPattern("[1-9]");
+    assertThat(verification.path("revision").asLong()).isGreaterThanOrEqualTo(runs.firstKey());
+    assertThat(verification.path("restoreDuration").asText()).containsPattern("[1-9]");
 
     // The verified backup stays beside the newest three, and the next run may be uploading.
     Kubernetes.await(

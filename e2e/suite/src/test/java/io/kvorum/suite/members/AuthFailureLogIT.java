@@ -72,7 +72,7 @@ final class AuthFailureLogIT {
           .hasSize(2)
           .allMatch(line -> line.contains("rejected login from 127."));
       assertThat(Http.get(member.clientUrl() + "/metrics").body())
-          .contains("kvorum_refused_total{what=\"login\"} 2");
+          .contains("kvorum_rejections_total{type=\"login\"} 2");
       cluster.start();
       member.program().awaitLine("anyone who reaches it has root's rights", BOUND);
     }

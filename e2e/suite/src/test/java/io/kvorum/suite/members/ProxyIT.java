@@ -203,7 +203,7 @@ final class ProxyIT {
   @Test
   void renewalsOfOneLease_shareOne() throws Exception {
     try (var client = new StoreClient(proxy.endpoint())) {
-      long askedBefore = metric("kvorum_grpc_proxy_renewals_asked_total");
+      long askedBefore = metric("kvorum_grpc_proxy_renewals_received_total");
       long sentBefore = metric("kvorum_grpc_proxy_renewals_sent_total");
       long lease =
           LeaseGrpc.newBlockingStub(client.channel())
@@ -231,7 +231,7 @@ final class ProxyIT {
       var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
       streams.forEach(stream -> stream.onNext(request));
       Await.until("all are renewed", BOUND, () -> answers.get() == 40);
-      assertThat(metric("kvorum_grpc_proxy_renewals_asked_total") - askedBefore).isEqualTo(40);
+      assertThat(metric("kvorum_grpc_proxy_renewals_received_total") - askedBefore).isEqualTo(40);
       assertThat(metric("kvorum_grpc_proxy_renewals_sent_total") - sentBefore).isBetween(1L, 30L);
       streams.forEach(StreamObserver::onCompleted);
     }

@@ -312,7 +312,7 @@ final class AncestryTest {
     production.store.compactRevision = production.store.revision();
     production.store.cachedHashes = 1;
 
-    assertThat(production.save(Run.VERIFY).backup().proof()).isNotNull();
+    assertThat(production.save(Run.VERIFY).backup().verification()).isNotNull();
   }
 
   @ParameterizedTest(name = "etcd: {0}, {1}, compacted at {2}")

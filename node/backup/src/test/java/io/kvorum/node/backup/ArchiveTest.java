@@ -196,7 +196,7 @@ final class ArchiveTest {
     BackupRequest held = ArchiveFixture.request("a", "", KEEP_ONE);
     var request = new BackupRequest(held.labels(), held.writer(), false, 0, 1, KEEP_ONE);
 
-    assertThat(fixture.run(Run.VERIFY, request).backup().proof()).isNotNull();
+    assertThat(fixture.run(Run.VERIFY, request).backup().verification()).isNotNull();
   }
 
   @Test
@@ -308,7 +308,7 @@ final class ArchiveTest {
     "'\"sizeBytes\"', '\"sizeBytes\":null,\"other\"', $.sizeBytes is missing or invalid",
     "'\"sizeBytes\"', '\"sizeBytes\":1.5,\"other\"', $.sizeBytes is missing or invalid",
     "'\"sizeBytes\"', '\"sizeBytes\":9223372036854775808,\"other\"', out of range",
-    "'\"format\":1', '\"format\":2,\"proof\":[]', has format 2"
+    "'\"format\":1', '\"format\":2,\"verification\":[]', has format 2"
   })
   void intactManifestThatCannotBeRead_isAnError_andNothingIsDeleted(
       String from, String to, String error) {

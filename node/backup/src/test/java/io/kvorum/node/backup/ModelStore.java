@@ -7,7 +7,7 @@ import io.kvorum.node.backup.catalog.ClusterFolder;
 import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesResponse;
-import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -161,7 +161,7 @@ final class ModelStore implements LiveStore {
     writtenMillis
         .subMap(first - 1, true, last, true)
         .forEach((revision, millis) ->
-            end.addClock(ClockNote.newBuilder().setRevision(revision).setUnixMillis(millis)));
+            end.addClock(ClockSample.newBuilder().setRevision(revision).setUnixMillis(millis)));
     end.setEnd(
         ChangesEnd.newBuilder()
             .setLastRevision(last)

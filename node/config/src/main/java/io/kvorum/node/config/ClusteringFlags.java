@@ -204,9 +204,9 @@ final class ClusteringFlags {
           OPTIONAL_ID,
           "",
           "Refuse to start unless the cluster has this ID (hexadecimal).");
-  static final Flag<Boolean> FORGET_DAMAGE =
+  static final Flag<Boolean> IGNORE_DAMAGE =
       works(
-          "forget-damage",
+          "ignore-damage",
           KVORUM,
           SWITCH,
           "false",
@@ -258,7 +258,7 @@ final class ClusteringFlags {
               "write-only",
               "there is no v2 data to deprecate"),
           EXPECT_CLUSTER_ID,
-          FORGET_DAMAGE,
+          IGNORE_DAMAGE,
           MAX_FEATURE_LEVEL);
 
   private ClusteringFlags() {}

@@ -58,7 +58,7 @@ public enum ExitCode {
             + " cluster, delete its data directory and add a new member; otherwise"
             + " restore a backup";
     static final String AFTER_DAMAGE =
-        REPLACE + "; to read what is left of the last copy, start with --forget-damage";
+        REPLACE + "; to read what is left of the last copy, start with --ignore-damage";
   }
 
   private final int code;

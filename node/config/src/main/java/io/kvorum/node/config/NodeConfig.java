@@ -86,7 +86,7 @@ public record NodeConfig(
       String token,
       long expectedClusterId,
       boolean alone,
-      boolean forgetsDamage) {
+      boolean ignoresDamage) {
     public Cluster {
       advertisePeerUrls = List.copyOf(advertisePeerUrls);
       advertiseClientUrls = List.copyOf(advertiseClientUrls);

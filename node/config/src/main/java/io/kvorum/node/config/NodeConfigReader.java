@@ -212,7 +212,7 @@ public final class NodeConfigReader {
         settings.value(ClusteringFlags.INITIAL_CLUSTER_TOKEN),
         settings.value(ClusteringFlags.EXPECT_CLUSTER_ID),
         settings.value(StoreFlags.FORCE_NEW_CLUSTER),
-        settings.value(ClusteringFlags.FORGET_DAMAGE));
+        settings.value(ClusteringFlags.IGNORE_DAMAGE));
   }
 
   /// As in etcd, a configuration file may leave them out, and so may a process that can be a proxy.

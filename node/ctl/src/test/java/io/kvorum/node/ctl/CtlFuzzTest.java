@@ -109,7 +109,7 @@ final class CtlFuzzTest extends FuzzTarget {
             new BackupManifest.Labels("owner", "id"),
             List.of(new Ancestor("2", 1, 2, 3, Ancestor.Basis.COPIED, 4)),
             new BackupManifest.Predecessor(NAME, "ab"),
-            new BackupManifest.Proof(9, "2026-01-01T00:00:00Z", 1.5, 7));
+            new BackupManifest.Verification(9, "2026-01-01T00:00:00Z", 1.5, 7));
     return new ObjectMapper()
         .configure(JsonNodeFeature.READ_NULL_PROPERTIES, false)
         .valueToTree(sample)

@@ -132,7 +132,7 @@ final class Node {
             DataDirectory.open(config.dataDirectory(), config.logDirectory());
         var early = new EarlySockets()) {
       var damage = new DamageRecord(directory, Version.product());
-      if (config.cluster().forgetsDamage()) {
+      if (config.cluster().ignoresDamage()) {
         damage.forget();
       }
       damage.check();

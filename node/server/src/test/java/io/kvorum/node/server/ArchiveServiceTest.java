@@ -12,7 +12,7 @@ import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
-import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.archive.ClockRequest;
 import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
@@ -42,7 +42,7 @@ final class ArchiveServiceTest {
   @TempDir Path folder;
 
   @Test
-  void follower_sendsHeldChangesAndNotes_untilTheHoldBreaks() throws Exception {
+  void follower_sendsHeldChangesAndSamples_untilTheHoldBreaks() throws Exception {
     try (var cluster = LocalCluster.started(folder, 3)) {
       LocalCluster.Node follower = cluster.follower();
       holdUntilDone(follower, 2, AMPLE_BYTES);
@@ -53,19 +53,19 @@ final class ArchiveServiceTest {
       Await.until(
           "the last revision has a note",
           LocalCluster.BOUND,
-          () -> notes(follower).stream().anyMatch(note -> note.getRevision() >= 11));
-      assertThat(notes(follower).getLast().getUnixMillis())
+          () -> samples(follower).stream().anyMatch(sample -> sample.getRevision() >= 11));
+      assertThat(samples(follower).getLast().getUnixMillis())
           .isBetween(before, System.currentTimeMillis());
       assertThat(
               archive(follower)
                   .clock(ClockRequest.newBuilder().addRevisions(11).addRevisions(1_000).build())
-                  .getNotesList())
+                  .getSamplesList())
           .containsExactly(
-              notes(follower).stream()
-                  .filter(note -> note.getRevision() >= 11)
+              samples(follower).stream()
+                  .filter(sample -> sample.getRevision() >= 11)
                   .findFirst()
                   .orElseThrow(),
-              ClockNote.getDefaultInstance());
+              ClockSample.getDefaultInstance());
       List<BackupRow> rows = keyRows(changes(follower, 2, 0));
 
       compact(follower, 11);
@@ -204,7 +204,7 @@ final class ArchiveServiceTest {
         .toList();
   }
 
-  private static List<ClockNote> notes(LocalCluster.Node node) {
+  private static List<ClockSample> samples(LocalCluster.Node node) {
     return changes(node, 2, 0).stream()
         .flatMap(message -> message.getClockList().stream())
         .toList();

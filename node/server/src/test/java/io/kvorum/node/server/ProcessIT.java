@@ -297,8 +297,8 @@ final class ProcessIT {
     Program.Result again = trial(address).run(BOUND);
     assertThat(again.exitCode()).isEqualTo(67);
     assertThat(again.errors().lines().toList().getLast())
-        .contains("a bad block", "--forget-damage");
-    try (Program node = trial(address).environment("ETCD_FORGET_DAMAGE", "true").start()) {
+        .contains("a bad block", "--ignore-damage");
+    try (Program node = trial(address).environment("ETCD_IGNORE_DAMAGE", "true").start()) {
       awaitServing(node, address);
     }
   }

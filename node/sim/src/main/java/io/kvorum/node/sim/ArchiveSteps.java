@@ -3,7 +3,7 @@ package io.kvorum.node.sim;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Hold;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.sim.PlanStep.Background.Kind;
@@ -16,7 +16,7 @@ import java.util.random.RandomGenerator;
 /// and compactions that overtake the holds.
 final class ArchiveSteps {
   private static final List<Kind> KINDS =
-      List.of(Kind.NOTE_TIME, Kind.PLACE_HOLD, Kind.RELEASE_HOLD, Kind.COMPACT, Kind.COMPACT);
+      List.of(Kind.SAMPLE_TIME, Kind.PLACE_HOLD, Kind.RELEASE_HOLD, Kind.COMPACT, Kind.COMPACT);
 
   private static final int NUMBERS = 8;
   private static final int ARCHIVES = 2;
@@ -49,8 +49,8 @@ final class ArchiveSteps {
     String archive = "archive" + step.number() % ARCHIVES;
     long size = step.number() + 1L;
     return switch (step.kind()) {
-      case NOTE_TIME ->
-          new ArchiveCommand.NoteTime(new TimeNote(revision, size * MILLIS_PER_NUMBER));
+      case SAMPLE_TIME ->
+          new ArchiveCommand.SampleTime(new TimeSample(revision, size * MILLIS_PER_NUMBER));
       case PLACE_HOLD ->
           new ArchiveCommand.PlaceHold(new Hold(archive, revision + 1, size * BYTES_PER_NUMBER));
       case RELEASE_HOLD -> new ArchiveCommand.ReleaseHold(archive, Long.MAX_VALUE);

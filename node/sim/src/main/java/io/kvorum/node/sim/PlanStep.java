@@ -36,7 +36,7 @@ record PlanStep(int number, int tick, Act act) {
       REVOKE,
       DELETE,
       COMPACT,
-      NOTE_TIME,
+      SAMPLE_TIME,
       PLACE_HOLD,
       RELEASE_HOLD
     }

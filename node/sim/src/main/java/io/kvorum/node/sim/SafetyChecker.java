@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.Leadership;
@@ -50,7 +50,7 @@ final class SafetyChecker {
       long bytes,
       long term,
       List<Hold> holds,
-      Optional<TimeNote> newestNote) {}
+      Optional<TimeSample> newestSample) {}
 
   private record Hash(long compactRevision, Outcome hashed) {}
 
@@ -217,7 +217,7 @@ final class SafetyChecker {
             view.bytesInUse(),
             view.appliedTerm(),
             view.archive().holds(),
-            view.archive().newestNote());
+            view.archive().newestSample());
     Content earlier = contents.putIfAbsent(view.appliedIndex(), content);
     check(
         earlier == null || earlier.equals(content),

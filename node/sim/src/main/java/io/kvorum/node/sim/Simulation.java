@@ -337,7 +337,7 @@ public final class Simulation {
           case COMPACT ->
               new Command.Compact(
                   Math.max(1, process.state().view().revision() - background.number()));
-          case NOTE_TIME, PLACE_HOLD, RELEASE_HOLD ->
+          case SAMPLE_TIME, PLACE_HOLD, RELEASE_HOLD ->
               ArchiveSteps.command(background, process.state().view().revision());
         };
     long id = process.ids.next();

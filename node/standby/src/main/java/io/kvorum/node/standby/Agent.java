@@ -1,6 +1,6 @@
 package io.kvorum.node.standby;
 
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyRecord.Problem;
@@ -235,7 +235,7 @@ public final class Agent {
   private void poll() throws StoreFailure, Divergence {
     long at = stores.now();
     long unixMillis = stores.unixMillis();
-    SourceFacts facts = source().facts();
+    SourceStatus facts = source().facts();
     Optional<StoreFailure> problem = identityProblem(facts);
     if (problem.isPresent()) {
       throw problem.get();
@@ -257,7 +257,7 @@ public final class Agent {
     }
   }
 
-  private Optional<StoreFailure> identityProblem(SourceFacts facts) {
+  private Optional<StoreFailure> identityProblem(SourceStatus facts) {
     long known = state.record().getSource().getClusterId();
     if (facts.getClusterId() == state.standby.getClusterId()) {
       // Unless the source is known to have another ID, this may be its answer.

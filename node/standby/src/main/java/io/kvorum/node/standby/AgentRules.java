@@ -1,6 +1,6 @@
 package io.kvorum.node.standby;
 
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyRecord.Problem;
@@ -273,7 +273,7 @@ final class AgentRules {
         && switch (s.record().getRequest().getWitness()) {
           case OTHER_NODE, UNRECOGNIZED -> !s.node.equals(s.record().getFollowerNode());
           case OTHER_PROCESS -> !s.isFollower();
-          case NOBODY -> s.isFollower();
+          case NONE -> s.isFollower();
         };
   }
 
@@ -371,7 +371,7 @@ final class AgentRules {
   }
 
   /// The source must have been asked after the record was read.
-  static boolean isUnfenced(StandbyRecord record, SourceFacts source) {
+  static boolean isUnfenced(StandbyRecord record, SourceStatus source) {
     return hasLastRevision(record)
         && (!source.getAlarmsList().contains(record.getFence())
             || source.getRevision() > record.getSource().getRevision());

@@ -1,6 +1,6 @@
 package io.kvorum.node.standby;
 
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyRecord.Problem;
@@ -59,7 +59,7 @@ final class AgentState {
   long fenceAt;
 
   /// The source at the last poll; null while there is no connection.
-  @Nullable SourceFacts source;
+  @Nullable SourceStatus source;
 
   long polledAt = NEVER;
   boolean isWatching;

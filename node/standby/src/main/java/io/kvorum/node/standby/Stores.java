@@ -5,7 +5,7 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.standby.CopiedAccounts;
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import io.kvorum.node.proto.standby.UpdateStandbyResponse;
@@ -48,7 +48,7 @@ public interface Stores {
   /// lead to another history.
   interface Source extends Keys, AutoCloseable {
     /// Reads the alarms and then the revision, both linearizably.
-    SourceFacts facts() throws StoreFailure;
+    SourceStatus facts() throws StoreFailure;
 
     /// Raises or lifts the alarm CORRUPT with this member ID.
     void setFence(long id, boolean raised) throws StoreFailure;

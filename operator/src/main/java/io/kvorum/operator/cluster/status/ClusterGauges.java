@@ -104,7 +104,7 @@ final class ClusterGauges {
 
   private static void voters(ClusterFigures cluster, Series series) {
     StoreClusterStatus status = cluster.status();
-    series.add(cluster.wanted(), "wanted");
+    series.add(cluster.wanted(), "desired");
     series.add(orZero(status.votingReplicas()), "listed");
     series.add(orZero(status.readyReplicas()), "ready");
   }

@@ -58,7 +58,7 @@ final class ClusterHealth {
     this.situation = new Situation(settings.desired(), observed);
     this.clusterRecord =
         result.step() instanceof Step.UpdateClusterState save
-                && result.outcome() instanceof StepOutcome.Made
+                && result.outcome() instanceof StepOutcome.Applied
             ? save.clusterRecord()
             : observed.clusterRecord();
     this.previous = previous;

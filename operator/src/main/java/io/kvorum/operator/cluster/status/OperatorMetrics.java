@@ -40,7 +40,7 @@ public final class OperatorMetrics implements Metrics {
   private static final double[] RECONCILE_SECONDS = {0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5, 10};
 
   private static final List<Class<? extends StepOutcome>> REFUSALS =
-      List.of(StepOutcome.Refused.class, StepOutcome.Conflict.class, StepOutcome.NotMade.class);
+      List.of(StepOutcome.Refused.class, StepOutcome.Conflict.class, StepOutcome.NotApplied.class);
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final Map<ResourceID, ClusterFigures> clusters = new ConcurrentHashMap<>();
@@ -62,7 +62,7 @@ public final class OperatorMetrics implements Metrics {
           "step");
   private final Counter refusals =
       counter(
-          "kvorum_operator_refusals_total",
+          "kvorum_operator_step_failures_total",
           "Number of steps that failed or were rejected.",
           "reason");
 
@@ -148,7 +148,7 @@ public final class OperatorMetrics implements Metrics {
     if (before != null && change != null && figures.changes() != before.changes()) {
       changes.labelValues(MetricLabels.values(id, change.type().text())).inc();
     }
-    if (outcome instanceof StepOutcome.Made) {
+    if (outcome instanceof StepOutcome.Applied) {
       steps.labelValues(MetricLabels.values(id, step.action().text())).inc();
     } else if (REFUSALS.contains(outcome.getClass())) {
       refusals.labelValues(MetricLabels.values(id, outcome.getClass().getSimpleName())).inc();

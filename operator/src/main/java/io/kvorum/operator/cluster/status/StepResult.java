@@ -21,7 +21,7 @@ public record StepResult(
 
   /// A step that met no resistance.
   public static StepResult of(Decision decision) {
-    return new StepResult(decision, new StepOutcome.Made(), null, null, null);
+    return new StepResult(decision, new StepOutcome.Applied(), null, null, null);
   }
 
   Step step() {
@@ -42,8 +42,8 @@ public record StepResult(
     return step().text()
         + switch (outcome) {
           case StepOutcome.Conflict(String why) -> "; the last attempt failed: " + why;
-          case StepOutcome.NotMade(String why) -> "; the last attempt failed: " + why;
-          case StepOutcome.Made _, StepOutcome.Nothing _, StepOutcome.Refused _ -> "";
+          case StepOutcome.NotApplied(String why) -> "; the last attempt failed: " + why;
+          case StepOutcome.Applied _, StepOutcome.Nothing _, StepOutcome.Refused _ -> "";
         };
   }
 }

@@ -82,9 +82,9 @@ final class OperatorMetricsTest {
             "kvorum_cluster_in_service{} 1.0",
             "kvorum_cluster_paused{} 0.0",
             "kvorum_cluster_quorum{} 2.0",
+            "kvorum_cluster_voters{state=\"desired\"} 5.0",
             "kvorum_cluster_voters{state=\"listed\"} 3.0",
             "kvorum_cluster_voters{state=\"ready\"} 2.0",
-            "kvorum_cluster_voters{state=\"wanted\"} 5.0",
             "kvorum_cluster_warning{reason=\"UnknownTimeZone\"} 1.0",
             "kvorum_cluster_zones{} 2.0");
   }
@@ -105,14 +105,14 @@ final class OperatorMetricsTest {
     reconcile(AT_REST, WAIT, NOTHING);
     assertThat(demo()).contains("kvorum_operator_steps_total{step=\"Promote\"} 0.0");
 
-    reconcile(GROWING, promote, new StepOutcome.NotMade("not in sync"));
-    reconcile(GROWING, promote, new StepOutcome.Made());
+    reconcile(GROWING, promote, new StepOutcome.NotApplied("not in sync"));
+    reconcile(GROWING, promote, new StepOutcome.Applied());
 
     assertThat(demo())
         .filteredOn(line -> line.contains("_total") && !line.endsWith(" 0.0"))
         .containsExactly(
             "kvorum_operator_changes_total{type=\"AddMember\"} 1.0",
-            "kvorum_operator_refusals_total{reason=\"NotMade\"} 1.0",
+            "kvorum_operator_step_failures_total{reason=\"NotApplied\"} 1.0",
             "kvorum_operator_steps_total{step=\"Promote\"} 1.0");
   }
 

@@ -60,7 +60,7 @@ record ArchiveFlags(FlagValues values) {
               "supersede", "", "give up each TIMELINE/SEQUENCE/REVISION, unless it has grown"),
           FlagSpec.text(
               "supersede-by", "", "with --supersede: only if the cluster has this timeline"),
-          FlagSpec.toggle("take-over", "with --owner: replace the folder's owner"),
+          FlagSpec.toggle("adopt", "with --owner: replace the folder's owner"),
           FlagSpec.text("id", "", "if a run with this ID has finished, only report its backup"),
           FlagSpec.number(
               "hold-bytes",
@@ -114,8 +114,8 @@ record ArchiveFlags(FlagValues values) {
   }
 
   BackupRequest request(long defaultHoldBytes) {
-    if (values.on("take-over") && values.text("owner").isEmpty()) {
-      throw invalid("--take-over needs --owner");
+    if (values.on("adopt") && values.text("owner").isEmpty()) {
+      throw invalid("--adopt needs --owner");
     }
     if (values.isSet("supersede") != values.isSet("supersede-by")) {
       throw invalid("--supersede and --supersede-by need each other");
@@ -134,7 +134,7 @@ record ArchiveFlags(FlagValues values) {
             values.list("ancestors"),
             values.list("supersede"),
             values.text("supersede-by")),
-        values.on("take-over"),
+        values.on("adopt"),
         values.isSet("hold-bytes") ? count("hold-bytes") : defaultHoldBytes,
         BackupRequest.DELTA_BYTES,
         new RetentionPolicy(

@@ -45,11 +45,11 @@ final class ArchiveReport {
     archive.verified().ifPresent(this::put);
   }
 
-  void put(BackupManifest.Proof proof) {
+  void put(BackupManifest.Verification verification) {
     json.putObject("verified")
-        .put("revision", proof.revision())
-        .put("time", proof.time())
-        .put("restoreSeconds", proof.restoreSeconds());
+        .put("revision", verification.revision())
+        .put("time", verification.time())
+        .put("restoreSeconds", verification.restoreSeconds());
   }
 
   void say(String line) {

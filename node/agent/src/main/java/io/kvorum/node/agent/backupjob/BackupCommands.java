@@ -157,17 +157,17 @@ public final class BackupCommands {
       report.say("A full backup was needed: " + outcome.gap() + ".");
     }
     BackupName name = backup.backup();
-    BackupManifest.Proof proof = backup.proof();
+    BackupManifest.Verification verification = backup.verification();
     if (outcome.unchanged()) {
       report.say("Nothing has changed since the backup of revision %d.".formatted(name.revision()));
       return report;
     }
-    if (proof != null) {
-      report.put(proof);
-      report.put("hash", proof.hash());
+    if (verification != null) {
+      report.put(verification);
+      report.put("hash", verification.hash());
       report.say(
           "Revision %d was restored in %s s, and has the store's hash %d."
-              .formatted(proof.revision(), proof.restoreSeconds(), proof.hash()));
+              .formatted(verification.revision(), verification.restoreSeconds(), verification.hash()));
     }
     report.say(
         "Saved %s revision %d (%s) at %s"

@@ -77,10 +77,10 @@ final class UpkeepCommands {
       report.put(archive);
       archive
           .verified()
-          .ifPresent(proof ->
+          .ifPresent(verification ->
               report.say(
                   "Revision %d was verified at %s, and restored in %s s."
-                      .formatted(proof.revision(), proof.time(), proof.restoreSeconds())));
+                      .formatted(verification.revision(), verification.time(), verification.restoreSeconds())));
       report.warn(
           catalog.backups().stream().flatMap(name -> catalog.doubt(name).stream()).toList());
       if (!newest.equals(Optional.of(last))) {

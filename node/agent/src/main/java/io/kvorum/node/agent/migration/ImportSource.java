@@ -10,7 +10,7 @@ import io.kvorum.node.client.compat.CtlFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.Member;
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.standby.Phases;
 import io.kvorum.node.standby.StoreFailure;
 import io.kvorum.node.standby.StoreFailure.Kind;
@@ -110,7 +110,7 @@ public final class ImportSource {
   public long download(Path file, long maxBytes, IntConsumer percent)
       throws StoreFailure, IOException {
     try (SourceConnection source = connect(() -> TIMEOUT, file.resolveSibling(""), 0)) {
-      SourceFacts facts = source.facts();
+      SourceStatus facts = source.facts();
       long bytes = source.status().getDbSizeInUse();
       require(
           facts.getRevision() > 1,

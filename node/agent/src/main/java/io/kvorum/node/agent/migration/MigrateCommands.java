@@ -170,7 +170,7 @@ public final class MigrateCommands {
             .setMaxPauseMillis(flags.duration("max-pause").toMillis())
             .setWitness(
                 flags.on("without-witness")
-                    ? CutOverRequest.Witness.NOBODY
+                    ? CutOverRequest.Witness.NONE
                     : CutOverRequest.Witness.OTHER_NODE)
             .setWithoutFence(flags.on("without-fence"))
             .setWithoutProbe(flags.on("without-fence") && flags.on("without-probe"))

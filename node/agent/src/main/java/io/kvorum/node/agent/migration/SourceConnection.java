@@ -44,7 +44,7 @@ import io.kvorum.node.proto.etcd.SnapshotRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.standby.StoreFailure;
 import io.kvorum.node.standby.StoreFailure.Kind;
 import io.kvorum.node.standby.StoreFailure.Side;
@@ -171,11 +171,11 @@ final class SourceConnection implements Stores.Source {
   }
 
   @Override
-  public SourceFacts facts() throws StoreFailure {
+  public SourceStatus facts() throws StoreFailure {
     List<Member> voters = voters();
     votersListener.accept(voters);
-    SourceFacts.Builder facts =
-        SourceFacts.newBuilder().setVersion(oldestVersion()).setVoters(voters.size());
+    SourceStatus.Builder facts =
+        SourceStatus.newBuilder().setVersion(oldestVersion()).setVoters(voters.size());
     call(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
         .getAlarmsList()
         .forEach(alarm -> facts.addAlarms(alarm.getMemberID()));

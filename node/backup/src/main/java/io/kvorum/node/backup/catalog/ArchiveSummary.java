@@ -8,14 +8,14 @@ import java.util.Optional;
 ///
 /// @param restorable the backups whose state can be restored, oldest first
 /// @param verified the newest proof
-public record ArchiveSummary(List<BackupName> restorable, Optional<BackupManifest.Proof> verified) {
+public record ArchiveSummary(List<BackupName> restorable, Optional<BackupManifest.Verification> verified) {
 
   public static ArchiveSummary of(Catalog catalog) {
-    Optional<BackupManifest.Proof> verified =
+    Optional<BackupManifest.Verification> verified =
         catalog.backups().stream()
             .filter(name -> name.kind() == BackupName.Kind.VERIFIED && catalog.isSound(name))
             .sorted(Comparator.comparingLong(BackupName::sequence).reversed())
-            .flatMap(name -> catalog.manifest(name).map(BackupManifest::proof).stream())
+            .flatMap(name -> catalog.manifest(name).map(BackupManifest::verification).stream())
             .findFirst();
     return new ArchiveSummary(
         catalog.chains().stream()

@@ -17,13 +17,13 @@ public record BackupDraft(
     BackupManifest.Origin store,
     BackupManifest.Labels labels,
     BackupManifest.@Nullable Predecessor predecessor,
-    BackupManifest.@Nullable Proof proof) {
+    BackupManifest.@Nullable Verification verification) {
 
   /// The last time that fits into a name.
   private static final Instant LAST_TIME = Instant.parse("9999-12-31T00:00:00Z");
 
   BackupName name(long sequence, long sizeBytes) {
-    BackupName.Kind full = proof == null ? BackupName.Kind.FULL : BackupName.Kind.VERIFIED;
+    BackupName.Kind full = verification == null ? BackupName.Kind.FULL : BackupName.Kind.VERIFIED;
     return new BackupName(
         sequence,
         predecessor == null ? full : BackupName.Kind.DELTA,
@@ -49,6 +49,6 @@ public record BackupDraft(
         labels,
         ancestors.isEmpty() ? null : ancestors,
         predecessor,
-        proof);
+        verification);
   }
 }

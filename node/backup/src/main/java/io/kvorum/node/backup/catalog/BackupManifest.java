@@ -40,7 +40,7 @@ public record BackupManifest(
     Labels labels,
     @Nullable List<Ancestor> ancestors,
     @Nullable Predecessor predecessor,
-    @Nullable Proof proof) {
+    @Nullable Verification verification) {
 
   /// The newest format that this program knows.
   static final int FORMAT = 1;
@@ -111,7 +111,7 @@ public record BackupManifest(
   public record Predecessor(String name, String sha256) {}
 
   /// A restored store had the same HashKV as the living one.
-  public record Proof(long revision, String time, double restoreSeconds, long hash) {}
+  public record Verification(long revision, String time, double restoreSeconds, long hash) {}
 
   public BackupName backup() {
     return BackupName.parse(name).orElseThrow();

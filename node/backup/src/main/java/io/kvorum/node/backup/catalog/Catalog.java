@@ -376,7 +376,7 @@ public final class Catalog {
     return new ArchiveException(
         Reason.DESTINATION_IN_USE,
         ("%s belongs to \"%s\", as %s says; use another destination, or take this one over"
-                + " (--take-over) if that owner is gone")
+                + " (--adopt) if that owner is gone")
             .formatted(
                 folder.uri(), owner(claim), folder.uri(ClusterFolder.numbered(OWNER, claim))));
   }

@@ -5,7 +5,7 @@ import io.kvorum.node.etcdformat.KeyBucket;
 import io.kvorum.node.etcdformat.LeasesAndAccounts;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesResponse;
-import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockSample;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -42,10 +42,10 @@ public final class DeltaReader implements AutoCloseable {
     return new LeasesAndAccounts(rows);
   }
 
-  public static List<ClockNote> clock(Path file) {
-    var notes = new ArrayList<ClockNote>();
-    forEach(file, message -> notes.addAll(message.getClockList()));
-    return notes;
+  public static List<ClockSample> clock(Path file) {
+    var samples = new ArrayList<ClockSample>();
+    forEach(file, message -> samples.addAll(message.getClockList()));
+    return samples;
   }
 
   private static void forEach(Path file, Consumer<ChangesResponse> action) {

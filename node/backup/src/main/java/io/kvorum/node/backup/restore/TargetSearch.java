@@ -6,7 +6,7 @@ import io.kvorum.node.backup.catalog.BackupChain;
 import io.kvorum.node.backup.catalog.BackupName;
 import io.kvorum.node.backup.catalog.Catalog;
 import io.kvorum.node.backup.delta.DeltaReader;
-import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockSample;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,8 +73,8 @@ record TargetSearch(
     if (before.equals(chain.newest()) && before.time().isBefore(time)) {
       warnings.accept("the backups end at %s, before %s".formatted(before.time(), time));
     }
-    ClockNote note = lastNote(chain, before, time);
-    long revision = note.getRevision();
+    ClockSample sample = lastSample(chain, before, time);
+    long revision = sample.getRevision();
     if (revision <= before.revision()) {
       return ChainTarget.of(chain, before);
     }
@@ -85,12 +85,12 @@ record TargetSearch(
                 name.revision() < revision || (name.isFull() && name.revision() == revision))
             .orElse(before);
     return new ChainTarget(
-        chain, revision, upTo, Instant.ofEpochMilli(note.getUnixMillis()), false);
+        chain, revision, upTo, Instant.ofEpochMilli(sample.getUnixMillis()), false);
   }
 
-  /// The last clock note up to a time, in the deltas that follow a backup.
-  private ClockNote lastNote(BackupChain chain, BackupName before, Instant time) {
-    ClockNote last = ClockNote.getDefaultInstance();
+  /// The last clock sample up to a time, in the deltas that follow a backup.
+  private ClockSample lastSample(BackupChain chain, BackupName before, Instant time) {
+    ClockSample last = ClockSample.getDefaultInstance();
     long reached = before.revision();
     for (BackupName delta : chain.backups()) {
       if (delta.isFull() || delta.revision() <= reached || delta.afterRevision() > reached) {
@@ -101,11 +101,11 @@ record TargetSearch(
         continue;
       }
       Path file = downloads.fetch(delta).orElseThrow(() -> refusals.damaged(chain, delta));
-      for (ClockNote note : DeltaReader.clock(file)) {
-        if (note.getUnixMillis() > time.toEpochMilli()) {
+      for (ClockSample sample : DeltaReader.clock(file)) {
+        if (sample.getUnixMillis() > time.toEpochMilli()) {
           return last;
         }
-        last = note;
+        last = sample;
       }
       // Only a delta that was cut at the size bound can have ended before its time.
       if (catalog.manifest(delta).orElseThrow().contents().hasOwnState()) {

@@ -51,7 +51,7 @@ public record Archiver(
   public BackupOutcome verify(BackupRequest request, Replayer replayer) {
     return run(
         request,
-        finished -> finished.proof() != null,
+        finished -> finished.verification() != null,
         writer -> new ChainProof(writer, replayer).run());
   }
 
@@ -163,13 +163,13 @@ public record Archiver(
       return false;
     }
     if (!timeline.writer().isEmpty()) {
-      return testSnapshot(file -> proof(other).continues(file, newest.orElseThrow()));
+      return testSnapshot(file -> continuity(other).continues(file, newest.orElseThrow()));
     }
     return verdict == Lineage.Verdict.MATCHES
         || testSnapshot(file -> FullFile.read(file, newest).lineage() == Lineage.Verdict.MATCHES);
   }
 
-  StateProof proof(Catalog catalog) {
+  StateProof continuity(Catalog catalog) {
     return new StateProof(catalog, Optional.of(store), work, progress);
   }
 

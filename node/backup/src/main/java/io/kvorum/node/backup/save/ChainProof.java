@@ -112,7 +112,7 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
             writer.origin(),
             writer.request().labels(),
             null,
-            new BackupManifest.Proof(
+            new BackupManifest.Verification(
                 newest.revision(), now.toString(), replayed.restoreSeconds(), live.hash())));
   }
 

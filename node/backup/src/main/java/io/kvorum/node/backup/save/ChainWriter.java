@@ -158,12 +158,12 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   private boolean isFork(Path file, FullFile full, BackupManifest newest) {
     return full.lineage() == Lineage.Verdict.FORKED
         || lineage(newest) == Lineage.Verdict.FORKED
-        || !mayContinue(newest, () -> archiver.proof(catalog).continues(file, newest));
+        || !mayContinue(newest, () -> archiver.continuity(catalog).continues(file, newest));
   }
 
   /// Only a witness or a proof tells the store from old volumes. A timeline without a writer needs
   /// neither.
-  private boolean mayContinue(BackupManifest backup, BooleanSupplier proof) {
+  private boolean mayContinue(BackupManifest backup, BooleanSupplier continuity) {
     if (catalog.timeline().writer().isEmpty()) {
       return true;
     }
@@ -171,10 +171,10 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
         request.writer().witnesses().stream().anyMatch(backup.store()::wasSeenBy);
     Optional<Instant> start = sharesWitness ? archiver.store().startTime() : Optional.empty();
     if (start.isEmpty()) {
-      return proof.getAsBoolean();
+      return continuity.getAsBoolean();
     }
     // A run may wait or be retried for long, and the volumes may be exchanged meanwhile.
-    if (start.orElseThrow().isAfter(request.writer().witnessedAt()) && !proof.getAsBoolean()) {
+    if (start.orElseThrow().isAfter(request.writer().witnessedAt()) && !continuity.getAsBoolean()) {
       throw new ArchiveException(
           ArchiveException.Reason.STORE_UNAVAILABLE,
           "the member has restarted since this run was created; start a new one");
@@ -221,9 +221,9 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request, bo
   /// Takes a match for a fork, unless a witness or a proof confirms it.
   private Lineage.Verdict prove(BackupManifest backup) {
     Lineage.Verdict verdict = lineage(backup);
-    BooleanSupplier proof =
-        () -> archiver.testSnapshot(file -> archiver.proof(catalog).continues(file, backup));
-    return verdict != Lineage.Verdict.MATCHES || mayContinue(backup, proof)
+    BooleanSupplier continuity =
+        () -> archiver.testSnapshot(file -> archiver.continuity(catalog).continues(file, backup));
+    return verdict != Lineage.Verdict.MATCHES || mayContinue(backup, continuity)
         ? verdict
         : Lineage.Verdict.FORKED;
   }

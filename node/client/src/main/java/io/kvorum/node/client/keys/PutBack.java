@@ -29,7 +29,7 @@ public final class PutBack {
   /// What has been done with a key that differs.
   public enum Fate {
     SHOWN,
-    PUT_BACK,
+    REVERTED,
     KEPT,
     CHANGED_AGAIN,
     LEASE_ENDED,
@@ -91,7 +91,7 @@ public final class PutBack {
     try {
       TxnResponse response = store.commit(transaction(differences));
       if (response.getSucceeded()) {
-        return Optional.of(Fate.PUT_BACK);
+        return Optional.of(Fate.REVERTED);
       }
       return isSingle ? Optional.of(refused(differences.getFirst(), response)) : Optional.empty();
     } catch (CtlFailure failure) {
@@ -109,7 +109,7 @@ public final class PutBack {
   private static Fate refused(KeyDifference difference, TxnResponse response) {
     RangeResponse now = response.getResponses(0).getResponseRange();
     return difference.wasBefore(now.getKvsCount() == 0 ? null : now.getKvs(0))
-        ? Fate.PUT_BACK
+        ? Fate.REVERTED
         : Fate.CHANGED_AGAIN;
   }
 

@@ -34,7 +34,7 @@ public sealed interface PeerMessage {
   record NotProposed(long sequence, List<Long> requestIds) implements PeerMessage {}
 
   /// The leader refuses a forwarded membership change as invalid.
-  record ChangeRefused(long requestId, MembershipRefusal reason) implements PeerMessage {}
+  record ChangeRejected(long requestId, MembershipRefusal reason) implements PeerMessage {}
 
   /// The snapshot that the leader offered could not be fetched.
   record SnapshotFailed() implements PeerMessage {}

@@ -167,7 +167,7 @@ final class ProposalRouter {
     switch (waiting.origin) {
       case Origin.Local _ -> changeRefused(waiting.id, reason);
       case Origin.Peer(MemberId from, long _) ->
-          outbox.send(from, new PeerMessage.ChangeRefused(waiting.id, reason));
+          outbox.send(from, new PeerMessage.ChangeRejected(waiting.id, reason));
     }
   }
 

@@ -251,7 +251,7 @@ public final class Replica {
       case PeerMessage.ForwardMembership forward -> router.forwarded(from, forward, tick);
       case PeerMessage.NotProposed(long sequence, List<Long> requestIds) ->
           requestIds.reversed().forEach(id -> proposals.again(id, sequence));
-      case PeerMessage.ChangeRefused(long requestId, MembershipRefusal reason) ->
+      case PeerMessage.ChangeRejected(long requestId, MembershipRefusal reason) ->
           router.changeRefused(requestId, reason);
       case PeerMessage.SnapshotFailed _ -> raft.snapshotReport(from, false);
     }

@@ -40,11 +40,11 @@ public final class DiffCommand {
               FlagSpec.number("to", "the new revision; 0 means the latest"),
               FlagSpec.text("prefix", "", "compare only the keys with this prefix"),
               FlagSpec.text("from-file", "", "read the old revision from this backup file"),
-              FlagSpec.toggle("put-back", "give changed and deleted keys their old values again"),
-              FlagSpec.toggle("delete-added", "with --put-back: also delete the keys added since"))
+              FlagSpec.toggle("revert", "give changed and deleted keys their old values again"),
+              FlagSpec.toggle("delete-added", "with --revert: also delete the keys added since"))
           .withDetails(
               """
-              Look first. Then repeat the command with --put-back, and with --to set to the revision
+              Look first. Then repeat the command with --revert, and with --to set to the revision
               in its last line. A key that has changed after --to is skipped, and so is a key whose
               lease has ended. The exit code is 1 if any key was skipped.
               """);
@@ -93,11 +93,11 @@ public final class DiffCommand {
     if (!fromFile && to > 0 && to < from) {
       throw CtlFailure.badArguments("--to %d is before --from %d".formatted(to, from));
     }
-    if (flags.on("put-back") && !flags.isSet("prefix")) {
-      throw CtlFailure.badArguments("--put-back needs --prefix; --prefix='' means all keys");
+    if (flags.on("revert") && !flags.isSet("prefix")) {
+      throw CtlFailure.badArguments("--revert needs --prefix; --prefix='' means all keys");
     }
-    if (flags.on("delete-added") && !flags.on("put-back")) {
-      throw CtlFailure.badArguments("--delete-added needs --put-back");
+    if (flags.on("delete-added") && !flags.on("revert")) {
+      throw CtlFailure.badArguments("--delete-added needs --revert");
     }
     if (!invocation.plain() && !invocation.writeOut().equals("json")) {
       throw OutputFormat.unsupported(invocation.writeOut());
@@ -150,14 +150,14 @@ public final class DiffCommand {
     var report = new DiffReport(invocation.console().output(), !invocation.plain(), from, to);
     var putBack = new PutBack(store, flags.on("delete-added"), report::add);
     for (; next != null; next = KeyDifference.next(join)) {
-      if (flags.on("put-back")) {
+      if (flags.on("revert")) {
         putBack.add(next);
       } else {
         report.add(next, PutBack.Fate.SHOWN);
       }
     }
     putBack.flush();
-    report.finish(flags.on("put-back"));
+    report.finish(flags.on("revert"));
     if (report.skipped() > 0) {
       throw CtlFailure.error(
           "not all keys were put back: %d skipped, each with its reason"

@@ -19,12 +19,12 @@ final class DiffReport {
   /// A line shows this much of a value. JSON has all of it.
   private static final int MAX_SHOWN_BYTES = 48;
 
-  /// How the report names what `--put-back` has done with a key.
+  /// How the report names what `--revert` has done with a key.
   private record Label(String json, String text) {
     static Label of(Fate fate) {
       return switch (fate) {
         case SHOWN -> new Label("", "");
-        case PUT_BACK -> new Label("putBack", "undone");
+        case REVERTED -> new Label("reverted", "undone");
         case KEPT -> new Label("kept", "kept");
         case CHANGED_AGAIN -> new Label("changedAgain", "SKIPPED, it has changed again");
         case LEASE_ENDED -> new Label("leaseEnded", "SKIPPED, its lease has ended");
@@ -89,14 +89,14 @@ final class DiffReport {
     json.endList().name("added").number(added).name("changed").number(changed);
     json.name("deleted").number(deleted);
     if (putBack) {
-      json.name("putBack").number(undone()).name("skipped").number(skipped());
+      json.name("reverted").number(undone()).name("skipped").number(skipped());
     }
     json.end();
     output.line("");
   }
 
   private long undone() {
-    return count(Fate.PUT_BACK);
+    return count(Fate.REVERTED);
   }
 
   long skipped() {

@@ -84,7 +84,7 @@ final class DiffCommandIT {
         """
             .formatted(lease.replaceFirst("^0+", ""));
     for (int run = 0; run < 2; run++) {
-      CommandRun putBack = ctl("diff --from 7 --to 15 --prefix /a/ --put-back");
+      CommandRun putBack = ctl("diff --from 7 --to 15 --prefix /a/ --revert");
       assertThat(putBack.output()).isEqualTo(expected);
       assertThat(putBack.exitCode()).isOne();
     }
@@ -120,13 +120,13 @@ final class DiffCommandIT {
           }
           String source = seed % 2 == 0 ? " --from-file " + backup : "";
           String output =
-              ctl("diff -w json --put-back --delete-added --prefix %s --from %d --to %d%s"
+              ctl("diff -w json --revert --delete-added --prefix %s --from %d --to %d%s"
                       .formatted(prefix, from, to, source))
                   .output();
           assertThat(read(prefix)).isEqualTo(expected);
           ObjectNode report = JsonTrees.parseObject(output);
           assertThat((long) JsonTrees.objects(report, "changes").size())
-              .isEqualTo(JsonTrees.number(report, "putBack") + JsonTrees.number(report, "skipped"));
+              .isEqualTo(JsonTrees.number(report, "reverted") + JsonTrees.number(report, "skipped"));
         });
   }
 
@@ -141,13 +141,13 @@ final class DiffCommandIT {
     refused("diff --from 9", "revision 9 is in the future");
     refused("diff --from 3 --to 2", "--to 2 is before --from 3");
     refused("diff --prefix k", "diff needs --from");
-    refused("diff --from 3 --put-back", "--put-back needs --prefix");
+    refused("diff --from 3 --revert", "--revert needs --prefix");
     refused("diff --from 3 --from-file " + backup, "holds revisions 1 to 2, but not 3");
     byte[] sound = Files.readAllBytes(backup);
     Path cut = Files.write(folder.resolve("cut.db"), Arrays.copyOf(sound, sound.length / 2));
     refused("diff --from-file " + cut, "truncated");
 
-    assertThat(ctl("diff --prefix k --put-back --from-file " + backup).exitCode()).isZero();
+    assertThat(ctl("diff --prefix k --revert --from-file " + backup).exitCode()).isZero();
     assertThat(read("k")).isEqualTo(Map.of("k", "1"));
   }
 

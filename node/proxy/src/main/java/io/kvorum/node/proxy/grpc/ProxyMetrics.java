@@ -55,7 +55,7 @@ public final class ProxyMetrics implements MetricsText {
         "Watches that this proxy has open on members.",
         upstreamWatchers);
     counter(
-        "kvorum_grpc_proxy_renewals_asked_total",
+        "kvorum_grpc_proxy_renewals_received_total",
         "Lease renewals received from clients.",
         renewalsAsked);
     counter(

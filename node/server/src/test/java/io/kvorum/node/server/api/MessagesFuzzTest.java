@@ -23,7 +23,7 @@ import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.proto.etcd.TxnRequest;
-import io.kvorum.node.proto.peer.Letter;
+import io.kvorum.node.proto.peer.Envelope;
 import io.kvorum.node.proto.standby.CopiedAccounts;
 import io.kvorum.node.proto.standby.CopiedLeases;
 import io.kvorum.node.proto.standby.CopiedPart;
@@ -58,9 +58,9 @@ final class MessagesFuzzTest extends FuzzTarget {
           StandbyState.class,
           UpdateStandbyRequest.class,
           long.class);
-  private final Method readLetter =
-      method("node.server.cluster.peer.PeerCodec", "read", Letter.class);
-  private final Method writeLetter =
+  private final Method readEnvelope =
+      method("node.server.cluster.peer.PeerCodec", "read", Envelope.class);
+  private final Method writeEnvelope =
       method("node.server.cluster.peer.PeerCodec", "write", PeerMessage.class);
 
   MessagesFuzzTest() throws ReflectiveOperationException {}
@@ -72,8 +72,8 @@ final class MessagesFuzzTest extends FuzzTarget {
         FuzzedParser.ofBytes(this::transactions, malformed, CommandReader.Unreadable.class)
             .seeds(join(List.of(FuzzedStore.TXN.toByteArray(), FuzzedStore.TXN.toByteArray()))),
         FuzzedParser.ofBytes(this::standbyUpdates, malformed).seeds(updates()),
-        FuzzedParser.ofBytes(this::letter, malformed, IllegalArgumentException.class)
-            .seeds(letters()));
+        FuzzedParser.ofBytes(this::envelope, malformed, IllegalArgumentException.class)
+            .seeds(envelopes()));
   }
 
   private void transactions(byte[] input) throws Exception {
@@ -158,12 +158,12 @@ final class MessagesFuzzTest extends FuzzTarget {
             .toList());
   }
 
-  private void letter(byte[] input) throws InvalidProtocolBufferException {
-    Object written = call(writeLetter, call(readLetter, Letter.parseFrom(input)));
-    assertThat(call(writeLetter, call(readLetter, written))).isEqualTo(written);
+  private void envelope(byte[] input) throws InvalidProtocolBufferException {
+    Object written = call(writeEnvelope, call(readEnvelope, Envelope.parseFrom(input)));
+    assertThat(call(writeEnvelope, call(readEnvelope, written))).isEqualTo(written);
   }
 
-  private byte[][] letters() {
+  private byte[][] envelopes() {
     var at = new LogPosition(2, 5);
     var members = Membership.of(List.of(new MemberId(1)), List.of(new MemberId(2)));
     return Stream.of(
@@ -172,7 +172,7 @@ final class MessagesFuzzTest extends FuzzTarget {
             new PeerMessage.Consensus(new Message.PreVoteRequest(3, at, at)),
             new PeerMessage.Forward(
                 1, 1, 2, List.of(CommandCodec.encode(1, new Command.Compact(1)))))
-        .map(message -> ((Letter) call(writeLetter, message)).toByteArray())
+        .map(message -> ((Envelope) call(writeEnvelope, message)).toByteArray())
         .toArray(byte[][]::new);
   }
 }

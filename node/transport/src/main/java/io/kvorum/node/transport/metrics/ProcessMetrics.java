@@ -33,9 +33,9 @@ public final class ProcessMetrics {
         .callback(callback -> callback.call(cpuSeconds()))
         .register(registry);
     CounterWithCallback.builder()
-        .name("kvorum_refused_total")
+        .name("kvorum_rejections_total")
         .help("Connections refused by TLS, and logins with a wrong name or password.")
-        .labelNames("what")
+        .labelNames("type")
         .callback(callback -> {
           for (RefusalLog refusals : List.of(RefusalLog.CONNECTIONS, RefusalLog.LOGINS)) {
             callback.call((double) refusals.count(), refusals.what());

@@ -8,7 +8,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.grpc.BindableService;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.proto.peer.Entry;
-import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.standby.StandbyGrpc;
@@ -26,14 +26,14 @@ final class RequestDecodingTest {
   @ParameterizedTest
   @CsvSource({"200000, Message", "1000000, TooLarge"})
   void batch_isParsedUnlessItHasCountlessParts(int parts, String expected) {
-    var append = Parcel.newBuilder();
+    var append = MessageBatch.newBuilder();
     append
-        .addLettersBuilder()
+        .addEnvelopesBuilder()
         .getAppendBuilder()
         .addAllEntries(Collections.nCopies(parts, Entry.getDefaultInstance()));
-    var forward = Parcel.newBuilder();
+    var forward = MessageBatch.newBuilder();
     forward
-        .addLettersBuilder()
+        .addEnvelopesBuilder()
         .getForwardBuilder()
         .addAllCommands(Collections.nCopies(parts, ByteString.EMPTY));
     var renew = RenewLeaseRequest.newBuilder().addAllIds(Collections.nCopies(parts, 1L));

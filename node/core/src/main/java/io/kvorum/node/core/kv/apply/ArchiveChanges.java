@@ -3,7 +3,7 @@ package io.kvorum.node.core.kv.apply;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.ArchiveRows;
 import io.kvorum.node.core.kv.store.KvStore;
@@ -15,17 +15,18 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies the commands of the revision clock and of holds, within one batch.
 final class ArchiveChanges {
-  /// Sound clocks differ by less than this. A note that is further back proves the last ones wrong.
+  /// Sound clocks differ by less than this. A sample that is further back proves the last ones
+  /// wrong.
   private static final long MAX_SKEW_MILLIS = 60_000;
 
-  private static final TimeNote NO_NOTE = new TimeNote(0, 0);
+  private static final TimeSample NO_SAMPLE = new TimeSample(0, 0);
 
   private final Workspace workspace;
 
   /// What this batch has written; null while the store is up to date.
   private @Nullable List<Hold> holds;
 
-  private @Nullable TimeNote newest;
+  private @Nullable TimeSample newest;
 
   ArchiveChanges(Workspace workspace) {
     this.workspace = workspace;
@@ -33,7 +34,7 @@ final class ArchiveChanges {
 
   Outcome apply(ArchiveCommand command, AppliedState state) {
     return switch (command) {
-      case ArchiveCommand.NoteTime(TimeNote note) -> note(note, state);
+      case ArchiveCommand.SampleTime(TimeSample sample) -> sample(sample, state);
       case ArchiveCommand.PlaceHold(Hold hold) -> place(hold, state);
       case ArchiveCommand.ReleaseHold(String archive, long upTo) ->
           replaceHolds(
@@ -43,32 +44,32 @@ final class ArchiveChanges {
     };
   }
 
-  /// Keeps the notes in order of both revision and time. A later time is always a true claim, so a
-  /// note that is a little behind takes the time of the one before it.
-  private Outcome note(TimeNote note, AppliedState state) {
-    TimeNote last =
-        newest != null ? newest : ArchiveRows.newestNote(workspace.stored()).orElse(NO_NOTE);
-    boolean isNew = note.revision() > last.revision() && note.revision() <= state.revision();
-    if (isNew && note.unixMillis() > 0) {
-      long millis = note.unixMillis();
+  /// Keeps the samples in order of both revision and time. A later time is always a true claim, so
+  /// a sample that is a little behind takes the time of the one before it.
+  private Outcome sample(TimeSample sample, AppliedState state) {
+    TimeSample last =
+        newest != null ? newest : ArchiveRows.newestSample(workspace.stored()).orElse(NO_SAMPLE);
+    boolean isNew = sample.revision() > last.revision() && sample.revision() <= state.revision();
+    if (isNew && sample.unixMillis() > 0) {
+      long millis = sample.unixMillis();
       if (last.unixMillis() - millis > MAX_SKEW_MILLIS) {
-        retractNotesAfter(millis, state);
+        retractSamplesAfter(millis, state);
       } else {
         millis = Math.max(millis, last.unixMillis());
       }
-      newest = new TimeNote(note.revision(), millis);
-      ArchiveRows.putNote(workspace.batch(), newest);
+      newest = new TimeSample(sample.revision(), millis);
+      ArchiveRows.putSample(workspace.batch(), newest);
     }
     return new Outcome.Recorded(state.revision());
   }
 
-  /// Deletes the notes of a clock that was ahead. After a crash in the middle, it runs again.
-  private void retractNotesAfter(long unixMillis, AppliedState state) {
+  /// Deletes the samples of a clock that was ahead. After a crash in the middle, it runs again.
+  private void retractSamplesAfter(long unixMillis, AppliedState state) {
     workspace.commit(state);
-    try (KvStore.Cursor notes = ArchiveRows.notes(workspace.stored(), 0, Long.MAX_VALUE)) {
-      while (notes.next()) {
-        if (ArchiveRows.note(notes).unixMillis() > unixMillis) {
-          workspace.batch().delete(Space.META, notes.key());
+    try (KvStore.Cursor samples = ArchiveRows.samples(workspace.stored(), 0, Long.MAX_VALUE)) {
+      while (samples.next()) {
+        if (ArchiveRows.sample(samples).unixMillis() > unixMillis) {
+          workspace.batch().delete(Space.META, samples.key());
         }
         if (workspace.isFull()) {
           workspace.commit(state);

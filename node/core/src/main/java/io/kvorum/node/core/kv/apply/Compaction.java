@@ -132,7 +132,7 @@ public final class Compaction {
     }
     // The note of the revision before the first stays: it says when that state was reached.
     try (KvStore.Cursor notes =
-        ArchiveRows.notes(
+        ArchiveRows.samples(
             reader,
             next.isInProgress() ? Math.max(0, pass.next().main() - 1) : 0,
             next.next().main() - 1)) {

@@ -11,7 +11,7 @@ import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
 import io.kvorum.node.core.kv.model.StandbyCommand;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.model.V2Command;
 import java.util.List;
@@ -84,7 +84,7 @@ public final class CommandCodec {
     V2_DELETE,
     V2_COMPARE_AND_DELETE,
     V2_EXPIRE,
-    NOTE_TIME,
+    SAMPLE_TIME,
     PLACE_HOLD,
     RELEASE_HOLD,
     SET_TENANT,
@@ -155,8 +155,8 @@ public final class CommandCodec {
                           ? -identity.authRevision()
                           : identity.authRevision()),
               inner);
-      case ArchiveCommand.NoteTime(TimeNote(long revision, long unixMillis)) ->
-          writer.constant(Kind.NOTE_TIME).i64(revision).i64(unixMillis);
+      case ArchiveCommand.SampleTime(TimeSample(long revision, long unixMillis)) ->
+          writer.constant(Kind.SAMPLE_TIME).i64(revision).i64(unixMillis);
       case ArchiveCommand.PlaceHold(Hold(String archive, long firstRevision, long maxBytes)) ->
           writer.constant(Kind.PLACE_HOLD).text(archive).i64(firstRevision).i64(maxBytes);
       case ArchiveCommand.ReleaseHold(String archive, long upToRevision) ->
@@ -230,7 +230,7 @@ public final class CommandCodec {
       case CLUSTER_VERSION -> new Command.ClusterVersion(reader.text());
       case FEATURE_LEVEL -> new Command.FeatureLevel(reader.i32());
       case CHANGE_RECORDS -> new Command.ChangeRecords(reader.list(CommandCodec::record));
-      case NOTE_TIME -> new ArchiveCommand.NoteTime(new TimeNote(reader.i64(), reader.i64()));
+      case SAMPLE_TIME -> new ArchiveCommand.SampleTime(new TimeSample(reader.i64(), reader.i64()));
       case PLACE_HOLD ->
           new ArchiveCommand.PlaceHold(new Hold(reader.text(), reader.i64(), reader.i64()));
       case RELEASE_HOLD -> new ArchiveCommand.ReleaseHold(reader.text(), reader.i64());

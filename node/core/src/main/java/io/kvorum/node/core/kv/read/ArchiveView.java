@@ -2,7 +2,7 @@ package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.ArchiveRows;
 import io.kvorum.node.core.kv.store.CompactionProgress;
@@ -61,24 +61,24 @@ public final class ArchiveView {
     return last - holds().stream().mapToLong(Hold::firstRevision).reduce(last, Math::min);
   }
 
-  /// The newest note of the revision clock, even if its revision is compacted.
-  public Optional<TimeNote> newestNote() {
-    return ArchiveRows.newestNote(reader);
+  /// The newest sample of the revision clock, even if its revision is compacted.
+  public Optional<TimeSample> newestSample() {
+    return ArchiveRows.newestSample(reader);
   }
 
-  /// The first note at or after a revision: the earliest time by which it had been written.
-  public Optional<TimeNote> noteOf(long revision) {
-    try (KvStore.Cursor notes =
-        ArchiveRows.notes(reader, Math.max(1, revision), state.revision() + 1)) {
-      return notes.next() ? Optional.of(ArchiveRows.note(notes)) : Optional.empty();
+  /// The first sample at or after a revision: the earliest time by which it had been written.
+  public Optional<TimeSample> sampleOf(long revision) {
+    try (KvStore.Cursor samples =
+        ArchiveRows.samples(reader, Math.max(1, revision), state.revision() + 1)) {
+      return samples.next() ? Optional.of(ArchiveRows.sample(samples)) : Optional.empty();
     }
   }
 
-  /// Passes on the notes of a range of revisions, both ends included, oldest first.
-  public void forEachNote(long firstRevision, long lastRevision, Consumer<TimeNote> sink) {
-    try (KvStore.Cursor notes = ArchiveRows.notes(reader, firstRevision, lastRevision + 1)) {
-      while (notes.next()) {
-        sink.accept(ArchiveRows.note(notes));
+  /// Passes on the samples of a range of revisions, both ends included, oldest first.
+  public void forEachSample(long firstRevision, long lastRevision, Consumer<TimeSample> sink) {
+    try (KvStore.Cursor samples = ArchiveRows.samples(reader, firstRevision, lastRevision + 1)) {
+      while (samples.next()) {
+        sink.accept(ArchiveRows.sample(samples));
       }
     }
   }

@@ -3,7 +3,7 @@ package io.kvorum.node.core.kv.store;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Hold;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,11 +14,11 @@ import java.util.Optional;
 /// | letter | name | value |
 /// |---|---|---|
 /// | `L` | | the list of holds |
-/// | `N` | | revision and time of the newest note; compaction leaves it |
-/// | `T` | revision (8) | the time of a note |
+/// | `N` | | revision and time of the newest sample; compaction leaves it |
+/// | `T` | revision (8) | the time of a sample |
 public final class ArchiveRows {
   private static final byte[] HOLDS = Rows.meta('L', Rows.NOTHING);
-  private static final byte[] NEWEST_NOTE = Rows.meta('N', Rows.NOTHING);
+  private static final byte[] NEWEST_SAMPLE = Rows.meta('N', Rows.NOTHING);
   private static final int INITIAL_BYTES = 32;
 
   private ArchiveRows() {}
@@ -44,31 +44,31 @@ public final class ArchiveRows {
     batch.put(Space.META, HOLDS, row.toArray());
   }
 
-  public static Optional<TimeNote> newestNote(KvStore.Reader reader) {
-    return Optional.ofNullable(reader.get(Space.META, NEWEST_NOTE))
+  public static Optional<TimeSample> newestSample(KvStore.Reader reader) {
+    return Optional.ofNullable(reader.get(Space.META, NEWEST_SAMPLE))
         .map(ByteReader::new)
-        .map(fields -> new TimeNote(fields.i64(), fields.i64()));
+        .map(fields -> new TimeSample(fields.i64(), fields.i64()));
   }
 
-  /// Adds a note as the newest.
-  public static void putNote(KvStore.Batch batch, TimeNote note) {
-    var newest = new ByteWriter(2 * Long.BYTES).i64(note.revision()).i64(note.unixMillis());
-    batch.put(Space.META, NEWEST_NOTE, newest.toArray());
-    batch.put(Space.META, noteKey(note.revision()), number(note.unixMillis()));
+  /// Adds a sample as the newest.
+  public static void putSample(KvStore.Batch batch, TimeSample sample) {
+    var newest = new ByteWriter(2 * Long.BYTES).i64(sample.revision()).i64(sample.unixMillis());
+    batch.put(Space.META, NEWEST_SAMPLE, newest.toArray());
+    batch.put(Space.META, sampleKey(sample.revision()), number(sample.unixMillis()));
   }
 
-  private static byte[] noteKey(long revision) {
+  private static byte[] sampleKey(long revision) {
     return Rows.meta('T', number(revision));
   }
 
-  /// Returns a cursor over the notes from one revision up to, and without, another.
-  public static KvStore.Cursor notes(KvStore.Reader reader, long from, long to) {
-    return reader.passing(Space.META, noteKey(from), noteKey(Math.max(from, to)));
+  /// Returns a cursor over the samples from one revision up to, and without, another.
+  public static KvStore.Cursor samples(KvStore.Reader reader, long from, long to) {
+    return reader.passing(Space.META, sampleKey(from), sampleKey(Math.max(from, to)));
   }
 
-  /// The note under the cursor.
-  public static TimeNote note(KvStore.Cursor notes) {
-    return new TimeNote(new ByteReader(notes.key(), 1).i64(), new ByteReader(notes.value()).i64());
+  /// The sample under the cursor.
+  public static TimeSample sample(KvStore.Cursor samples) {
+    return new TimeSample(new ByteReader(samples.key(), 1).i64(), new ByteReader(samples.value()).i64());
   }
 
   static byte[] number(long number) {

@@ -9,7 +9,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.read.ArchiveView;
 import io.kvorum.node.core.kv.store.Rows;
 import java.util.ArrayList;
@@ -34,38 +34,38 @@ final class ArchiveChangesTest {
   }
 
   @Test
-  void noteALittleBehind_takesTheTimeBeforeIt() {
-    apply(note(3, NOON), note(5, NOON - 2_000));
+  void sampleALittleBehind_takesTheTimeBeforeIt() {
+    apply(sample(3, NOON), sample(5, NOON - 2_000));
 
-    assertThat(notes()).containsExactly(new TimeNote(3, NOON), new TimeNote(5, NOON));
+    assertThat(samples()).containsExactly(new TimeSample(3, NOON), new TimeSample(5, NOON));
   }
 
   @Test
-  void notesOfAClockThatWasFarAhead_areRetracted() {
-    apply(note(3, NOON), note(5, NOON + YEAR));
-    apply(note(6, NOON + YEAR + 1), note(7, NOON + 5));
+  void samplesOfAClockThatWasFarAhead_areRetracted() {
+    apply(sample(3, NOON), sample(5, NOON + YEAR));
+    apply(sample(6, NOON + YEAR + 1), sample(7, NOON + 5));
 
-    assertThat(notes()).containsExactly(new TimeNote(3, NOON), new TimeNote(7, NOON + 5));
+    assertThat(samples()).containsExactly(new TimeSample(3, NOON), new TimeSample(7, NOON + 5));
   }
 
   @Test
-  void noteOfAnOldOrFutureRevision_isIgnored() {
-    apply(note(5, NOON), note(4, NOON + 1), note(22, NOON + 2));
+  void sampleOfAnOldOrFutureRevision_isIgnored() {
+    apply(sample(5, NOON), sample(4, NOON + 1), sample(22, NOON + 2));
 
-    assertThat(notes()).containsExactly(new TimeNote(5, NOON));
+    assertThat(samples()).containsExactly(new TimeSample(5, NOON));
   }
 
   @Test
-  void notes_areCutWithTheHistory_butTheNewestIsRemembered() {
-    apply(note(3, NOON), note(9, NOON + 1), note(15, NOON + 2), hold("a", 10, 1 << 20));
+  void samples_areCutWithTheHistory_butTheNewestIsRemembered() {
+    apply(sample(3, NOON), sample(9, NOON + 1), sample(15, NOON + 2), hold("a", 10, 1 << 20));
     apply(new Command.Compact(21));
     finish(new Compaction(store));
-    assertThat(notes()).map(TimeNote::revision).containsExactly(9L, 15L);
+    assertThat(samples()).map(TimeSample::revision).containsExactly(9L, 15L);
 
     apply(new ArchiveCommand.ReleaseHold("a", Long.MAX_VALUE));
     finish(new Compaction(store));
-    assertThat(notes()).isEmpty();
-    assertThat(archive().newestNote()).contains(new TimeNote(15, NOON + 2));
+    assertThat(samples()).isEmpty();
+    assertThat(archive().newestSample()).contains(new TimeSample(15, NOON + 2));
   }
 
   @Test
@@ -117,8 +117,8 @@ final class ArchiveChangesTest {
     assertThat(archive().holds()).hasSize(1);
   }
 
-  private static Command note(long revision, long unixMillis) {
-    return new ArchiveCommand.NoteTime(new TimeNote(revision, unixMillis));
+  private static Command sample(long revision, long unixMillis) {
+    return new ArchiveCommand.SampleTime(new TimeSample(revision, unixMillis));
   }
 
   private static Command hold(String archive, long firstRevision, long maxBytes) {
@@ -145,9 +145,9 @@ final class ArchiveChangesTest {
     return kv.view().archive();
   }
 
-  private List<TimeNote> notes() {
-    var notes = new ArrayList<TimeNote>();
-    archive().forEachNote(0, 100, notes::add);
-    return notes;
+  private List<TimeSample> samples() {
+    var samples = new ArrayList<TimeSample>();
+    archive().forEachSample(0, 100, samples::add);
+    return samples;
   }
 }

@@ -20,7 +20,7 @@ import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.Standby;
 import io.kvorum.node.core.kv.model.StandbyCommand;
 import io.kvorum.node.core.kv.model.Tenant;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;
@@ -94,7 +94,7 @@ final class CommandCodecTest {
           new V2Command.Delete("/a", true, false, 3),
           new V2Command.CompareAndDelete("/a", new V2Command.Expected("", 7), 3),
           new V2Command.Expire(3),
-          new ArchiveCommand.NoteTime(new TimeNote(300, 1_000)),
+          new ArchiveCommand.SampleTime(new TimeSample(300, 1_000)),
           new ArchiveCommand.PlaceHold(new Hold("a", 300, 4_096)),
           new ArchiveCommand.ReleaseHold("a", 300),
           new StandbyCommand(

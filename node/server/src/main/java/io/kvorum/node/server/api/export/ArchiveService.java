@@ -12,7 +12,7 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
-import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.archive.ClockRequest;
 import io.kvorum.node.proto.archive.ClockResponse;
 import io.kvorum.node.proto.archive.HoldRequest;
@@ -127,10 +127,10 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
     var response = ClockResponse.newBuilder();
     try (ReadView view = backend.retainView()) {
       for (long revision : request.getRevisionsList()) {
-        ClockNote.Builder sent = response.addNotesBuilder();
+        ClockSample.Builder sent = response.addSamplesBuilder();
         view.archive()
-            .noteOf(revision)
-            .ifPresent(note -> sent.setRevision(note.revision()).setUnixMillis(note.unixMillis()));
+            .sampleOf(revision)
+            .ifPresent(sample -> sent.setRevision(sample.revision()).setUnixMillis(sample.unixMillis()));
       }
     }
     client.onNext(response.build());

@@ -1,13 +1,13 @@
 package io.kvorum.node.server.api.export;
 
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.etcdformat.IncrementRows;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
-import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.archive.ClockSample;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 
 /// Writes the answer to one `Changes` call, in messages of bounded size.
@@ -27,7 +27,7 @@ final class ChangesWriter {
   void write(ReadView view, ChangesRequest request, long unixMillis) {
     long first = request.getFirstRevision();
     long last = new IncrementRows(view, first, request.getMaxBytes()).writeTo(this::addRow);
-    view.archive().forEachNote(first - 1, last, this::addNote);
+    view.archive().forEachSample(first - 1, last, this::addSample);
     waiting.setEnd(
         ChangesEnd.newBuilder()
             .setLastRevision(last)
@@ -41,11 +41,11 @@ final class ChangesWriter {
     waiting.addRows(row);
   }
 
-  private void addNote(TimeNote note) {
-    ClockNote sent =
-        ClockNote.newBuilder()
-            .setRevision(note.revision())
-            .setUnixMillis(note.unixMillis())
+  private void addSample(TimeSample sample) {
+    ClockSample sent =
+        ClockSample.newBuilder()
+            .setRevision(sample.revision())
+            .setUnixMillis(sample.unixMillis())
             .build();
     makeRoom(sent.getSerializedSize());
     waiting.addClock(sent);

@@ -17,7 +17,7 @@ import io.kvorum.node.proto.auth.Role;
 import io.kvorum.node.proto.auth.User;
 import io.kvorum.node.proto.standby.CopiedAccounts;
 import io.kvorum.node.proto.standby.CopiedPart;
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.proto.standby.StandbyRecord;
 import io.kvorum.node.proto.standby.StandbyRecord.Phase;
 import io.kvorum.node.proto.standby.StandbyState;
@@ -50,7 +50,7 @@ public final class StandbyMessages {
 
   /// What a store that is recovered from this one begins with. A standby keeps only its source.
   public static Standby recovered(ReadView view) {
-    SourceFacts source = record(view.standby()).getSource();
+    SourceStatus source = record(view.standby()).getSource();
     return view.standby().closed()
         ? following(source.getClusterId(), source.getRevision())
         : view.standby();

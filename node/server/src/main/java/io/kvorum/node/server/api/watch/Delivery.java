@@ -1,7 +1,7 @@
 package io.kvorum.node.server.api.watch;
 
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.server.api.watch.WatchStream.Parcel;
+import io.kvorum.node.server.api.watch.WatchStream.Batch;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.netty.channel.EventLoop;
@@ -29,13 +29,13 @@ final class Delivery {
   private final Consumer<WatchStream> ready;
 
   /// Confined to the event loop. Invariant: if it is not empty, a turn is scheduled.
-  private final Map<WatchStream, ArrayDeque<Parcel>> waiting = new HashMap<>();
+  private final Map<WatchStream, ArrayDeque<Batch>> waiting = new HashMap<>();
 
-  /// The queues of `waiting` whose first parcel has no history.
-  private final ArrayDeque<ArrayDeque<Parcel>> live = new ArrayDeque<>();
+  /// The queues of `waiting` whose first batch has no history.
+  private final ArrayDeque<ArrayDeque<Batch>> live = new ArrayDeque<>();
 
   /// The other queues of `waiting`.
-  private final ArrayDeque<ArrayDeque<Parcel>> history = new ArrayDeque<>();
+  private final ArrayDeque<ArrayDeque<Batch>> history = new ArrayDeque<>();
 
   /// @param ready called when a stream with stalled watchers has room again
   Delivery(EventExecutor home, Consumer<WatchStream> ready) {
@@ -44,29 +44,29 @@ final class Delivery {
     this.ready = ready;
   }
 
-  void send(List<Parcel> parcels) {
+  void send(List<Batch> batches) {
     home.execute(() -> {
       boolean idle = waiting.isEmpty();
-      parcels.forEach(this::add);
+      batches.forEach(this::add);
       if (idle) {
         askForTurn();
       }
     });
   }
 
-  private void add(Parcel parcel) {
-    var queue = waiting.computeIfAbsent(parcel.stream(), _ -> new ArrayDeque<>(1));
-    queue.add(parcel);
+  private void add(Batch batch) {
+    var queue = waiting.computeIfAbsent(batch.stream(), _ -> new ArrayDeque<>(1));
+    queue.add(batch);
     if (queue.size() == 1) {
       lineUp(queue);
     }
   }
 
-  private void lineUp(ArrayDeque<Parcel> queue) {
+  private void lineUp(ArrayDeque<Batch> queue) {
     (queue.getFirst().hasHistory() ? history : live).add(queue);
   }
 
-  /// Queues the turn in [LoopRounds]. `TURN_BYTES` bounds only one turn, and parcels that arrive
+  /// Queues the turn in [LoopRounds]. `TURN_BYTES` bounds only one turn, and batches that arrive
   /// one by one get a turn each.
   private void askForTurn() {
     if (home instanceof EventLoop) {
@@ -79,7 +79,7 @@ final class Delivery {
   private void takeTurn() {
     try {
       long bytes = writeFrom(live, TURN_BYTES / 2);
-      // At least one parcel of history is written, however large the live ones were.
+      // At least one batch of history is written, however large the live ones were.
       bytes += writeFrom(history, Math.max(1, TURN_BYTES - bytes));
       var _ = writeFrom(live, TURN_BYTES - bytes);
     } finally {
@@ -89,20 +89,20 @@ final class Delivery {
     }
   }
 
-  /// Writes one parcel of each stream in turn, until a limit is reached. Returns the bytes written.
-  private long writeFrom(ArrayDeque<ArrayDeque<Parcel>> line, long limitBytes) {
+  /// Writes one batch of each stream in turn, until a limit is reached. Returns the bytes written.
+  private long writeFrom(ArrayDeque<ArrayDeque<Batch>> line, long limitBytes) {
     long bytes = 0;
     while (bytes < limitBytes && !line.isEmpty()) {
-      ArrayDeque<Parcel> queue = line.remove();
-      Parcel parcel = queue.remove();
+      ArrayDeque<Batch> queue = line.remove();
+      Batch batch = queue.remove();
       if (queue.isEmpty()) {
-        waiting.remove(parcel.stream());
+        waiting.remove(batch.stream());
       } else {
         lineUp(queue);
       }
-      bytes += parcel.stream().isClosed() ? 0 : parcel.bytes();
-      if (parcel.write()) {
-        ready.accept(parcel.stream());
+      bytes += batch.stream().isClosed() ? 0 : batch.bytes();
+      if (batch.write()) {
+        ready.accept(batch.stream());
       }
     }
     return bytes;

@@ -184,16 +184,16 @@ final class WatchResponses {
     if (streamsToFlush.isEmpty()) {
       return;
     }
-    Map<Delivery, List<WatchStream.Parcel>> parcels = new LinkedHashMap<>();
+    Map<Delivery, List<WatchStream.Batch>> batches = new LinkedHashMap<>();
     for (WatchStream stream : streamsToFlush) {
       Delivery delivery =
           stream.group.deliveries.computeIfAbsent(stream.home(), home -> new Delivery(home, ready));
-      parcels.computeIfAbsent(delivery, _ -> new ArrayList<>()).add(stream.takeOutgoing());
+      batches.computeIfAbsent(delivery, _ -> new ArrayList<>()).add(stream.takeOutgoing());
       if (stream.maybeAwaitMemory(() -> wake(stream))) {
         waited.add(stream);
       }
     }
     streamsToFlush.clear();
-    parcels.forEach(Delivery::send);
+    batches.forEach(Delivery::send);
   }
 }

@@ -279,7 +279,7 @@ final class WatchStream {
   }
 
   /// The responses of one flush.
-  record Parcel(
+  record Batch(
       WatchStream stream,
       List<WatchMessage> responses,
       long bytes,
@@ -301,21 +301,21 @@ final class WatchStream {
     }
   }
 
-  Parcel takeOutgoing() {
+  Batch takeOutgoing() {
     if (memory.needed() > 0) {
       hold(memory);
       memory = reservation();
     }
     // Holding back the receipt stops the requests, and so bounds the deferred answers.
     boolean answered = deferred.isEmpty();
-    var parcel =
-        new Parcel(this, outgoing, outgoingBytes, held, outgoingHistory, answered ? receipt : null);
+    var batch =
+        new Batch(this, outgoing, outgoingBytes, held, outgoingHistory, answered ? receipt : null);
     receipt = answered ? null : receipt;
     held = List.of();
     pendingBytes.addAndGet(outgoingBytes);
     outgoing = new ArrayList<>();
     outgoingBytes = 0;
     outgoingHistory = false;
-    return parcel;
+    return batch;
   }
 }

@@ -294,7 +294,7 @@ final class Watchers {
     notified.remove(stream);
     resuming.remove(stream);
     stream.watchers().forEach(this::end);
-    // A queued parcel references the stream, and would keep the watchers' keys in memory.
+    // A queued batch references the stream, and would keep the watchers' keys in memory.
     stream.watchers().clear();
 
     counters.watchStreams.decrement();

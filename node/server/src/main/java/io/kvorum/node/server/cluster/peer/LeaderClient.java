@@ -102,7 +102,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   }
 
   private static TimeToLive timeToLive(TimeToLiveReply reply) {
-    return new TimeToLive(reply.getLeft(), reply.getGranted());
+    return new TimeToLive(reply.getTtl(), reply.getGrantedTtl());
   }
 
   /// A promotion without an answer may be in the log, so it must not end as "no leader".

@@ -18,7 +18,7 @@ import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.proto.peer.Append;
 import io.kvorum.node.proto.peer.AppendAccepted;
 import io.kvorum.node.proto.peer.AppendRejected;
-import io.kvorum.node.proto.peer.ChangeRefused;
+import io.kvorum.node.proto.peer.ChangeRejected;
 import io.kvorum.node.proto.peer.Commit;
 import io.kvorum.node.proto.peer.Forward;
 import io.kvorum.node.proto.peer.ForwardMembership;
@@ -27,7 +27,7 @@ import io.kvorum.node.proto.peer.Heartbeat;
 import io.kvorum.node.proto.peer.HeartbeatReply;
 import io.kvorum.node.proto.peer.HigherTerm;
 import io.kvorum.node.proto.peer.InstallSnapshot;
-import io.kvorum.node.proto.peer.Letter;
+import io.kvorum.node.proto.peer.Envelope;
 import io.kvorum.node.proto.peer.NotProposed;
 import io.kvorum.node.proto.peer.Position;
 import io.kvorum.node.proto.peer.PreVoteReply;
@@ -47,86 +47,86 @@ import java.util.Optional;
 final class PeerCodec {
   private PeerCodec() {}
 
-  static Letter write(PeerMessage message) {
-    var letter = Letter.newBuilder();
+  static Envelope write(PeerMessage message) {
+    var envelope = Envelope.newBuilder();
     switch (message) {
-      case PeerMessage.Consensus(Message consensus) -> write(letter, consensus);
+      case PeerMessage.Consensus(Message consensus) -> write(envelope, consensus);
       case PeerMessage.Forward(long session, long sequence, long term, List<byte[]> commands) -> {
         var forward = Forward.newBuilder().setSession(session).setSequence(sequence).setTerm(term);
         commands.forEach(command -> forward.addCommands(shared(command)));
-        letter.setForward(forward);
+        envelope.setForward(forward);
       }
       case PeerMessage.ForwardMembership(long session, long sequence, long term, byte[] change) ->
-          letter.setForwardMembership(
+          envelope.setForwardMembership(
               ForwardMembership.newBuilder()
                   .setSession(session)
                   .setSequence(sequence)
                   .setTerm(term)
                   .setChange(shared(change)));
       case PeerMessage.NotProposed(long sequence, List<Long> ids) ->
-          letter.setNotProposed(
+          envelope.setNotProposed(
               NotProposed.newBuilder().setSequence(sequence).addAllRequestIds(ids));
-      case PeerMessage.ChangeRefused(long requestId, MembershipRefusal reason) ->
-          letter.setChangeRefused(
-              ChangeRefused.newBuilder().setRequestId(requestId).setReason(reason.name()));
+      case PeerMessage.ChangeRejected(long requestId, MembershipRefusal reason) ->
+          envelope.setChangeRejected(
+              ChangeRejected.newBuilder().setRequestId(requestId).setReason(reason.name()));
       case PeerMessage.SnapshotFailed _ ->
-          letter.setSnapshotFailed(SnapshotFailed.getDefaultInstance());
+          envelope.setSnapshotFailed(SnapshotFailed.getDefaultInstance());
     }
-    return letter.build();
+    return envelope.build();
   }
 
-  private static void write(Letter.Builder letter, Message message) {
+  private static void write(Envelope.Builder envelope, Message message) {
     long term = message.term();
     switch (message) {
       case Message.PreVoteRequest(_, LogPosition last, LogPosition committed) ->
-          letter.setPreVoteRequest(
+          envelope.setPreVoteRequest(
               PreVoteRequest.newBuilder()
                   .setTerm(term)
                   .setLast(position(last))
                   .setCommitted(position(committed)));
       case Message.PreVoteReply(_, boolean granted, LogPosition committed) ->
-          letter.setPreVoteReply(
+          envelope.setPreVoteReply(
               PreVoteReply.newBuilder()
                   .setTerm(term)
                   .setGranted(granted)
                   .setCommitted(position(committed)));
       case Message.VoteRequest(_, LogPosition last, boolean transfer) ->
-          letter.setVoteRequest(
+          envelope.setVoteRequest(
               VoteRequest.newBuilder().setTerm(term).setLast(position(last)).setTransfer(transfer));
       case Message.VoteReply(_, boolean granted) ->
-          letter.setVoteReply(VoteReply.newBuilder().setTerm(term).setGranted(granted));
-      case Message.Append append -> letter.setAppend(append(append));
+          envelope.setVoteReply(VoteReply.newBuilder().setTerm(term).setGranted(granted));
+      case Message.Append append -> envelope.setAppend(append(append));
       case Message.AppendAccepted(_, long match) ->
-          letter.setAppendAccepted(AppendAccepted.newBuilder().setTerm(term).setMatch(match));
+          envelope.setAppendAccepted(AppendAccepted.newBuilder().setTerm(term).setMatch(match));
       case Message.AppendRejected(_, long rejected, LogPosition hint) ->
-          letter.setAppendRejected(
+          envelope.setAppendRejected(
               AppendRejected.newBuilder()
                   .setTerm(term)
                   .setRejected(rejected)
                   .setHint(position(hint)));
       case Message.Heartbeat(_, long commit, long round) ->
-          letter.setHeartbeat(
+          envelope.setHeartbeat(
               Heartbeat.newBuilder().setTerm(term).setCommit(commit).setRound(round));
       case Message.HeartbeatReply(_, long round) ->
-          letter.setHeartbeatReply(HeartbeatReply.newBuilder().setTerm(term).setRound(round));
+          envelope.setHeartbeatReply(HeartbeatReply.newBuilder().setTerm(term).setRound(round));
       case Message.Commit(_, long commit) ->
-          letter.setCommit(Commit.newBuilder().setTerm(term).setCommit(commit));
+          envelope.setCommit(Commit.newBuilder().setTerm(term).setCommit(commit));
       case Message.InstallSnapshot(_, Snapshot snapshot) ->
-          letter.setInstallSnapshot(
+          envelope.setInstallSnapshot(
               InstallSnapshot.newBuilder()
                   .setTerm(term)
                   .setPosition(position(snapshot.position()))
                   .addAllVoters(ids(snapshot.membership().voters()))
                   .addAllLearners(ids(snapshot.membership().learners())));
       case Message.TimeoutNow(_, long commit) ->
-          letter.setTimeoutNow(TimeoutNow.newBuilder().setTerm(term).setCommit(commit));
+          envelope.setTimeoutNow(TimeoutNow.newBuilder().setTerm(term).setCommit(commit));
       case Message.ReadIndexRequest(_, long contextId) ->
-          letter.setReadIndexRequest(
+          envelope.setReadIndexRequest(
               ReadIndexRequest.newBuilder().setTerm(term).setContextId(contextId));
       case Message.ReadIndexReply(_, long contextId, long index) ->
-          letter.setReadIndexReply(
+          envelope.setReadIndexReply(
               ReadIndexReply.newBuilder().setTerm(term).setContextId(contextId).setIndex(index));
-      case Message.HigherTerm _ -> letter.setHigherTerm(HigherTerm.newBuilder().setTerm(term));
+      case Message.HigherTerm _ -> envelope.setHigherTerm(HigherTerm.newBuilder().setTerm(term));
     }
   }
 
@@ -152,9 +152,9 @@ final class PeerCodec {
     Report.Echo echo = report.echo();
     return HealthReport.newBuilder()
         .setSick(report.sick())
-        .setAlert(report.alert())
+        .setSuspectsLink(report.alert())
         .setHealthyVoters(report.healthyVoters())
-        .setCutOff(delays.cutOff())
+        .setPartitionDuration(delays.cutOff())
         .setCpuDelay(delays.cpu())
         .setDiskDelay(delays.disk())
         .setApplyDelay(delays.apply())
@@ -173,10 +173,10 @@ final class PeerCodec {
   static Report readReport(HealthReport report) {
     return new Report(
         report.getSick(),
-        report.getAlert(),
+        report.getSuspectsLink(),
         report.getHealthyVoters(),
         new Delays(
-            report.getCutOff(),
+            report.getPartitionDuration(),
             report.getCpuDelay(),
             report.getDiskDelay(),
             report.getApplyDelay(),
@@ -205,20 +205,20 @@ final class PeerCodec {
   /// Decodes a message.
   ///
   /// @throws IllegalArgumentException if it is invalid or unknown to this version
-  static PeerMessage read(Letter letter) {
+  static PeerMessage read(Envelope envelope) {
     try {
-      return readBody(letter);
+      return readBody(envelope);
     } catch (Invariant.Violation impossible) {
       // The sender violated the invariant. This member's state is unaffected.
       throw new IllegalArgumentException(impossible.getMessage(), impossible);
     }
   }
 
-  private static PeerMessage readBody(Letter letter) {
-    return switch (letter.getBodyCase()) {
-      case FORWARD -> read(letter.getForward());
+  private static PeerMessage readBody(Envelope envelope) {
+    return switch (envelope.getBodyCase()) {
+      case FORWARD -> read(envelope.getForward());
       case FORWARD_MEMBERSHIP -> {
-        ForwardMembership forward = letter.getForwardMembership();
+        ForwardMembership forward = envelope.getForwardMembership();
         yield new PeerMessage.ForwardMembership(
             forward.getSession(),
             forward.getSequence(),
@@ -227,12 +227,12 @@ final class PeerCodec {
       }
       case NOT_PROPOSED ->
           new PeerMessage.NotProposed(
-              letter.getNotProposed().getSequence(),
-              List.copyOf(letter.getNotProposed().getRequestIdsList()));
-      case CHANGE_REFUSED ->
-          new PeerMessage.ChangeRefused(
-              letter.getChangeRefused().getRequestId(),
-              MembershipRefusal.valueOf(letter.getChangeRefused().getReason()));
+              envelope.getNotProposed().getSequence(),
+              List.copyOf(envelope.getNotProposed().getRequestIdsList()));
+      case CHANGE_REJECTED ->
+          new PeerMessage.ChangeRejected(
+              envelope.getChangeRejected().getRequestId(),
+              MembershipRefusal.valueOf(envelope.getChangeRejected().getReason()));
       case SNAPSHOT_FAILED -> new PeerMessage.SnapshotFailed();
       case PRE_VOTE_REQUEST,
           PRE_VOTE_REPLY,
@@ -250,54 +250,54 @@ final class PeerCodec {
           READ_INDEX_REPLY,
           HIGHER_TERM,
           BODY_NOT_SET ->
-          new PeerMessage.Consensus(readConsensus(letter));
+          new PeerMessage.Consensus(readConsensus(envelope));
     };
   }
 
-  private static Message readConsensus(Letter letter) {
-    return switch (letter.getBodyCase()) {
+  private static Message readConsensus(Envelope envelope) {
+    return switch (envelope.getBodyCase()) {
       case PRE_VOTE_REQUEST -> {
-        PreVoteRequest request = letter.getPreVoteRequest();
+        PreVoteRequest request = envelope.getPreVoteRequest();
         yield new Message.PreVoteRequest(
             request.getTerm(), position(request.getLast()), position(request.getCommitted()));
       }
       case PRE_VOTE_REPLY -> {
-        PreVoteReply reply = letter.getPreVoteReply();
+        PreVoteReply reply = envelope.getPreVoteReply();
         yield new Message.PreVoteReply(
             reply.getTerm(), reply.getGranted(), position(reply.getCommitted()));
       }
       case VOTE_REQUEST -> {
-        VoteRequest request = letter.getVoteRequest();
+        VoteRequest request = envelope.getVoteRequest();
         yield new Message.VoteRequest(
             request.getTerm(), position(request.getLast()), request.getTransfer());
       }
       case VOTE_REPLY -> {
-        VoteReply reply = letter.getVoteReply();
+        VoteReply reply = envelope.getVoteReply();
         yield new Message.VoteReply(reply.getTerm(), reply.getGranted());
       }
-      case APPEND -> read(letter.getAppend());
+      case APPEND -> read(envelope.getAppend());
       case APPEND_ACCEPTED -> {
-        AppendAccepted accepted = letter.getAppendAccepted();
+        AppendAccepted accepted = envelope.getAppendAccepted();
         yield new Message.AppendAccepted(accepted.getTerm(), accepted.getMatch());
       }
       case APPEND_REJECTED -> {
-        AppendRejected rejected = letter.getAppendRejected();
+        AppendRejected rejected = envelope.getAppendRejected();
         yield new Message.AppendRejected(
             rejected.getTerm(), rejected.getRejected(), position(rejected.getHint()));
       }
       case HEARTBEAT -> {
-        Heartbeat heartbeat = letter.getHeartbeat();
+        Heartbeat heartbeat = envelope.getHeartbeat();
         yield new Message.Heartbeat(
             heartbeat.getTerm(), heartbeat.getCommit(), heartbeat.getRound());
       }
       case HEARTBEAT_REPLY -> {
-        HeartbeatReply reply = letter.getHeartbeatReply();
+        HeartbeatReply reply = envelope.getHeartbeatReply();
         yield new Message.HeartbeatReply(reply.getTerm(), reply.getRound());
       }
       case COMMIT ->
-          new Message.Commit(letter.getCommit().getTerm(), letter.getCommit().getCommit());
+          new Message.Commit(envelope.getCommit().getTerm(), envelope.getCommit().getCommit());
       case INSTALL_SNAPSHOT -> {
-        InstallSnapshot install = letter.getInstallSnapshot();
+        InstallSnapshot install = envelope.getInstallSnapshot();
         yield new Message.InstallSnapshot(
             install.getTerm(),
             new Snapshot(
@@ -306,20 +306,20 @@ final class PeerCodec {
       }
       case TIMEOUT_NOW ->
           new Message.TimeoutNow(
-              letter.getTimeoutNow().getTerm(), letter.getTimeoutNow().getCommit());
+              envelope.getTimeoutNow().getTerm(), envelope.getTimeoutNow().getCommit());
       case READ_INDEX_REQUEST -> {
-        ReadIndexRequest request = letter.getReadIndexRequest();
+        ReadIndexRequest request = envelope.getReadIndexRequest();
         yield new Message.ReadIndexRequest(request.getTerm(), request.getContextId());
       }
       case READ_INDEX_REPLY -> {
-        ReadIndexReply reply = letter.getReadIndexReply();
+        ReadIndexReply reply = envelope.getReadIndexReply();
         yield new Message.ReadIndexReply(reply.getTerm(), reply.getContextId(), reply.getIndex());
       }
-      case HIGHER_TERM -> new Message.HigherTerm(letter.getHigherTerm().getTerm());
+      case HIGHER_TERM -> new Message.HigherTerm(envelope.getHigherTerm().getTerm());
       case FORWARD,
           FORWARD_MEMBERSHIP,
           NOT_PROPOSED,
-          CHANGE_REFUSED,
+          CHANGE_REJECTED,
           SNAPSHOT_FAILED,
           BODY_NOT_SET ->
           throw new IllegalArgumentException("a peer message of an unknown type");

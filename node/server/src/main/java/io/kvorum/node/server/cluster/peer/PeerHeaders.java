@@ -16,8 +16,8 @@ final class PeerHeaders {
   private static final Metadata.Key<String> FROM = key("kvorum-from");
   private static final Metadata.Key<String> TO = key("kvorum-to");
   private static final Metadata.Key<String> URLS = key("kvorum-urls");
-  private static final Metadata.Key<String> REFUSAL = key("kvorum-refusal");
-  private static final Metadata.Key<String> FOUNDING = key("kvorum-founding");
+  private static final Metadata.Key<String> REFUSAL = key("kvorum-rejection");
+  private static final Metadata.Key<String> FOUNDING = key("kvorum-bootstrapping");
 
   private PeerHeaders() {}
 

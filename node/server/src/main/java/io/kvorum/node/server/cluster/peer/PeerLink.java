@@ -7,7 +7,7 @@ import io.kvorum.node.core.health.Report;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.replica.PeerMessage;
-import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Refusal;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import io.netty.channel.EventLoop;
@@ -64,7 +64,7 @@ final class PeerLink {
 
     void sent(MemberId peer, long bytes);
 
-    void dropped(MemberId peer, int letters);
+    void dropped(MemberId peer, int envelopes);
   }
 
   PeerLink(
@@ -117,14 +117,14 @@ final class PeerLink {
       // These share their sequence numbers. The leader takes one that was overtaken for a
       // duplicate, and its callers would time out.
       case PeerMessage.Forward _, PeerMessage.ForwardMembership _ -> bulk;
-      case PeerMessage.NotProposed _, PeerMessage.ChangeRefused _, PeerMessage.SnapshotFailed _ ->
+      case PeerMessage.NotProposed _, PeerMessage.ChangeRejected _, PeerMessage.SnapshotFailed _ ->
           control;
     };
   }
 
   void report(Report report) {
     reported = true;
-    control.sendSign(Parcel.newBuilder().setHealth(PeerCodec.writeReport(report)).build());
+    control.sendSign(MessageBatch.newBuilder().setHealth(PeerCodec.writeReport(report)).build());
   }
 
   void flush() {
@@ -156,7 +156,7 @@ final class PeerLink {
   /// Sends a keep-alive and reconnects if the peer is silent. Called every second.
   void watch(long nowNanos) {
     if (!reported) {
-      control.sendSign(Parcel.getDefaultInstance());
+      control.sendSign(MessageBatch.getDefaultInstance());
     }
     reported = false;
     if (announced
@@ -239,8 +239,8 @@ final class PeerLink {
     }
 
     @Override
-    public void dropped(int letters, boolean open) {
-      owner.dropped(peer, letters);
+    public void dropped(int envelopes, boolean open) {
+      owner.dropped(peer, envelopes);
       if (open) {
         owner.unreachable(peer);
       }

@@ -61,7 +61,7 @@ public final class PeerPort implements AutoCloseable {
       (int) Math.min(1_000, Runtime.getRuntime().maxMemory() >> 18);
 
   /// Larger than any message that members send, whatever their `--max-request-bytes`.
-  private static final long MIN_LARGEST_PARCEL_BYTES = 80 << 20;
+  private static final long MIN_LARGEST_BATCH_BYTES = 80 << 20;
 
   private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
 
@@ -177,7 +177,7 @@ public final class PeerPort implements AutoCloseable {
   /// Larger than any member's message, but bounded, because an unknown caller can make the port
   /// buffer this much.
   private int maxMessageBytes() {
-    return (int) Math.min(Integer.MAX_VALUE, MIN_LARGEST_PARCEL_BYTES + 2L * maxRequestBytes);
+    return (int) Math.min(Integer.MAX_VALUE, MIN_LARGEST_BATCH_BYTES + 2L * maxRequestBytes);
   }
 
   /// The methods that the port currently serves.

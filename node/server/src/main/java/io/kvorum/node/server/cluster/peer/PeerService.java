@@ -23,8 +23,8 @@ import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.DrainReply;
 import io.kvorum.node.proto.peer.DrainRequest;
 import io.kvorum.node.proto.peer.HashStateRequest;
-import io.kvorum.node.proto.peer.Letter;
-import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.proto.peer.Envelope;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.PromoteRequest;
 import io.kvorum.node.proto.peer.ProposeLoginReply;
@@ -35,7 +35,7 @@ import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.peer.StateHash;
 import io.kvorum.node.proto.peer.TimeToLiveReply;
 import io.kvorum.node.proto.peer.TimeToLiveRequest;
-import io.kvorum.node.proto.peer.Welcome;
+import io.kvorum.node.proto.peer.Handshake;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.lease.LeaderCalls.TimeToLive;
@@ -98,12 +98,12 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   // ---- Streams
 
   @Override
-  public StreamObserver<Parcel> deliver(StreamObserver<Welcome> client) {
+  public StreamObserver<MessageBatch> deliver(StreamObserver<Handshake> client) {
     Sender sender = PeerInterceptor.SENDER.get();
-    var stream = new Inbound(sender, (ServerCallStreamObserver<Welcome>) client);
+    var stream = new Inbound(sender, (ServerCallStreamObserver<Handshake>) client);
     inbound.computeIfAbsent(sender.from(), _ -> new LinkedHashSet<>()).add(stream);
     transport.onStreamOpened(sender);
-    client.onNext(Welcome.getDefaultInstance());
+    client.onNext(Handshake.getDefaultInstance());
     return stream;
   }
 
@@ -134,30 +134,30 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     }
   }
 
-  private final class Inbound implements StreamObserver<Parcel> {
+  private final class Inbound implements StreamObserver<MessageBatch> {
     private final Sender sender;
-    private final ServerCallStreamObserver<Welcome> call;
+    private final ServerCallStreamObserver<Handshake> call;
     private boolean refused;
 
-    Inbound(Sender sender, ServerCallStreamObserver<Welcome> call) {
+    Inbound(Sender sender, ServerCallStreamObserver<Handshake> call) {
       this.sender = sender;
       this.call = call;
       call.setOnCancelHandler(this::ended);
     }
 
     @Override
-    public void onNext(Parcel parcel) {
-      transport.recordReceived(sender.from(), parcel.getSerializedSize());
-      if (!refused && parcel.hasHealth()) {
-        raftStage.reported(sender.from(), PeerCodec.readReport(parcel.getHealth()));
+    public void onNext(MessageBatch batch) {
+      transport.recordReceived(sender.from(), batch.getSerializedSize());
+      if (!refused && batch.hasHealth()) {
+        raftStage.reported(sender.from(), PeerCodec.readReport(batch.getHealth()));
       }
-      if (refused || parcel.getLettersCount() == 0) {
+      if (refused || batch.getEnvelopesCount() == 0) {
         return;
       }
-      var messages = new ArrayList<PeerMessage>(parcel.getLettersCount());
+      var messages = new ArrayList<PeerMessage>(batch.getEnvelopesCount());
       try {
-        for (Letter letter : parcel.getLettersList()) {
-          messages.add(PeerCodec.read(letter));
+        for (Envelope envelope : batch.getEnvelopesList()) {
+          messages.add(PeerCodec.read(envelope));
         }
       } catch (IllegalArgumentException unreadable) {
         refuse(Status.INVALID_ARGUMENT.withDescription(unreadable.getMessage()), new Metadata());
@@ -228,8 +228,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   private static TimeToLiveReply reply(TimeToLive found) {
     return TimeToLiveReply.newBuilder()
-        .setLeft(found.leftSeconds())
-        .setGranted(found.grantedSeconds())
+        .setTtl(found.leftSeconds())
+        .setGrantedTtl(found.grantedSeconds())
         .build();
   }
 

@@ -7,10 +7,10 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.net.limits.CpuLimit;
-import io.kvorum.node.proto.peer.Letter;
-import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.proto.peer.Envelope;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.proto.peer.Welcome;
+import io.kvorum.node.proto.peer.Handshake;
 import io.netty.channel.EventLoop;
 import java.net.URI;
 import java.util.ArrayDeque;
@@ -36,15 +36,15 @@ final class PeerStream {
 
   private static final long LAST_TIMEOUT_MILLIS = 8 * FIRST_TIMEOUT_MILLIS;
 
-  /// A parcel is sent at this size, so that later messages do not wait long.
-  private static final long PARCEL_BYTES = 1 << 20;
+  /// A batch is sent at this size, so that later messages do not wait long.
+  private static final long BATCH_BYTES = 1 << 20;
 
   private final EventLoop loop;
   private final Bounds bounds;
   private final Function<URI, ManagedChannel> channels;
   private final Supplier<Metadata> headers;
   private final Owner owner;
-  private final ArrayDeque<Letter> queue = new ArrayDeque<>();
+  private final ArrayDeque<Envelope> queue = new ArrayDeque<>();
 
   private List<URI> urls;
   private int urlIndex;
@@ -57,7 +57,7 @@ final class PeerStream {
   private boolean closed;
 
   /// The limits of the queue, and the bytes that a connection buffers before it is not ready.
-  record Bounds(int maxLetters, long maxBytes, int readyBytes) {
+  record Bounds(int maxEnvelopes, long maxBytes, int readyBytes) {
     /// For small, urgent messages.
     static final Bounds CONTROL = new Bounds(4_096, 4 << 20, 256 << 10);
 
@@ -75,7 +75,7 @@ final class PeerStream {
     void broke(boolean wasOpen, Status status, PeerHeaders.@Nullable Refusal refusal);
 
     /// Messages were dropped. If the stream is open, its queue overflowed.
-    void dropped(int letters, boolean open);
+    void dropped(int envelopes, boolean open);
 
     void sent(long bytes);
   }
@@ -115,7 +115,7 @@ final class PeerStream {
     if (channel == null) {
       channel = channels.apply(urls.get(urlIndex));
     }
-    ClientCall<Parcel, Welcome> call =
+    ClientCall<MessageBatch, Handshake> call =
         channel.newCall(
             PeerGrpc.getDeliverMethod(),
             CallOptions.DEFAULT.withOnReadyThreshold(bounds.readyBytes()));
@@ -138,17 +138,17 @@ final class PeerStream {
   }
 
   /// Queues a message until the next [#flush].
-  void send(Letter letter) {
-    int bytes = letter.getSerializedSize();
+  void send(Envelope envelope) {
+    int bytes = envelope.getSerializedSize();
     if (!isOpen()
-        || queue.size() >= bounds.maxLetters()
+        || queue.size() >= bounds.maxEnvelopes()
         || queuedBytes + bytes > bounds.maxBytes()) {
       int lost = queue.size() + 1;
       clear();
       owner.dropped(lost, isOpen());
       return;
     }
-    queue.addLast(letter);
+    queue.addLast(envelope);
     queuedBytes += bytes;
   }
 
@@ -163,21 +163,21 @@ final class PeerStream {
       return;
     }
     while (!queue.isEmpty() && open.call.isReady()) {
-      var parcel = Parcel.newBuilder();
+      var batch = MessageBatch.newBuilder();
       long bytes = 0;
-      while (!queue.isEmpty() && bytes < PARCEL_BYTES) {
-        Letter letter = queue.removeFirst();
-        bytes += letter.getSerializedSize();
-        parcel.addLetters(letter);
+      while (!queue.isEmpty() && bytes < BATCH_BYTES) {
+        Envelope envelope = queue.removeFirst();
+        bytes += envelope.getSerializedSize();
+        batch.addEnvelopes(envelope);
       }
       queuedBytes -= bytes;
       owner.sent(bytes);
-      open.call.sendMessage(parcel.build());
+      open.call.sendMessage(batch.build());
     }
   }
 
-  /// Sends a parcel without letters, unless the stream is closed or congested.
-  void sendSign(Parcel sign) {
+  /// Sends a batch without envelopes, unless the stream is closed or congested.
+  void sendSign(MessageBatch sign) {
     Attempt open = attempt;
     if (open != null && open.accepted && open.call.isReady()) {
       owner.sent(sign.getSerializedSize());
@@ -242,18 +242,18 @@ final class PeerStream {
   }
 
   /// One attempt at a stream, and the stream if it succeeds.
-  private final class Attempt extends ClientCall.Listener<Welcome> {
-    final ClientCall<Parcel, Welcome> call;
+  private final class Attempt extends ClientCall.Listener<Handshake> {
+    final ClientCall<MessageBatch, Handshake> call;
 
     /// Whether the peer has accepted the stream.
     boolean accepted;
 
-    Attempt(ClientCall<Parcel, Welcome> call) {
+    Attempt(ClientCall<MessageBatch, Handshake> call) {
       this.call = call;
     }
 
     @Override
-    public void onMessage(Welcome message) {
+    public void onMessage(Handshake message) {
       if (!accepted && attempt == this) {
         accepted = true;
         skipBackoff = false;

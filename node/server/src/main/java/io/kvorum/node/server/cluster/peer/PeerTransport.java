@@ -255,8 +255,8 @@ public final class PeerTransport implements PeerSender {
     }
 
     @Override
-    public void dropped(MemberId peer, int letters) {
-      counters.peer(peer.value()).messagesDropped.add(letters);
+    public void dropped(MemberId peer, int envelopes) {
+      counters.peer(peer.value()).messagesDropped.add(envelopes);
     }
   }
 }

@@ -191,7 +191,7 @@ public final class SnapshotFetch {
             .withDeadlineAfter(OPEN_SECONDS, TimeUnit.SECONDS)
             .openSnapshot(
                 OpenSnapshotRequest.newBuilder()
-                    .setAtLeast(offer.snapshot().position().index())
+                    .setMinIndex(offer.snapshot().position().index())
                     .build());
     if (manifest.getFormat() != SnapshotSender.FORMAT) {
       throw new StoreFailure(

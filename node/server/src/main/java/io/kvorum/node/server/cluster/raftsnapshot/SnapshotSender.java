@@ -140,7 +140,7 @@ public final class SnapshotSender implements SnapshotCalls {
   @Override
   public void open(
       MemberId reader, OpenSnapshotRequest request, StreamObserver<SnapshotManifest> client) {
-    work(client, () -> client.onNext(opened(reader, request.getAtLeast())));
+    work(client, () -> client.onNext(opened(reader, request.getMinIndex())));
   }
 
   private SnapshotManifest opened(MemberId reader, long atLeast) throws IOException {

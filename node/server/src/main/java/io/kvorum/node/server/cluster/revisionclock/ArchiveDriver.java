@@ -2,7 +2,7 @@ package io.kvorum.node.server.cluster.revisionclock;
 
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Hold;
-import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.model.TimeSample;
 import io.kvorum.node.core.kv.read.ArchiveView;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
@@ -22,22 +22,22 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// On the leader, proposes the notes of the revision clock and the release of broken holds. Runs on
-/// the Raft loop.
+/// On the leader, proposes the samples of the revision clock and the release of broken holds. Runs
+/// on the Raft loop.
 public final class ArchiveDriver {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveDriver.class);
 
-  /// While there is a hold, each look may take a note.
+  /// While there is a hold, each look may take a sample.
   private static final long LOOK_MILLIS = 1_000;
 
-  private static final int LOOKS_PER_NOTE_WITHOUT_HOLD = 10;
+  private static final int LOOKS_PER_SAMPLE_WITHOUT_HOLD = 10;
 
   private final RaftStatus raft;
   private final LatestView views;
   private final Proposer proposer;
   private final PeerClocks clocks;
   private final SteadyClock ownClock = new SteadyClock(System::currentTimeMillis, System::nanoTime);
-  private int looksUntilNote;
+  private int looksUntilSample;
   private boolean underWay;
 
   public ArchiveDriver(RaftStatus raft, LatestView views, Proposer proposer, PeerClocks clocks) {
@@ -63,7 +63,7 @@ public final class ArchiveDriver {
   }
 
   private void look() {
-    looksUntilNote = Math.max(0, looksUntilNote - 1);
+    looksUntilSample = Math.max(0, looksUntilSample - 1);
     if (underWay || !raft.isLeader()) {
       return;
     }
@@ -72,20 +72,20 @@ public final class ArchiveDriver {
       List<Hold> intact = archive.intactHolds();
       Optional<Hold> broken =
           archive.holds().stream().filter(hold -> !intact.contains(hold)).findFirst();
-      long noted = archive.newestNote().map(TimeNote::revision).orElse(1L);
+      long sampled = archive.newestSample().map(TimeSample::revision).orElse(1L);
       if (broken.isPresent()) {
         propose(
             new ArchiveCommand.ReleaseHold(broken.get().archive(), broken.get().firstRevision()));
-      } else if (view.revision() > noted && (looksUntilNote == 0 || !intact.isEmpty())) {
-        note(view.revision());
+      } else if (view.revision() > sampled && (looksUntilSample == 0 || !intact.isEmpty())) {
+        sample(view.revision());
       }
     }
   }
 
-  /// The revision is fixed before any clock is read, so the note is true however late it commits.
-  private void note(long revision) {
+  /// The revision is fixed before any clock is read, so the sample is true however late it commits.
+  private void sample(long revision) {
     underWay = true;
-    looksUntilNote = LOOKS_PER_NOTE_WITHOUT_HOLD;
+    looksUntilSample = LOOKS_PER_SAMPLE_WITHOUT_HOLD;
     Membership membership = raft.cluster().membership();
     var poll = new ClockPoll(membership);
     for (MemberId voter : membership.voters()) {
@@ -100,7 +100,7 @@ public final class ArchiveDriver {
             .thenAccept(time -> {
               underWay = false;
               time.ifPresent(
-                  millis -> propose(new ArchiveCommand.NoteTime(new TimeNote(revision, millis))));
+                  millis -> propose(new ArchiveCommand.SampleTime(new TimeSample(revision, millis))));
             }));
   }
 

@@ -113,7 +113,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
           ClientMemory.Usage usage = memory.usage();
           callback.call((double) usage.reserved(), "reserved");
           callback.call((double) usage.unsent(), "unsent");
-          callback.call((double) usage.kept(), "kept");
+          callback.call((double) usage.kept(), "retained");
           callback.call((double) memory.capacity(), "capacity");
         })
         .register(registry);
@@ -244,11 +244,11 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
 
   private void registerHealth() {
     total(
-        "kvorum_health_steps_total",
+        "kvorum_health_escalations_total",
         "Steps that this member took because it was sick.",
         c -> c.healthSteps);
     GaugeWithCallback.builder()
-        .name("kvorum_sick")
+        .name("kvorum_member_degraded")
         .help("Whether this member serves much worse than its peers.")
         .labelNames("symptom")
         .callback(callback -> {

@@ -180,7 +180,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
       double bytesEach =
           (double) (view.bytesInUse() - view.liveBytes()) / Math.max(1, view.revision() - first);
       view.archive()
-          .forEachNote(
+          .forEachSample(
               first,
               view.revision(),
               note -> {

@@ -855,7 +855,7 @@ final class MigrationWorld {
             .setWithoutProbe(bug == Bug.NO_PROBE)
             .setWitness(
                 bug == Bug.NO_WITNESS
-                    ? CutOverRequest.Witness.NOBODY
+                    ? CutOverRequest.Witness.NONE
                     : CutOverRequest.Witness.OTHER_NODE)
             .build();
   }

@@ -10,7 +10,7 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.proto.standby.CopiedAccounts;
-import io.kvorum.node.proto.standby.SourceFacts;
+import io.kvorum.node.proto.standby.SourceStatus;
 import io.kvorum.node.proto.standby.StandbyState;
 import io.kvorum.node.proto.standby.UpdateStandbyRequest;
 import io.kvorum.node.proto.standby.UpdateStandbyResponse;
@@ -189,9 +189,9 @@ final class SimulatedAgent implements Stores, Stores.Target {
     }
 
     @Override
-    public SourceFacts facts() throws StoreFailure {
+    public SourceStatus facts() throws StoreFailure {
       List<Long> alarms = ask(() -> store.view.alarms().stream().map(Alarm::memberId).toList());
-      return SourceFacts.newBuilder()
+      return SourceStatus.newBuilder()
           .setClusterId(world.sourceClusterId)
           .setVersion(world.isOldEtcd ? "3.4.0" : "3.6.0")
           .addAllAlarms(alarms)

@@ -81,8 +81,8 @@ final class WatchMemoryTest {
     new Delivery(loop.eventLoop(), _ -> {})
         .send(
             List.of(
-                new WatchStream.Parcel(gone.stream, response, 1 << 30, List.of(), false, null),
-                new WatchStream.Parcel(client.stream, response, 0, List.of(), false, null)));
+                new WatchStream.Batch(gone.stream, response, 1 << 30, List.of(), false, null),
+                new WatchStream.Batch(client.stream, response, 0, List.of(), false, null)));
     loop.runPendingTasks();
 
     assertThat(gone.stream.watchers()).isEmpty();

@@ -132,10 +132,10 @@ final class WatchSharingTest {
     new Delivery(loop.eventLoop(), _ -> {})
         .send(
             List.of(
-                parcel(first, 1 << 20, true),
-                parcel(second, 1 << 20, true),
-                parcel(second, 100, false),
-                parcel(live, 100, false)));
+                batch(first, 1 << 20, true),
+                batch(second, 1 << 20, true),
+                batch(second, 100, false),
+                batch(live, 100, false)));
     var afterOneTurn =
         loop.eventLoop()
             .submit(() ->
@@ -145,9 +145,9 @@ final class WatchSharingTest {
     assertThat(afterOneTurn.getNow()).containsExactly(1, 0, 1);
   }
 
-  private static WatchStream.Parcel parcel(HandDrivenHub.Client to, long bytes, boolean history) {
+  private static WatchStream.Batch batch(HandDrivenHub.Client to, long bytes, boolean history) {
     var message = new WatchMessage(WatchResponse.getDefaultInstance(), List.of());
-    return new WatchStream.Parcel(to.stream, List.of(message), bytes, List.of(), history, null);
+    return new WatchStream.Batch(to.stream, List.of(message), bytes, List.of(), history, null);
   }
 
   @Test

@@ -8,9 +8,9 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.PeerMessage;
-import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.proto.peer.Welcome;
+import io.kvorum.node.proto.peer.Handshake;
 import io.kvorum.node.server.LocalCluster;
 import java.net.URI;
 import java.util.List;
@@ -36,11 +36,11 @@ public final class Forger {
                   new MemberId(to.id),
                   List.of()));
       var end = new End();
-      StreamObserver<Parcel> stream =
+      StreamObserver<MessageBatch> stream =
           PeerGrpc.newStub(channel)
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
               .deliver(end);
-      stream.onNext(Parcel.newBuilder().addLetters(PeerCodec.write(message)).build());
+      stream.onNext(MessageBatch.newBuilder().addEnvelopes(PeerCodec.write(message)).build());
       stream.onCompleted();
       return end.status.get(2, TimeUnit.MINUTES);
     } finally {
@@ -48,11 +48,11 @@ public final class Forger {
     }
   }
 
-  private static final class End implements StreamObserver<Welcome> {
+  private static final class End implements StreamObserver<Handshake> {
     private final CompletableFuture<Status> status = new CompletableFuture<>();
 
     @Override
-    public void onNext(Welcome welcome) {}
+    public void onNext(Handshake handshake) {}
 
     @Override
     public void onError(Throwable refusal) {

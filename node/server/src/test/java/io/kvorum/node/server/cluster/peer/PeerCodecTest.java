@@ -10,7 +10,7 @@ import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.PeerMessage;
-import io.kvorum.node.proto.peer.Letter;
+import io.kvorum.node.proto.peer.Envelope;
 import java.util.HashSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ final class PeerCodecTest {
 
   /// Anything else would cost the log a stack trace, and would not name the sender.
   @Test
-  void letterWithAnyByteAltered_isReadOrRefused() {
+  void envelopeWithAnyByteAltered_isReadOrRefused() {
     var members =
         Membership.of(List.of(new MemberId(1), new MemberId(2)), List.of(new MemberId(3)));
     var refusals = new HashSet<Class<?>>();
@@ -36,12 +36,12 @@ final class PeerCodecTest {
         List.of(
             new Message.Append(2, AT, List.of(Entry.empty(2, 6), Entry.empty(2, 7)), 5),
             new Message.InstallSnapshot(2, new Snapshot(AT, members)))) {
-      Letter letter = PeerCodec.write(new PeerMessage.Consensus(message));
-      for (int change = 0; change < letter.getSerializedSize() << Byte.SIZE; change++) {
-        byte[] bytes = letter.toByteArray();
+      Envelope envelope = PeerCodec.write(new PeerMessage.Consensus(message));
+      for (int change = 0; change < envelope.getSerializedSize() << Byte.SIZE; change++) {
+        byte[] bytes = envelope.toByteArray();
         bytes[change >> Byte.SIZE] = (byte) change;
         try {
-          PeerCodec.read(Letter.parseFrom(bytes));
+          PeerCodec.read(Envelope.parseFrom(bytes));
         } catch (InvalidProtocolBufferException | IllegalArgumentException refusal) {
           refusals.add(refusal.getClass());
         }

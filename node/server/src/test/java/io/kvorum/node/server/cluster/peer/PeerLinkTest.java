@@ -7,9 +7,9 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.net.limits.RequestLimit;
-import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.proto.peer.Welcome;
+import io.kvorum.node.proto.peer.Handshake;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
@@ -42,18 +42,18 @@ final class PeerLinkTest {
       new PeerPort(
           new MemberConfig.Peers(List.of(), false, List.of(), true, false, Optional.empty()),
           1_500_000);
-  private final BlockingQueue<StreamObserver<Welcome>> streams = new LinkedBlockingQueue<>();
+  private final BlockingQueue<StreamObserver<Handshake>> streams = new LinkedBlockingQueue<>();
   private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
 
   private void listen() {
     member.serve(
         new PeerGrpc.PeerImplBase() {
           @Override
-          public StreamObserver<Parcel> deliver(StreamObserver<Welcome> stream) {
+          public StreamObserver<MessageBatch> deliver(StreamObserver<Handshake> stream) {
             streams.add(stream);
             return new StreamObserver<>() {
               @Override
-              public void onNext(Parcel parcel) {}
+              public void onNext(MessageBatch batch) {}
 
               @Override
               public void onError(Throwable failure) {}
@@ -100,7 +100,7 @@ final class PeerLinkTest {
     public void sent(MemberId peer, long bytes) {}
 
     @Override
-    public void dropped(MemberId peer, int letters) {}
+    public void dropped(MemberId peer, int envelopes) {}
   }
 
   private <T> T next(BlockingQueue<T> queue) throws InterruptedException {
@@ -110,13 +110,13 @@ final class PeerLinkTest {
   }
 
   /// Accepts streams until the link reports. It replaces those that are accepted too late.
-  private void welcome() {
+  private void handshake() {
     Await.until(
         "the link reports",
         BOUND,
         () -> {
           Optional.ofNullable(streams.poll())
-              .ifPresent(stream -> stream.onNext(Welcome.getDefaultInstance()));
+              .ifPresent(stream -> stream.onNext(Handshake.getDefaultInstance()));
           return !told.isEmpty();
         });
   }
@@ -137,15 +137,15 @@ final class PeerLinkTest {
     var _ =
         new GrpcClusterProbe().ask(List.of(URI.create(url)), Optional.empty(), BOUND.toMillis());
     link(url);
-    StreamObserver<Welcome> first = next(streams);
-    first.onNext(Welcome.getDefaultInstance());
-    StreamObserver<Welcome> second = next(streams);
+    StreamObserver<Handshake> first = next(streams);
+    first.onNext(Handshake.getDefaultInstance());
+    StreamObserver<Handshake> second = next(streams);
     second.onError(Status.UNAVAILABLE.asRuntimeException());
-    welcome();
+    handshake();
     assertThat(next(told)).isEqualTo("connected");
     first.onError(Status.UNAVAILABLE.asRuntimeException());
     assertThat(next(told)).isEqualTo("disconnected");
-    welcome();
+    handshake();
     assertThat(next(told)).isEqualTo("connected");
   }
 
@@ -162,7 +162,7 @@ final class PeerLinkTest {
       link(sidecar.url());
       Await.until("both are held", BOUND, () -> sidecar.held() >= 2);
       listen();
-      welcome();
+      handshake();
       assertThat(next(told)).isEqualTo("connected");
     }
   }

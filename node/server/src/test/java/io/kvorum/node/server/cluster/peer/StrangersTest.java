@@ -9,7 +9,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.core.raft.MemberId;
-import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.proto.peer.MessageBatch;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.server.LocalCluster;
 import io.kvorum.node.server.cluster.peer.PeerHeaders.Sender;
@@ -82,7 +82,7 @@ final class StrangersTest {
               named,
               PeerGrpc.getDeliverMethod(),
               CallOptions.DEFAULT.withDeadlineAfter(2, TimeUnit.MINUTES),
-              Parcel.getDefaultInstance())
+              MessageBatch.getDefaultInstance())
           .next()
           .toString();
     } catch (StatusRuntimeException refused) {
