@@ -4,11 +4,11 @@
 # everywhere. So the run does what members do: it bootstraps a cluster, uses TLS with its peer and its clients, follows and
 # leads, adds a member, and serves every kind of request.
 
-# Extra flags for the training run only. In `rehearse`, C1 compiles whatever runs a few times and C2 compiles nothing, so later
-# members skip the slow profiling tier. In `exercise`, C2 waits as long as by default, which gives better profiles.
-rehearse_flags=(-XX:Tier0InvokeNotifyFreqLog=5 -XX:Tier3InvocationThreshold=30 -XX:Tier3LoadFeedback=1000
+# Extra flags for the training run only. In `short_run`, C1 compiles whatever runs a few times and C2 compiles nothing, so later
+# members skip the slow profiling tier. In `long_run`, C2 waits as long as by default, which gives better profiles.
+short_run_flags=(-XX:Tier0InvokeNotifyFreqLog=5 -XX:Tier3InvocationThreshold=30 -XX:Tier3LoadFeedback=1000
   -XX:TieredCompileTaskTimeout=10000 -XX:Tier4{Invocation,MinInvocation,Compile,BackEdge}Threshold=1000000000)
-exercise_flags=(-XX:Tier4InvocationThreshold=5000)
+long_run_flags=(-XX:Tier4InvocationThreshold=5000)
 
 # Waits at most $1 seconds for a command to succeed, trying ten times a second.
 await() {
@@ -20,7 +20,7 @@ await() {
   done
 }
 
-# Creates node.aot and ctl.aot in the folder $1. The workload $2 is `rehearse` (some seconds) or `exercise` (a minute, which also
+# Creates node.aot and ctl.aot in the folder $1. The workload $2 is `short_run` (some seconds) or `long_run` (a minute, which also
 # trains the compilers). The load generator comes from the same folder, or else from the current build.
 # Programs also run without a cache, so a failure is only reported.
 train() {
@@ -33,10 +33,10 @@ train() {
   trap 'exit 130' INT
   net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
   printf 'kvorum: creating the start-up caches of node and ctl\n' >&2
-  trainee 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$folder/node.aot" -Dkvorum.jvm-ends=true
-  trainee 2 -XX:TieredStopAtLevel=1
+  training_member 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$folder/node.aot" -Dkvorum.jvm-ends=true
+  training_member 2 -XX:TieredStopAtLevel=1
   # On a busy machine a request may fail. It still trains the same code.
-  (await 600 trainee_serves 1 && await 600 trainee_serves 2 && { "$work" || :; }) </dev/null >"$folder/log" 2>&1 &
+  (await 600 training_member_serves 1 && await 600 training_member_serves 2 && { "$work" || :; }) </dev/null >"$folder/log" 2>&1 &
   pids+=($!)
   timeout 900 sleep infinity </dev/null >/dev/null 2>&1 9>&- &
   pids+=($!)
@@ -56,7 +56,7 @@ train() {
 }
 
 # Starts member $1 (1 or 2) with the remaining arguments as extra JVM flags. Its clients must show its own certificate.
-trainee() {
+training_member() {
   local number=$1
   shift
   (
@@ -71,12 +71,12 @@ trainee() {
   pids+=($!)
 }
 
-trainee_serves() {
+training_member_serves() {
   (exec 3<>"/dev/tcp/$net.$1/2379") 2>/dev/null
 }
 
 # Sends every kind of request briefly, to load the classes.
-rehearse() {
+short_run() {
   local page
   teach_client &
   lead 2
@@ -102,10 +102,10 @@ rehearse() {
   wait
 }
 
-# Runs `rehearse`, then load on the leader and the follower until the compilers have profiled the hot code.
-exercise() {
+# Runs `short_run`, then load on the leader and the follower until the compilers have profiled the hot code.
+long_run() {
   local leader
-  rehearse
+  short_run
   for leader in 1 2; do
     lead $leader
     load $leader put --duration 6

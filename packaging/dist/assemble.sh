@@ -22,6 +22,6 @@ if diff -rq -x '*.aot' -x stamp -x exercised "$generation" "$dist/current" >/dev
   touch -d "$1" "$dist/current/stamp"
   exit
 fi
-train "$generation" rehearse
+train "$generation" short_run
 touch -d "$1" "$generation/stamp"
 task publish "$generation"

@@ -15,8 +15,8 @@ unset KVORUM_JAVA_OPTS
 
 case ${names[0]}:$training in
   *:none) ;;
-  node:short) train "$image" rehearse ;;
-  node:long) train "$image" exercise ;;
+  node:short) train "$image" short_run ;;
+  node:long) train "$image" long_run ;;
   operator:*) train_kubernetes "$image" operator --health-address=127.0.0.1:0 ;;
 esac
 

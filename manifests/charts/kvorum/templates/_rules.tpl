@@ -1,4 +1,4 @@
-{{/* The operator's permissions in a watched namespace. RightsIT compares them with its requests. */}}
+{{/* The operator's permissions in a watched namespace. RbacIT compares them with its requests. */}}
 {{- define "kvorum.rules" -}}
 {{- $delete := ternary ", delete" "" .Values.rbac.ownerReferencesEnforced -}}
 # StoreClusters: the operator writes their status and manages the finalizer for their volumes.

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { call, mayWriteSome, type Store, useLoad } from "./api";
 import { endOfPrefix, show } from "./bytes";
 import { Await, clock, Head, number, Path, useTimes, When } from "./parts";
-import { Rework, type Work } from "./Rework";
+import { BulkEdit, type Work } from "./BulkEdit";
 import { go, link, route } from "./route";
 import { t } from "./text";
 import { Moment } from "./Timeline";
@@ -191,7 +191,7 @@ export function Changes({ store }: { store: Store }) {
           close={() => setChoosing(undefined)}
         />
       )}
-      {work && <Rework work={work} close={() => (setWork(undefined), setOpen(undefined))} />}
+      {work && <BulkEdit work={work} close={() => (setWork(undefined), setOpen(undefined))} />}
     </div>
   );
 }

@@ -4,7 +4,7 @@ import { call, Failure, type Lease, mayWrite, mayWriteSome, settings, type Store
 import { decode, encode, fromHex, isJson, parse, show, toArray } from "./bytes";
 import type { Format } from "./editor";
 import { Await, Dialog, Field, Head, number, Path, size, useShortcut, useTimes, When } from "./parts";
-import { Rework, type Work } from "./Rework";
+import { BulkEdit, type Work } from "./BulkEdit";
 import { go, link, pastRevision, route } from "./route";
 import { t } from "./text";
 import { Cut, Difference, Editor, guessFormat, Hidden, toShown, toText } from "./Value";
@@ -158,7 +158,7 @@ export function KeyPane({ store, name }: { store: Store; name: string }) {
                 store={store}
                 name={name}
                 newest={key}
-                putBack={
+                revert={
                   draft
                     ? undefined
                     : async (revision) => {
@@ -183,7 +183,7 @@ export function KeyPane({ store, name }: { store: Store; name: string }) {
           saved={() => (setDraft(), go({ view: "keys", key: name }, true))}
         />
       )}
-      {work && <Rework work={work} close={() => setWork(undefined)} />}
+      {work && <BulkEdit work={work} close={() => setWork(undefined)} />}
     </div>
   );
 }
@@ -246,12 +246,12 @@ function Versions({
   store,
   name,
   newest,
-  putBack,
+  revert,
 }: {
   store: Store;
   name: string;
   newest: Version;
-  putBack?: (revision: number) => Promise<void>;
+  revert?: (revision: number) => Promise<void>;
 }) {
   const { at, version } = route.value;
   const [before, setBefore] = useState(0);
@@ -267,8 +267,8 @@ function Versions({
     loaded.data?.versions.map((each) => each.modified).filter((each) => each >= store.oldest) ?? [],
   );
   const words = t();
-  const mayPutBack =
-    putBack &&
+  const mayRevert =
+    revert &&
     !settings.value!.readOnly &&
     store.writable.some((span) => span.start <= name && (span.end === "\0" || name < span.end));
   return (
@@ -295,9 +295,9 @@ function Versions({
                       ) : (
                         !at && <span class="dim">{words.current}</span>
                       )}
-                      {mayPutBack && (at || each.modified !== newest.modified) && (
-                        <button class="quiet" onClick={() => putBack(each.readAt).catch(setFailure)}>
-                          {words.putBack}
+                      {mayRevert && (at || each.modified !== newest.modified) && (
+                        <button class="quiet" onClick={() => revert(each.readAt).catch(setFailure)}>
+                          {words.revert}
                         </button>
                       )}
                     </td>

@@ -4,7 +4,7 @@ import { call, mayWrite, mayWriteSome, type Page, type Store, useLoad } from "./
 import { endOfPrefix, foldersOf, parse, show } from "./bytes";
 import { KeyPane, NewKey } from "./KeyPane";
 import { Await, Head, Icon, number, Path, useShortcut } from "./parts";
-import { Rework, type Work } from "./Rework";
+import { BulkEdit, type Work } from "./BulkEdit";
 import { go, link, pastRevision, route, separator } from "./route";
 import { t } from "./text";
 import { Timeline } from "./Timeline";
@@ -167,7 +167,7 @@ function FolderPane({ store, prefix }: { store: Store; prefix: string }) {
           </>
         )}
       </Await>
-      {work && <Rework work={work} close={() => setWork(undefined)} />}
+      {work && <BulkEdit work={work} close={() => setWork(undefined)} />}
     </>
   );
 }

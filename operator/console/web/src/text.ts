@@ -183,7 +183,7 @@ const en = {
   conflictText: (revision: string) =>
     `Nothing was saved. The key was changed at revision ${revision}. You can merge their change into your side.`,
   conflictDeleted: "Nothing was saved. The key was deleted; saving creates it again, without a lease.",
-  reworkTitles: {
+  bulkEditTitles: {
     copy: (count: number, shown: string) => `Copy ${keys(count, shown)}`,
     rename: (count: number, shown: string) => `Rename ${keys(count, shown)}`,
     delete: (count: number, shown: string) => `Delete ${keys(count, shown)}`,
@@ -194,8 +194,8 @@ const en = {
   guarded: "A key that somebody else has written meanwhile is skipped.",
   notAtomic: "This takes several transactions, so clients may see a part of it.",
   typeCount: (count: string) => `Type ${count} to confirm`,
-  reworked: (done: string, skipped: string) => `${done} done, ${skipped} skipped.`,
-  fates: {
+  bulkEdited: (done: string, skipped: string) => `${done} done, ${skipped} skipped.`,
+  dispositions: {
     CHANGED_AGAIN: "has changed, or its new name is taken",
     LEASE_ENDED: "had a lease that has ended",
     TOO_LARGE: "is too large for the store",
@@ -207,7 +207,7 @@ const en = {
   justNow: "just now",
   current: "current",
   compare: "Compare",
-  putBack: "Put back",
+  revert: "Revert",
   older: "Older",
   newest: "Newest",
   olderCompacted: "Older versions have been compacted.",
@@ -439,7 +439,7 @@ const zh: typeof en = {
   overwrite: "用我的值覆盖",
   conflictText: (revision) => `未保存任何内容。该键已在修订版本 ${revision} 被修改。您可以把对方的修改合并到右侧。`,
   conflictDeleted: "未保存任何内容。该键已被删除；保存将重新创建它，且不带租约。",
-  reworkTitles: {
+  bulkEditTitles: {
     copy: (_, shown) => `复制 ${shown} 个键`,
     rename: (_, shown) => `重命名 ${shown} 个键`,
     delete: (_, shown) => `删除 ${shown} 个键`,
@@ -450,8 +450,8 @@ const zh: typeof en = {
   guarded: "期间被其他人写入的键将被跳过。",
   notAtomic: "此操作需要多个事务，客户端可能看到中间状态。",
   typeCount: (count) => `输入 ${count} 以确认`,
-  reworked: (done, skipped) => `已完成 ${done} 个，已跳过 ${skipped} 个。`,
-  fates: { CHANGED_AGAIN: "已被修改，或新名称已被占用", LEASE_ENDED: "的租约已结束", TOO_LARGE: "超出存储的大小限制" },
+  bulkEdited: (done, skipped) => `已完成 ${done} 个，已跳过 ${skipped} 个。`,
+  dispositions: { CHANGED_AGAIN: "已被修改，或新名称已被占用", LEASE_ENDED: "的租约已结束", TOO_LARGE: "超出存储的大小限制" },
 
   versions: "历史版本",
   versionAt: (version, revision) => `版本 ${version} · 修订版本 ${revision}`,
@@ -459,7 +459,7 @@ const zh: typeof en = {
   justNow: "刚刚",
   current: "当前",
   compare: "对比",
-  putBack: "恢复",
+  revert: "恢复",
   older: "更早",
   newest: "最新",
   olderCompacted: "更早的版本已被压缩。",

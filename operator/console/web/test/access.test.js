@@ -152,7 +152,7 @@ describe("three members without an operator", () => {
     await page.see("hunter2");
     await until("it is logged", () => served.audit().some((each) => each.kind === "reveal"));
     assert.equal(await page.getByRole("button", { name: /Edit|Delete|New key/ }).count(), 0);
-    for (const name of ["save", "rework", "revoke", "perform"])
+    for (const name of ["save", "bulkEdit", "revoke", "perform"])
       assert.equal((await page.api(name, { key: "a" })).error, "READ_ONLY");
     await page.context().clearCookies();
     await page.see("your session has ended");

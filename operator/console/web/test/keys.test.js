@@ -284,7 +284,7 @@ test("a change is found by its time, looked at, and undone", async (t) => {
 
 test("a version is put back", async (t) => {
   const page = await openAt(t, { view: "keys", key: "greeting" });
-  await page.press("Put back");
+  await page.press("Revert");
   await page.press("Save");
   await until("it is back", async () => (await store.text("greeting")) === "hello");
 });

@@ -1,4 +1,4 @@
-# The etcd that MoveBackIT leaves and returns to. The test adds the Secret etcd-tls.
+# The etcd that MigrationRollbackIT leaves and returns to. The test adds the Secret etcd-tls.
 ---
 {apiVersion: v1, kind: Service, metadata: {name: etcd}, spec: {selector: {app: etcd}, ports: [{name: client, port: 2379}]}}
 ---

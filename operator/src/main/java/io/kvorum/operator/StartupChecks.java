@@ -65,7 +65,7 @@ public final class StartupChecks {
     } catch (KubernetesClientException e) {
       throw new Missing(
           "the Kubernetes API at %s %s; check KUBECONFIG, or the Pod's service account and network"
-              .formatted(client.getMasterUrl(), trouble(e)));
+              .formatted(client.getMasterUrl(), problem(e)));
     }
   }
 
@@ -103,7 +103,7 @@ public final class StartupChecks {
     return options.namespaces().isEmpty() ? Set.of(EVERYWHERE) : options.namespaces();
   }
 
-  private static String trouble(KubernetesClientException e) {
+  private static String problem(KubernetesClientException e) {
     if (e.getCode() > 0) {
       return "returned an error: " + ApiRejection.message(e);
     }

@@ -67,7 +67,7 @@ final class ClusterReconcilerTest {
   private static final String STATUS = "PUT .*/storeclusters/demo/status";
 
   /// Answers that are given once, each to the first request that matches.
-  private final Queue<Mishap> mishaps = new ConcurrentLinkedQueue<>();
+  private final Queue<Incident> incidents = new ConcurrentLinkedQueue<>();
 
   private final KubernetesMockServer server =
       new KubernetesMockServer(
@@ -83,7 +83,7 @@ final class ClusterReconcilerTest {
   /// If not empty, the caches get this list of StoreClusters and no news.
   private volatile String staleList = "";
 
-  record Mishap(String request, MockResponse answer) {}
+  record Incident(String request, MockResponse answer) {}
 
   private final class Api extends KubernetesCrudDispatcher {
     Api() {
@@ -102,9 +102,9 @@ final class ClusterReconcilerTest {
     public MockResponse dispatch(RecordedRequest request) {
       onRequest.accept(request);
       String line = request.getMethod() + " " + request.getPath();
-      for (Mishap mishap : List.copyOf(mishaps)) {
-        if (line.matches(mishap.request()) && mishaps.remove(mishap)) {
-          return mishap.answer();
+      for (Incident incident : List.copyOf(incidents)) {
+        if (line.matches(incident.request()) && incidents.remove(incident)) {
+          return incident.answer();
         }
       }
       if (line.contains("watch=true")) {
@@ -154,25 +154,25 @@ final class ClusterReconcilerTest {
     return endedWatch().setBody("{\"type\":\"%s\",\"object\":%s}\n".formatted(type, object));
   }
 
-  static Stream<Named<Mishap>> mishaps() {
+  static Stream<Named<Incident>> incidents() {
     return Stream.of(
-        Named.of("a conflict", new Mishap(STATUS, failure(409))),
+        Named.of("a conflict", new Incident(STATUS, failure(409))),
         Named.of(
-            "too many requests", new Mishap(STATUS, failure(429).setHeader("Retry-After", "1"))),
+            "too many requests", new Incident(STATUS, failure(429).setHeader("Retry-After", "1"))),
         Named.of(
             "a slow failure",
-            new Mishap(
+            new Incident(
                 "GET .*/services/demo-peer", failure(503).setBodyDelay(Duration.ofSeconds(1)))),
-        Named.of("a watch that ends", new Mishap(WATCH, endedWatch())),
-        Named.of("a watch that is too old", new Mishap(WATCH, event("ERROR", status(410)))));
+        Named.of("a watch that ends", new Incident(WATCH, endedWatch())),
+        Named.of("a watch that is too old", new Incident(WATCH, event("ERROR", status(410)))));
   }
 
   @ParameterizedTest
   @MethodSource("mishaps")
-  void cluster_isSeen_andTheRefusalIsTold(Mishap mishap) {
-    mishaps.add(mishap);
+  void cluster_isSeen_andTheRefusalIsTold(Incident incident) {
+    incidents.add(incident);
     awaitStalled("{}", "words of 422", _ -> {});
-    assertThat(mishaps).isEmpty();
+    assertThat(incidents).isEmpty();
   }
 
   @Test
@@ -370,7 +370,7 @@ final class ClusterReconcilerTest {
 
   @Test
   void passThatHangs_marksTheStatusAsStale() {
-    mishaps.add(new Mishap("GET .*/secrets/.*", failure(404).setBodyDelay(BOUND)));
+    incidents.add(new Incident("GET .*/secrets/.*", failure(404).setBodyDelay(BOUND)));
     staleAfter = Duration.ofMillis(200);
     awaitStalled("{}", "a pass does not end", _ -> {});
   }
@@ -388,8 +388,8 @@ final class ClusterReconcilerTest {
               ClusterObjects.metadata(settings, "demo").build(),
               ClusterRecord.NONE.formed("a1"));
           client.resource(Demo.member(settings)).create();
-          mishaps.add(
-              new Mishap(
+          incidents.add(
+              new Incident(
                   "GET .*/storemembers.*",
                   new MockResponse()
                       .setResponseCode(200)

@@ -2,7 +2,7 @@ package io.kvorum.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import java.io.IOException;
 import java.time.Duration;
@@ -39,8 +39,8 @@ final class ConsoleApi {
     this.fleet = fleet;
   }
 
-  Object answer(String name, ConsoleCall call) throws CtlFailure, IOException {
-    if (config.readOnly() && Set.of("perform", "save", "rework", "revoke").contains(name)) {
+  Object answer(String name, ConsoleCall call) throws ClientFailure, IOException {
+    if (config.readOnly() && Set.of("perform", "save", "bulkEdit", "revoke").contains(name)) {
       throw new Refusal(Refusal.Kind.READ_ONLY, "");
     }
     return switch (name) {
@@ -57,7 +57,7 @@ final class ConsoleApi {
     };
   }
 
-  private Object answerFromStore(String name, ConsoleCall call) throws CtlFailure, IOException {
+  private Object answerFromStore(String name, ConsoleCall call) throws ClientFailure, IOException {
     Connected store = connect(call.cluster());
     Client login = call.session().logins.get(call.cluster());
     if (login == null && config.storeLogin()) {
@@ -81,26 +81,26 @@ final class ConsoleApi {
       case "leases" -> new LeaseListing(client, call).list();
       case "lease" -> new LeaseListing(client, call).read();
       case "revoke" -> new LeaseListing(client, call).revoke();
-      case "usage", "changes", "rework" -> scan(name, keys, call);
+      case "usage", "changes", "bulkEdit" -> scan(name, keys, call);
       default -> throw new Refusal(Refusal.Kind.BAD_REQUEST, "there is no call " + name);
     };
   }
 
   private Object scan(String name, VisibleKeys keys, ConsoleCall call)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     scanning.acquireUninterruptibly();
     try {
       return switch (name) {
         case "usage" -> new FolderListing(keys, call).usage();
         case "changes" -> new KeyChanges(keys, call).list();
-        default -> new KeyChanges(keys, call).rework();
+        default -> new KeyChanges(keys, call).bulkEdit();
       };
     } finally {
       scanning.release();
     }
   }
 
-  Client logIn(ConsoleCall call) throws CtlFailure, IOException {
+  Client logIn(ConsoleCall call) throws ClientFailure, IOException {
     return connect(call.cluster())
         .client()
         .within(LOGIN_TIMEOUT)
@@ -108,7 +108,7 @@ final class ConsoleApi {
   }
 
   /// While Kubernetes is away, the members are expected where they were.
-  private Connected connect(String cluster) throws CtlFailure, IOException {
+  private Connected connect(String cluster) throws ClientFailure, IOException {
     String id = fleet.isOperated() ? cluster : "";
     Connected old = connected.get(id);
     if (old != null

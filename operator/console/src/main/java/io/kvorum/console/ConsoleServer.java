@@ -7,7 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsServer;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.net.tls.ServerNames;
 import java.io.IOException;
@@ -159,15 +159,15 @@ public final class ConsoleServer implements AutoCloseable {
     Object answer;
     try {
       answer = call(exchange, name);
-    } catch (CtlFailure | Refusal e) {
-      Refusal refusal = e instanceof CtlFailure failure ? Refusal.of(failure) : (Refusal) e;
+    } catch (ClientFailure | Refusal e) {
+      Refusal refusal = e instanceof ClientFailure failure ? Refusal.of(failure) : (Refusal) e;
       status = refusal.kind.status;
       answer = Map.of("error", refusal.kind, "details", String.valueOf(refusal.getMessage()));
     }
     send(exchange, status, "application/json", ConsoleCall.JSON.writeValueAsString(answer));
   }
 
-  private Object call(HttpExchange exchange, String name) throws IOException, CtlFailure {
+  private Object call(HttpExchange exchange, String name) throws IOException, ClientFailure {
     requireOwnPage(exchange);
     Optional<ConsoleSessions.Session> found =
         sessions.find(sessionId(exchange), header(exchange, "X-Kvorum-Console").equals("active"));
@@ -187,7 +187,7 @@ public final class ConsoleServer implements AutoCloseable {
         throw new Refusal(Refusal.Kind.BUSY, "");
       }
     } catch (InterruptedException _) {
-      throw CtlFailure.interrupted();
+      throw ClientFailure.interrupted();
     }
     try {
       return api.answer(name, read(exchange, session, MAX_BODY_BYTES));
@@ -214,7 +214,7 @@ public final class ConsoleServer implements AutoCloseable {
 
   /// Takes the link's token or a user's password. Each login gets a new session.
   private Object logIn(HttpExchange exchange, Optional<ConsoleSessions.Session> old)
-      throws IOException, CtlFailure {
+      throws IOException, ClientFailure {
     var session = new ConsoleSessions.Session();
     ConsoleCall call = read(exchange, session, MAX_LOGIN_BYTES);
     String user = call.text("user");
@@ -235,7 +235,7 @@ public final class ConsoleServer implements AutoCloseable {
       sessions.attempt(user, call.address());
       try {
         session.logins.put(call.cluster(), api.logIn(call));
-      } catch (CtlFailure e) {
+      } catch (ClientFailure e) {
         call.audit("failedLogin", user, Map.of());
         if (Refusal.of(e).kind == Refusal.Kind.UNREACHABLE) {
           sessions.forgive(user, call.address());

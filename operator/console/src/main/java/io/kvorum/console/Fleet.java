@@ -1,7 +1,7 @@
 package io.kvorum.console;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.cluster.ClientConfig;
 import java.net.URI;
 import java.util.List;
 
@@ -10,7 +10,7 @@ public interface Fleet {
   /// How to reach a store.
   ///
   /// @param metrics the URL of each member's metrics
-  record Address(CtlConfig client, List<URI> metrics) {}
+  record Address(ClientConfig client, List<URI> metrics) {}
 
   Address address(String cluster);
 

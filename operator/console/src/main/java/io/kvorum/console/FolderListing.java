@@ -1,7 +1,7 @@
 package io.kvorum.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.mvcc.KeyValue;
@@ -53,7 +53,7 @@ final class FolderListing {
   private final long revision;
   private long usageBytes;
 
-  FolderListing(VisibleKeys keys, ConsoleCall call) throws CtlFailure, IOException {
+  FolderListing(VisibleKeys keys, ConsoleCall call) throws ClientFailure, IOException {
     this.keys = keys;
     prefix = call.bytes("prefix");
     start = call.bytes("start");
@@ -62,7 +62,7 @@ final class FolderListing {
     revision = keys.revision(call.number("revision"));
   }
 
-  Page children() throws CtlFailure, IOException {
+  Page children() throws ClientFailure, IOException {
     long end = System.nanoTime() + LISTING_BUDGET.toNanos();
     var children = new ArrayList<Child>();
     Optional<KeySpan> left = from(start);
@@ -115,7 +115,7 @@ final class FolderListing {
   }
 
   /// What fills each child. The counts are exact. The children share a budget for reading values.
-  List<Usage> usage() throws CtlFailure, IOException {
+  List<Usage> usage() throws ClientFailure, IOException {
     Page page = children();
     int shares = page.children().size() + 1;
     var rows = new ArrayList<Usage>();
@@ -139,7 +139,7 @@ final class FolderListing {
     return rows;
   }
 
-  private Usage measure(Child child, KeySpan span, int shares) throws CtlFailure, IOException {
+  private Usage measure(Child child, KeySpan span, int shares) throws ClientFailure, IOException {
     long end = System.nanoTime() + USAGE_BUDGET.toNanos() / shares;
     long read = 0;
     long bytes = 0;

@@ -1,12 +1,12 @@
 package io.kvorum.console;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.ChangeFeed;
 import io.kvorum.node.client.keys.KeyDifference;
 import io.kvorum.node.client.keys.KeyMergeJoin;
 import io.kvorum.node.client.keys.KeyPager;
-import io.kvorum.node.client.keys.PutBack;
+import io.kvorum.node.client.keys.Revert;
 import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.client.keys.SortedKeys;
 import io.kvorum.node.client.keys.TxnBatch;
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// undoing. Each call does a part, and says where the next one goes on.
 record KeyChanges(VisibleKeys keys, ConsoleCall call) {
   private static final int MAX_CHANGES = 1_000;
-  private static final int MAX_REWORKED_KEYS = 2_000;
-  private static final int MAX_REWORKED_BYTES = 8 << 20;
+  private static final int MAX_BULK_EDITED_KEYS = 2_000;
+  private static final int MAX_BULK_EDITED_BYTES = 8 << 20;
   private static final int MAX_COPIED_KEYS = 64;
   private static final int MAX_COPIED_BYTES = 1 << 20;
   private static final Duration BUDGET = Duration.ofSeconds(3);
@@ -44,12 +44,12 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
   /// @param omitted the number of changes up to it that are not listed
   record Changes(List<Change> changes, long through, long omitted) {}
 
-  record Skipped(ByteString key, PutBack.Fate fate) {}
+  record Skipped(ByteString key, Revert.Disposition disposition) {}
 
   record Progress(long done, List<Skipped> skipped, @Nullable ByteString next) {}
 
   /// The changes after revision `from` up to `to`, oldest first.
-  Changes list() throws CtlFailure, IOException {
+  Changes list() throws ClientFailure, IOException {
     var changes = new ArrayList<Change>();
     long through = call.number("to");
     for (RemoteStore part : keys.within(call.span())) {
@@ -64,7 +64,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
   }
 
   private long collect(RemoteStore part, long to, List<Change> changes)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     long through = call.number("from");
     // The store tells nothing while it skips the changes of other keys. A page that ended then
     // would begin at the same revision again. So the budget counts from the first change.
@@ -91,7 +91,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
 
   /// Works on the keys as they were at revision `to`. One that has changed since is skipped, and no
   /// key is overwritten by a copy.
-  Progress rework() throws CtlFailure, IOException {
+  Progress bulkEdit() throws ClientFailure, IOException {
     String kind = call.text("kind");
     if (call.number("to") == 0 || (kind.equals("undo") && call.number("from") == 0)) {
       throw new Refusal(Refusal.Kind.BAD_REQUEST, "a revision is missing");
@@ -104,17 +104,17 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
     var differences = new ArrayList<KeyDifference>();
     ByteString next = scan(parts.getFirst(), differences);
     var done = new ArrayList<KeyDifference>();
-    PutBack.Report report =
-        (difference, fate) -> {
-          if (fate == PutBack.Fate.REVERTED) {
+    Revert.Report report =
+        (difference, disposition) -> {
+          if (disposition == Revert.Disposition.REVERTED) {
             done.add(difference);
           } else {
-            skipped.add(new Skipped(difference.key(), fate));
+            skipped.add(new Skipped(difference.key(), disposition));
           }
         };
     try {
       switch (kind) {
-        case "undo", "delete" -> putBack(differences, report);
+        case "undo", "delete" -> revert(differences, report);
         case "copy", "rename" -> copy(differences, report);
         default -> throw new Refusal(Refusal.Kind.BAD_REQUEST, "there is no kind " + kind);
       }
@@ -144,7 +144,7 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
 
   /// Compares `to` with `from`, or with nothing unless it is an undo. Returns the next key, if any.
   private @Nullable ByteString scan(RemoteStore part, List<KeyDifference> differences)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     String kind = call.text("kind");
     SortedKeys before =
         kind.equals("undo") ? new KeyPager(part, call.number("from")) : SortedKeys.NONE;
@@ -154,8 +154,8 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
     long bytes = 0;
     for (KeyMergeJoin.Pair pair = join.next(); pair != null; pair = join.next()) {
       KeyDifference found = KeyDifference.of(pair);
-      if (differences.size() == MAX_REWORKED_KEYS
-          || bytes > MAX_REWORKED_BYTES
+      if (differences.size() == MAX_BULK_EDITED_KEYS
+          || bytes > MAX_BULK_EDITED_BYTES
           || System.nanoTime() - began > BUDGET.toNanos()) {
         return found.key();
       }
@@ -169,8 +169,8 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
 
   /// Copies keys that are unchanged to names that are free. A rename deletes each in the same
   /// transaction. What fails or is too large is split in halves.
-  private void copy(List<KeyDifference> found, PutBack.Report report)
-      throws CtlFailure, IOException {
+  private void copy(List<KeyDifference> found, Revert.Report report)
+      throws ClientFailure, IOException {
     boolean fits =
         found.size() == 1
             || (found.size() <= MAX_COPIED_KEYS
@@ -181,10 +181,10 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
                 .commitOnce(copying(found))
                 .getSucceeded())) {
       for (KeyDifference each : found) {
-        report.add(each, PutBack.Fate.REVERTED);
+        report.add(each, Revert.Disposition.REVERTED);
       }
     } else if (found.size() == 1) {
-      report.add(found.getFirst(), PutBack.Fate.CHANGED_AGAIN);
+      report.add(found.getFirst(), Revert.Disposition.CHANGED_AGAIN);
     } else {
       copy(found.subList(0, found.size() / 2), report);
       copy(found.subList(found.size() / 2, found.size()), report);
@@ -211,12 +211,12 @@ record KeyChanges(VisibleKeys keys, ConsoleCall call) {
     return txn.build();
   }
 
-  private void putBack(List<KeyDifference> differences, PutBack.Report report)
-      throws CtlFailure, IOException {
-    var putBack = new PutBack(new RemoteStore(keys.client(), call.span()), true, report);
+  private void revert(List<KeyDifference> differences, Revert.Report report)
+      throws ClientFailure, IOException {
+    var revert = new Revert(new RemoteStore(keys.client(), call.span()), true, report);
     for (KeyDifference difference : differences) {
-      putBack.add(difference);
+      revert.add(difference);
     }
-    putBack.flush();
+    revert.flush();
   }
 }

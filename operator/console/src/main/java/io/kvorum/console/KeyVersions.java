@@ -2,7 +2,7 @@ package io.kvorum.console;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.TxnBatch;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
@@ -40,7 +40,7 @@ record KeyVersions(VisibleKeys keys, ConsoleCall call) {
   /// @param compacted whether older versions have been compacted
   record Versions(List<Version> versions, boolean compacted) {}
 
-  Version read(Pattern hidden) throws CtlFailure, IOException {
+  Version read(Pattern hidden) throws ClientFailure, IOException {
     boolean isSecret = hidden.matcher(call.bytes("key").toStringUtf8()).find();
     Version found =
         at(call.number("revision"), !call.isSet("bare") && (!isSecret || call.isSet("reveal")));
@@ -51,7 +51,7 @@ record KeyVersions(VisibleKeys keys, ConsoleCall call) {
     return found;
   }
 
-  private Version at(long revision, boolean withValue) throws CtlFailure, IOException {
+  private Version at(long revision, boolean withValue) throws ClientFailure, IOException {
     RangeResponse response =
         keys.range(
             RangeRequest.newBuilder()
@@ -71,7 +71,7 @@ record KeyVersions(VisibleKeys keys, ConsoleCall call) {
   }
 
   /// The versions up to a revision, newest first, back to the key's creation.
-  Versions versions() throws CtlFailure, IOException {
+  Versions versions() throws ClientFailure, IOException {
     var versions = new ArrayList<Version>();
     try {
       Version found = at(call.number("revision"), false);
@@ -81,7 +81,7 @@ record KeyVersions(VisibleKeys keys, ConsoleCall call) {
           && versions.size() < MAX_VERSIONS) {
         found = at(found.modified() - 1, false);
       }
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       if (e.type() != ErrorType.COMPACTED) {
         throw e;
       }
@@ -92,7 +92,7 @@ record KeyVersions(VisibleKeys keys, ConsoleCall call) {
 
   /// Writes the value, or without one deletes the key, if its last change is still the one that was
   /// `seen`. The lease stays.
-  Map<String, Object> save() throws CtlFailure, IOException {
+  Map<String, Object> save() throws ClientFailure, IOException {
     ByteString key = call.bytes("key");
     long seen = call.number("seen");
     boolean deletes = !call.body().has("value");

@@ -2,7 +2,7 @@ package io.kvorum.console;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
@@ -23,7 +23,7 @@ record LeaseListing(Client client, ConsoleCall call) {
   record Lease(String id, long seconds, long granted, int count, List<ByteString> keys) {}
 
   /// A page of the leases, from the one at `offset` on.
-  Map<String, Object> list() throws CtlFailure, IOException {
+  Map<String, Object> list() throws ClientFailure, IOException {
     List<LeaseStatus> all =
         client
             .read(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
@@ -41,11 +41,11 @@ record LeaseListing(Client client, ConsoleCall call) {
     return Map.of("count", all.size(), "leases", leases);
   }
 
-  Lease read() throws CtlFailure, IOException {
+  Lease read() throws ClientFailure, IOException {
     return read(id(), call.isSet("keys"));
   }
 
-  private Lease read(long id, boolean withKeys) throws CtlFailure, IOException {
+  private Lease read(long id, boolean withKeys) throws ClientFailure, IOException {
     LeaseTimeToLiveResponse lease =
         client.read(
             LeaseGrpc.getLeaseTimeToLiveMethod(),
@@ -58,7 +58,7 @@ record LeaseListing(Client client, ConsoleCall call) {
         lease.getKeysList().stream().limit(MAX_LISTED).toList());
   }
 
-  long revoke() throws CtlFailure, IOException {
+  long revoke() throws ClientFailure, IOException {
     long revision =
         client
             .write(

@@ -2,9 +2,9 @@ package io.kvorum.console;
 
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.cluster.CtlChannels;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientChannels;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -61,17 +61,17 @@ final class MemberSurvey {
   private final Map<String, Client> advertised = new ConcurrentHashMap<>();
 
   /// @param followsUrls whether members that no endpoint leads to are asked at their client URLs
-  MemberSurvey(Fleet.Address address, boolean followsUrls) throws CtlFailure {
+  MemberSurvey(Fleet.Address address, boolean followsUrls) throws ClientFailure {
     this.address = address;
     this.followsUrls = followsUrls;
     http =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .sslContext(CtlChannels.context(address.client().tls()))
+            .sslContext(ClientChannels.context(address.client().tls()))
             .build();
   }
 
-  Survey of(Client client) throws CtlFailure, IOException {
+  Survey of(Client client) throws ClientFailure, IOException {
     List<Member> members =
         client
             .read(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
@@ -89,7 +89,7 @@ final class MemberSurvey {
         if (followsUrls
             && !statuses.containsKey(member.getID())
             && member.getClientURLsCount() > 0) {
-          List<ClientEndpoint> urls = CtlConfig.endpoints(member.getClientURLsList());
+          List<ClientEndpoint> urls = ClientConfig.endpoints(member.getClientURLsList());
           Client one = advertised.computeIfAbsent(urls.toString(), _ -> client.of(urls)).as(client);
           threads.execute(() -> ask(one, statuses));
         }
@@ -126,7 +126,7 @@ final class MemberSurvey {
               .within(TIMEOUT)
               .read(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
       statuses.put(status.getHeader().getMemberId(), status);
-    } catch (CtlFailure _) {
+    } catch (ClientFailure _) {
       // The page shows that it does not answer.
     }
   }

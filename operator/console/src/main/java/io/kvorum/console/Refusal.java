@@ -1,6 +1,6 @@
 package io.kvorum.console;
 
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 
 /// A call has failed. The page has words for each kind; the message adds the details.
 public final class Refusal extends RuntimeException {
@@ -43,7 +43,7 @@ public final class Refusal extends RuntimeException {
     this.kind = kind;
   }
 
-  static Refusal of(CtlFailure failure) {
+  static Refusal of(ClientFailure failure) {
     Kind kind =
         switch (failure.type()) {
           case NO_USER, STALE_TOKEN -> Kind.LOGIN_NEEDED;

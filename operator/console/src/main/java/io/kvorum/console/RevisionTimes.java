@@ -1,7 +1,7 @@
 package io.kvorum.console;
 
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ClockSample;
@@ -26,7 +26,7 @@ record RevisionTimes(VisibleKeys keys) {
       long oldest,
       boolean hasClock) {}
 
-  Overview overview() throws CtlFailure, IOException {
+  Overview overview() throws ClientFailure, IOException {
     long revision = keys.revision(0);
     boolean hasClock = true;
     try {
@@ -38,14 +38,14 @@ record RevisionTimes(VisibleKeys keys) {
         keys.user(), keys.readable(), keys.writable(), revision, oldest(revision), hasClock);
   }
 
-  private long oldest(long revision) throws CtlFailure, IOException {
+  private long oldest(long revision) throws ClientFailure, IOException {
     long low = 1;
     long high = revision;
     for (long tried = low; low < high; tried = (low + high) / 2) {
       try {
         var _ = keys.range(keys.probe().setRevision(tried).setSerializable(true));
         high = tried;
-      } catch (CtlFailure e) {
+      } catch (ClientFailure e) {
         if (e.type() != ErrorType.COMPACTED) {
           throw e;
         }
@@ -56,7 +56,7 @@ record RevisionTimes(VisibleKeys keys) {
   }
 
   /// For each revision, a time in milliseconds by which it had been written; 0 if it is too new.
-  List<Long> of(List<Long> revisions) throws CtlFailure, IOException {
+  List<Long> of(List<Long> revisions) throws ClientFailure, IOException {
     try {
       return keys
           .client()
@@ -67,7 +67,7 @@ record RevisionTimes(VisibleKeys keys) {
           .stream()
           .map(ClockSample::getUnixMillis)
           .toList();
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       if (e.type() == ErrorType.UNIMPLEMENTED) {
         throw new Refusal(Refusal.Kind.NO_CLOCK, "");
       }
@@ -76,7 +76,7 @@ record RevisionTimes(VisibleKeys keys) {
   }
 
   /// The last revision that had been written by a time; the oldest, if none had.
-  long revisionAt(long unixMillis) throws CtlFailure, IOException {
+  long revisionAt(long unixMillis) throws ClientFailure, IOException {
     long high = keys.revision(0);
     long low = oldest(high);
     while (low < high) {

@@ -2,8 +2,8 @@ package io.kvorum.console;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.net.tls.CommonName;
@@ -33,7 +33,7 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
       ByteString.unsignedLexicographicalComparator();
 
   /// Asks the store for the user's own roles.
-  static VisibleKeys of(Client client, CtlConfig.Tls tls) throws CtlFailure, IOException {
+  static VisibleKeys of(Client client, ClientConfig.Tls tls) throws ClientFailure, IOException {
     List<KeySpan> all = List.of(KeySpan.EVERYTHING);
     String user =
         client.user().isEmpty() && !tls.certFile().isEmpty() ? commonName(tls) : client.user();
@@ -71,12 +71,12 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
               KVGrpc.getRangeMethod(),
               KeySpan.EVERYTHING.range().setRevision(Long.MAX_VALUE).build());
       return true;
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       return Refusal.of(e).kind != Refusal.Kind.DENIED;
     }
   }
 
-  private static String commonName(CtlConfig.Tls tls) throws IOException {
+  private static String commonName(ClientConfig.Tls tls) throws IOException {
     try {
       return CommonName.of(Pem.certificates(Files.readString(Path.of(tls.certFile()))).getFirst());
     } catch (GeneralSecurityException e) {
@@ -115,7 +115,7 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
         .toList();
   }
 
-  RangeResponse range(RangeRequest.Builder request) throws CtlFailure, IOException {
+  RangeResponse range(RangeRequest.Builder request) throws ClientFailure, IOException {
     return client.read(KVGrpc.getRangeMethod(), request.build());
   }
 
@@ -130,11 +130,11 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
   }
 
   /// The given revision, or for 0 the current one.
-  long revision(long wanted) throws CtlFailure, IOException {
+  long revision(long wanted) throws ClientFailure, IOException {
     return wanted > 0 ? wanted : range(probe()).getHeader().getRevision();
   }
 
-  long count(KeySpan span, long revision) throws CtlFailure, IOException {
+  long count(KeySpan span, long revision) throws ClientFailure, IOException {
     long count = 0;
     for (RemoteStore part : within(span)) {
       count +=
@@ -146,7 +146,7 @@ record VisibleKeys(Client client, String user, List<KeySpan> readable, List<KeyS
 
   /// The first keys of a range; none only if it has none. They need no quorum, because the revision
   /// is given.
-  List<KeyValue> first(KeySpan span, RangeRequest.Builder how) throws CtlFailure, IOException {
+  List<KeyValue> first(KeySpan span, RangeRequest.Builder how) throws ClientFailure, IOException {
     for (RemoteStore part : within(span)) {
       RangeResponse page =
           range(

@@ -206,7 +206,7 @@ final class ClusterModel {
         && !pod.ready()
         && pod.role() != PodState.Role.SUSPENDED
         && pod.restarts() == 0
-        && pod.trouble() == PodState.Trouble.NONE;
+        && pod.problem() == PodState.Problem.NONE;
   }
 
   void perform(Step step) {
@@ -347,7 +347,7 @@ final class ClusterModel {
             template,
             role,
             broken == null ? NodeState.READY : broken.node(),
-            PodState.Trouble.NONE,
+            PodState.Problem.NONE,
             0,
             broken == null ? OptionalInt.empty() : broken.exitCode(),
             peers,
@@ -390,7 +390,7 @@ final class ClusterModel {
               pod.template(),
               role,
               pod.node(),
-              pod.trouble(),
+              pod.problem(),
               pod.restarts(),
               pod.exitCode(),
               pod.initialPeerUrls(),

@@ -5,9 +5,9 @@ import io.kvorum.console.ConsoleConfig;
 import io.kvorum.console.ConsoleServer;
 import io.kvorum.console.Fleet;
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.client.cluster.CtlChannels;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientChannels;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.tls.Pem;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -115,7 +115,7 @@ final class ConsoleCommand implements Callable<Integer> {
       out.println("The console is at " + server.link());
       Thread.currentThread().join();
       return 0;
-    } catch (CtlFailure | IOException | GeneralSecurityException | IllegalArgumentException e) {
+    } catch (ClientFailure | IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw new PluginException(
           "cannot start the console on %s: %s".formatted(listen, e.getMessage()), e);
     }
@@ -133,14 +133,14 @@ final class ConsoleCommand implements Callable<Integer> {
         idle);
   }
 
-  private Fleet store() throws CtlFailure {
-    var files = new CtlConfig.Tls(certFile, keyFile, caFile, false, false, "");
+  private Fleet store() throws ClientFailure {
+    var files = new ClientConfig.Tls(certFile, keyFile, caFile, false, false, "");
     // A mistake in the files shows now, and not in the browser.
-    var _ = CtlChannels.context(files);
-    List<ClientEndpoint> members = CtlConfig.endpoints(endpoints);
+    var _ = ClientChannels.context(files);
+    List<ClientEndpoint> members = ClientConfig.endpoints(endpoints);
     var address =
         new Fleet.Address(
-            CtlConfig.of(members, files, new CtlConfig.Credentials("", "")),
+            ClientConfig.of(members, files, new ClientConfig.Credentials("", "")),
             members.stream()
                 .filter(each -> each.port() > 0)
                 .map(each ->

@@ -61,7 +61,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
     var cluster = new ClusterModel(desired, observed);
     var entries = new ArrayList<Entry>();
     if (!observed.standby().cutOvers().isEmpty()) {
-      return new Forecast(entries, End.UNKNOWN, outlook(observed.standby().cutOvers().getFirst()));
+      return new Forecast(entries, End.UNKNOWN, remediation(observed.standby().cutOvers().getFirst()));
     }
     for (int pass = 0; pass < MOST_PASSES; pass++) {
       ObservedState state = cluster.observe();
@@ -90,7 +90,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
   }
 
   /// The agents set the pace of a cut-over, so its steps have no times.
-  private static String outlook(ObservedStandby.CutOver cutOver) {
+  private static String remediation(ObservedStandby.CutOver cutOver) {
     var parts = new ArrayList<String>();
     parts.add("healthy members are changed only after the cut-over " + cutOver.request().name());
     parts.add(cutOver.request().progress().message());

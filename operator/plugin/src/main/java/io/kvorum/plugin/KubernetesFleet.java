@@ -18,7 +18,7 @@ import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.TlsSpec;
-import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.operator.backup.ScheduleSettings;
 import io.kvorum.operator.cluster.OperationMapper;
 import io.kvorum.operator.model.Naming;
@@ -215,7 +215,7 @@ final class KubernetesFleet implements Fleet {
       List<Pod> pods = access.members(new Naming(PluginClient.name(cluster), namespace));
       // The members' certificate is valid for localhost.
       var tls =
-          new CtlConfig.Tls(
+          new ClientConfig.Tls(
               access.file(secret.get("tls.crt")),
               access.file(secret.get("tls.key")),
               access.file(secret.get("ca.crt")),
@@ -224,12 +224,12 @@ final class KubernetesFleet implements Fleet {
               "localhost");
       var user =
           secret.containsKey("password")
-              ? new CtlConfig.Credentials(
+              ? new ClientConfig.Credentials(
                   secret.getOrDefault("username", ""), secret.get("password"))
-              : new CtlConfig.Credentials("", "");
+              : new ClientConfig.Credentials("", "");
       return new Address(
-          CtlConfig.of(
-              CtlConfig.endpoints(
+          ClientConfig.of(
+              ClientConfig.endpoints(
                   pods.stream().map(pod -> reach(pod, Naming.CLIENT_PORT)).toList()),
               tls,
               user),

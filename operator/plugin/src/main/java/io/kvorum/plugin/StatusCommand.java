@@ -38,11 +38,11 @@ final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    List<StatusView> shown = look();
+    List<StatusView> shown = observe();
     print(shown, "");
     while (watch && !out.checkError()) {
       Polling.pause();
-      List<StatusView> views = look();
+      List<StatusView> views = observe();
       if (!views.equals(shown)) {
         print(views, "\n");
         shown = views;
@@ -51,7 +51,7 @@ final class StatusCommand implements Callable<Integer> {
     return 0;
   }
 
-  private List<StatusView> look() {
+  private List<StatusView> observe() {
     return selection.clusters(api).stream()
         .map(each ->
             StatusView.of(each, OperationMapper.requests(api.visibleOperations(each)))

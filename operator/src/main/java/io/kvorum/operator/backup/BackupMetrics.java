@@ -26,7 +26,7 @@ public final class BackupMetrics {
 
   private static final String OTHER_REASON = "Other";
 
-  private record Figures(
+  private record Stats(
       String cluster,
       boolean paused,
       ScheduleDecision decision,
@@ -38,7 +38,7 @@ public final class BackupMetrics {
   }
 
   private final PrometheusRegistry registry;
-  private final Map<ResourceID, Figures> schedules = new ConcurrentHashMap<>();
+  private final Map<ResourceID, Stats> schedules = new ConcurrentHashMap<>();
   private final Counter failures;
 
   public BackupMetrics(PrometheusRegistry registry) {
@@ -85,16 +85,16 @@ public final class BackupMetrics {
   }
 
   private void gauge(
-      String name, String help, BiConsumer<Figures, Series> read, String... labelNames) {
+      String name, String help, BiConsumer<Stats, Series> read, String... labelNames) {
     GaugeWithCallback.builder()
         .name(name)
         .help(help)
         .labelNames(MetricLabels.names(after("schedule", labelNames)))
         .callback(callback ->
-            schedules.forEach((id, figures) ->
+            schedules.forEach((id, stats) ->
                 read.accept(
-                    figures,
-                    (value, more) -> callback.call(value, labels(id, figures.cluster(), more)))))
+                    stats,
+                    (value, more) -> callback.call(value, labels(id, stats.cluster(), more)))))
         .register(registry);
   }
 
@@ -105,8 +105,8 @@ public final class BackupMetrics {
       ScheduleDecision decision,
       StoreBackupScheduleStatus status) {
     String cluster = settings.cluster();
-    Figures before =
-        schedules.put(id, new Figures(cluster, settings.spec().paused(), decision, status));
+    Stats before =
+        schedules.put(id, new Stats(cluster, settings.spec().paused(), decision, status));
     if (before == null || !before.cluster().equals(cluster)) {
       countFromZero(id, cluster);
     }
@@ -145,17 +145,17 @@ public final class BackupMetrics {
         values.get(0).equals(id.getNamespace().orElse("")) && values.get(2).equals(id.getName()));
   }
 
-  private static void due(Figures figures, Series series) {
-    if (!figures.paused()) {
-      figures
+  private static void due(Stats stats, Series series) {
+    if (!stats.paused()) {
+      stats
           .decision()
           .due()
           .forEach((type, time) -> series.add((double) time.getEpochSecond(), type.text()));
     }
   }
 
-  private static void ready(Figures figures, Series series) {
-    List<Condition> conditions = figures.status().conditions();
+  private static void ready(Stats stats, Series series) {
+    List<Condition> conditions = stats.status().conditions();
     ConditionList.finding(conditions, ConditionType.READY)
         .ifPresent(ready ->
             series.add(
@@ -163,8 +163,8 @@ public final class BackupMetrics {
                 ready.reason().text()));
   }
 
-  private static Optional<BackupVerification> verification(Figures figures) {
-    return Optional.ofNullable(figures.status().verified());
+  private static Optional<BackupVerification> verification(Stats stats) {
+    return Optional.ofNullable(stats.status().verified());
   }
 
   private static double seconds(Optional<Instant> time) {

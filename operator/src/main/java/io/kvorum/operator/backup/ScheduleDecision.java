@@ -15,9 +15,9 @@ import java.util.Optional;
 /// @param failed the run whose failure this decision counts, if any
 /// @param wakeAt when the next run can start, if time alone decides that
 public record ScheduleDecision(
-    ScheduleMemory memory,
+    ScheduleState memory,
     Map<BackupType, Instant> due,
-    Optional<ScheduleMemory.Current> create,
+    Optional<ScheduleState.Current> create,
     List<String> delete,
     Optional<Failed> failed,
     Optional<Instant> wakeAt) {

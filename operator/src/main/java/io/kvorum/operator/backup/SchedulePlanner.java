@@ -7,9 +7,9 @@ import io.kvorum.crds.RunPhase;
 import io.kvorum.crds.StoreBackupScheduleSpec;
 import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.operator.backup.ObservedSchedule.Run;
-import io.kvorum.operator.backup.ScheduleMemory.Current;
-import io.kvorum.operator.backup.ScheduleMemory.Failure;
-import io.kvorum.operator.backup.ScheduleMemory.LastRun;
+import io.kvorum.operator.backup.ScheduleState.Current;
+import io.kvorum.operator.backup.ScheduleState.Failure;
+import io.kvorum.operator.backup.ScheduleState.LastRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -73,7 +73,7 @@ public final class SchedulePlanner {
   /// No remembered time stays ahead of the clock. Otherwise a clock that was once a year ahead
   /// would stop the backups for a year.
   private SchedulePlanner(
-      ScheduleSettings settings, ScheduleMemory memory, ObservedSchedule observed) {
+      ScheduleSettings settings, ScheduleState memory, ObservedSchedule observed) {
     this.settings = settings;
     this.observed = observed;
     this.now = observed.now();
@@ -97,17 +97,17 @@ public final class SchedulePlanner {
 
   /// Decides. `memory` is empty for a new schedule.
   public static ScheduleDecision next(
-      ScheduleSettings settings, Optional<ScheduleMemory> memory, ObservedSchedule observed) {
+      ScheduleSettings settings, Optional<ScheduleState> memory, ObservedSchedule observed) {
     return new SchedulePlanner(
             settings, memory.orElseGet(() -> blank(settings, observed)), observed)
         .decide();
   }
 
   /// A schedule that has runs has lost its memory. Its deltas can go on only after a full backup.
-  private static ScheduleMemory blank(ScheduleSettings settings, ObservedSchedule observed) {
+  private static ScheduleState blank(ScheduleSettings settings, ObservedSchedule observed) {
     Instant now = observed.now();
     var lastRun = new LastRun(now, null);
-    return new ScheduleMemory(
+    return new ScheduleState(
         settings.generation(),
         ArchiveCoverage.empty("", settings.location()),
         Map.of(BackupType.FULL, lastRun, BackupType.DELTA, lastRun, BackupType.VERIFIED, lastRun),
@@ -137,7 +137,7 @@ public final class SchedulePlanner {
       current = new Current(freeName(type), type, now, coverage.clusterId(), coverage.location());
     }
     return new ScheduleDecision(
-        new ScheduleMemory(settings.generation(), coverage, lastRuns, fullDueSince, current, null),
+        new ScheduleState(settings.generation(), coverage, lastRuns, fullDueSince, current, null),
         due,
         Optional.ofNullable(current).filter(run -> observed.run(run.name()).isEmpty()),
         surplus(),

@@ -167,14 +167,14 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
       ObservedSchedule observed,
       MetadataSpec inherited) {
     StoreBackupScheduleStatus before = schedule.getStatus();
-    Optional<ScheduleMemory> memory = ScheduleMemory.of(state, schedule);
+    Optional<ScheduleState> memory = ScheduleState.of(state, schedule);
     ScheduleDecision decision = SchedulePlanner.next(settings, memory, observed);
     var naming = new Naming(settings.cluster(), schedule.getMetadata().getNamespace());
     Optional<List<String>> witnesses =
         clusters
             .confirmedWitnesses(naming, observed.source())
-            .or(() -> memory.map(ScheduleMemory::witnesses));
-    ScheduleMemory next = decision.memory().seenBy(witnesses.orElse(null));
+            .or(() -> memory.map(ScheduleState::witnesses));
+    ScheduleState next = decision.memory().seenBy(witnesses.orElse(null));
     StoreState written = state;
     if (state == null
         || !memory.equals(Optional.of(next))
@@ -183,7 +183,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
           StoreStates.write(
               client,
               state,
-              metadata(schedule, ScheduleMemory.stateName(schedule), inherited),
+              metadata(schedule, ScheduleState.stateName(schedule), inherited),
               next);
     }
     StoreBackupScheduleStatus status =
@@ -240,14 +240,14 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
 
   private @Nullable StoreState state(StoreBackupSchedule schedule) {
     return StoreStates.get(
-        client, schedule.getMetadata().getNamespace(), ScheduleMemory.stateName(schedule));
+        client, schedule.getMetadata().getNamespace(), ScheduleState.stateName(schedule));
   }
 
   /// Creates a run. If Kubernetes refuses it, returns it as a run that failed.
   private Optional<ObservedSchedule.Run> create(
       StoreBackupSchedule schedule,
       ScheduleSettings settings,
-      ScheduleMemory.Current run,
+      ScheduleState.Current run,
       MetadataSpec inherited) {
     var backup = new StoreBackup();
     backup.setSpec(settings.run(run.type()));
@@ -303,10 +303,10 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   /// The timeline that a schedule has written to in the destination of `settings`. Once the
   /// schedule is deleted, its StoreState may be gone, and only its status tells.
   private Optional<String> covered(StoreBackupSchedule schedule, ScheduleSettings settings) {
-    Optional<ScheduleMemory> memory = ScheduleMemory.of(state(schedule), schedule);
+    Optional<ScheduleState> memory = ScheduleState.of(state(schedule), schedule);
     return memory.isPresent()
         ? memory
-            .map(ScheduleMemory::coverage)
+            .map(ScheduleState::coverage)
             .filter(each -> each.isAt(settings.location()))
             .map(ArchiveCoverage::newest)
             .map(StoreBackupStatus::timeline)
@@ -323,7 +323,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
     if (deleted.hasFinalizer(BackupObjects.FINALIZER)
         && deletesData(deleted)
         && BackupObjects.cascades(deleted, state)
-        && (ScheduleMemory.of(state, deleted).isPresent() || hasOwnStatus(deleted, settings))
+        && (ScheduleState.of(state, deleted).isPresent() || hasOwnStatus(deleted, settings))
         && covered.isPresent()) {
       Instant now = clock.instant();
       boolean busy =

@@ -80,7 +80,7 @@ public final class ScheduleStatusBuilder {
   private void addReady() {
     Optional<Finding> mistake = mistake();
     Finding obstacle = observed.source().obstacle();
-    Optional<Finding> trouble =
+    Optional<Finding> problem =
         stuckRun()
             .or(() ->
                 Stream.of(BackupType.values()).flatMap(type -> failure(type).stream()).findFirst())
@@ -93,8 +93,8 @@ public final class ScheduleStatusBuilder {
           Readiness.READY, new Finding(Reason.PAUSED, "spec.paused is true, so no backup starts"));
     } else if (obstacle != null) {
       conditions.add(Readiness.RECONCILING, obstacle);
-    } else if (trouble.isPresent()) {
-      conditions.add(Readiness.STALLED, trouble.get());
+    } else if (problem.isPresent()) {
+      conditions.add(Readiness.STALLED, problem.get());
     } else if (newest != null) {
       String warning = newest.warning() == null ? "" : "; " + newest.warning();
       conditions.add(
@@ -148,7 +148,7 @@ public final class ScheduleStatusBuilder {
 
   private Optional<Finding> failure(BackupType type) {
     return Optional.ofNullable(decision.memory().lastRun(type).failure())
-        .map(ScheduleMemory.Failure::finding);
+        .map(ScheduleState.Failure::finding);
   }
 
   private void addVerified() {

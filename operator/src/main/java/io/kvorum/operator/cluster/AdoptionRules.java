@@ -25,7 +25,7 @@ final class AdoptionRules {
     ObservedState.Earlier earlier = s.observed().leftovers().earlier();
     if (s.clusterRecord().bootstrapped()) {
       boolean areLate =
-          s.isUnheard()
+          s.isNeverSeen()
               && s.origin().recovery() == null
               && earlier.volumes().size() == 1
               && (s.desired().existingVolumes() == StorageSpec.ExistingVolumes.ADOPT
@@ -107,8 +107,8 @@ final class AdoptionRules {
     long recorded =
         s.observed().members().stream().filter(m -> m.record().memberId() != null).count();
     boolean recordsAreLost = recorded < s.clusterRecord().lastSeen().voters() && !s.hibernates();
-    boolean unheard = s.clusterRecord().clusterId() == null;
-    return s.clusterRecord().bootstrapped() && !s.listKnown() && (unheard || recordsAreLost)
+    boolean neverSeen = s.clusterRecord().clusterId() == null;
+    return s.clusterRecord().bootstrapped() && !s.listKnown() && (neverSeen || recordsAreLost)
         ? s.observed().leftovers().volumes().entrySet().stream()
             .map(volume -> adoptVolumes(s, volume.getKey(), volume.getValue()))
         : Stream.empty();

@@ -74,7 +74,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// When each running pass began, by `System.nanoTime`.
   private final Map<ResourceID, Long> passes = new ConcurrentHashMap<>();
 
-  private final PassLimit limit = new PassLimit();
+  private final ReconcileLimit limit = new ReconcileLimit();
 
   /// Apart from the watchdog, which may wait for the API server.
   private final ScheduledThreadPoolExecutor progressChecks =
@@ -121,14 +121,14 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
 
     ResourceID id = ResourceID.fromResource(cluster);
     ManagedCluster known = clusters.get(id);
-    PassLimit.Permit permit =
+    ReconcileLimit.Permit permit =
         known != null && known.isTimeCritical() ? limit.bypass() : limit.acquire(known == null);
     long began = System.nanoTime();
     passes.put(id, began);
     Timers.Timer progress =
         Timers.every(
             progressChecks,
-            PassLimit.SILENCE.toNanos() / 2,
+            ReconcileLimit.SILENCE.toNanos() / 2,
             TimeUnit.NANOSECONDS,
             () -> permit.maybeRelease(Duration.ofNanos(System.nanoTime() - began), silence(id)));
     Timers.Timer alarm =

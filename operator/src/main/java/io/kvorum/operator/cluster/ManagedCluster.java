@@ -10,7 +10,7 @@ import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreState;
 import io.kvorum.operator.certificates.CertificateObserver;
-import io.kvorum.operator.cluster.status.ClusterFigures;
+import io.kvorum.operator.cluster.status.ClusterStats;
 import io.kvorum.operator.cluster.status.OperatorMetrics;
 import io.kvorum.operator.cluster.status.StatusBuilder;
 import io.kvorum.operator.cluster.status.StepResult;
@@ -190,7 +190,7 @@ final class ManagedCluster implements AutoCloseable {
         StatusBuilder.of(cluster, settings, observed, view.details(), result);
     shared
         .metrics()
-        .reconciled(id, ClusterFigures.of(settings.desired(), observed, status), step, outcome);
+        .reconciled(id, ClusterStats.of(settings.desired(), observed, status), step, outcome);
     announce(cluster, step, outcome);
     // After a write, the next reconciliation starts immediately and can save minor changes.
     boolean canWait =

@@ -579,7 +579,7 @@ public final class Observer {
                   ? PodMapper.throttlingMillicores(pod, now)
                   : reply.throttlingMillicores(),
               reply == null ? 0 : reply.space().databaseBytes(),
-              unbound.or(() -> trouble(pod, reply != null, now)).orElse(null),
+              unbound.or(() -> problem(pod, reply != null, now)).orElse(null),
               unbound.isPresent(),
               PodMapper.created(pod),
               Optional.ofNullable(volumes.get(name))
@@ -591,11 +591,11 @@ public final class Observer {
     return details;
   }
 
-  private Optional<String> trouble(Pod pod, boolean answers, Instant now) {
+  private Optional<String> problem(Pod pod, boolean answers, Instant now) {
     boolean slow = now.isAfter(PodMapper.readinessSince(pod).plus(PodMapper.SLOW_TO_START));
     return PodMapper.messageOf(pod)
         .filter(_ -> !answers && !PodMapper.awaitsVolume(pod, now))
-        .or(() -> PodMapper.lastWords(pod, now).filter(_ -> !answers && !PodMapper.isReady(pod)))
+        .or(() -> PodMapper.terminationMessage(pod, now).filter(_ -> !answers && !PodMapper.isReady(pod)))
         .or(() -> slow && PodMapper.isBeingCreated(pod) ? latestWarning(pod) : Optional.empty())
         .or(() -> PodMapper.otherContainer(pod, slow));
   }

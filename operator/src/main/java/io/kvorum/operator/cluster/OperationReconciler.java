@@ -24,7 +24,7 @@ import java.time.Instant;
 public final class OperationReconciler implements Reconciler<StoreOperation> {
 
   /// Rechecks periodically, because the cluster may be deleted while its operation runs.
-  private static final Duration LOOK_AGAIN_AFTER = Duration.ofSeconds(10);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
   private final KubernetesClient client;
   private final Clock clock = Clock.systemUTC();
@@ -64,6 +64,6 @@ public final class OperationReconciler implements Reconciler<StoreOperation> {
         ? SavedStatus.expire(client, there, due, clock.instant())
             .map(control::rescheduleAfter)
             .orElse(control)
-        : control.rescheduleAfter(LOOK_AGAIN_AFTER);
+        : control.rescheduleAfter(POLL_INTERVAL);
   }
 }

@@ -101,7 +101,7 @@ public final class CorruptionRules {
   }
 
   /// What the operator does about the alarm.
-  public static String outlook(Situation s) {
+  public static String remediation(Situation s) {
     if (isFenced(s)) {
       return "a cut-over has fenced this cluster, so its clients belong at the new one";
     }

@@ -28,7 +28,7 @@ import io.kvorum.operator.store.AdminClient.StatusOutcome;
 import io.kvorum.operator.store.DataHash;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.MemberReply;
-import io.kvorum.operator.store.SpaceMemory;
+import io.kvorum.operator.store.SpaceHistory;
 import io.kvorum.operator.store.StatusReply;
 import io.kvorum.operator.store.StoreException;
 import java.net.InetSocketAddress;
@@ -235,7 +235,7 @@ public final class MemberCalls implements MemberStatusSource {
   }
 
   private SpaceUsage space(ClusterSettings settings, Pod pod, StatusReply reply) {
-    SpaceMemory memory = stores.memory();
+    SpaceHistory memory = stores.memory();
     long old = memory.oldRevision(reply.revision(), settings.retention());
     return memory.complete(reply.space(), reply.memberId(), MemberArguments.quotaBytes(pod), old);
   }

@@ -118,7 +118,7 @@ public final class MembershipRules {
     ObservedMember member = Objects.requireNonNull(victim.member());
     boolean staysAway =
         isAwayDuringMove(s, victim)
-            && (s.isDrained(member) || s.isSuspended(member) || s.outlook(member).needsOwner());
+            && (s.isDrained(member) || s.isSuspended(member) || s.remediation(member).needsOwner());
     return s.ownVoters().stream()
         .filter(each -> staysAway && each.healthy() && s.recordedDegradation(each).isPresent())
         .filter(each -> mayLose(s, each))
@@ -227,14 +227,14 @@ public final class MembershipRules {
   /// policy, and waits only for a learner that is about to replace the voter anyway.
   public static boolean due(Situation s, ListedMember listed) {
     ObservedMember member = Objects.requireNonNull(listed.member());
-    if (s.endangersQuorum(listed) && s.outlook(member).mayBeReplaced()) {
+    if (s.endangersQuorum(listed) && s.remediation(member).mayBeReplaced()) {
       return true;
     }
     boolean requested =
         s.isToBeReplaced(listed)
             && (CorruptionRules.doubtsData(s)
                 || s.learners().stream().allMatch(each -> each.member() == null));
-    return !listed.healthy() && (requested || s.outlook(member).isDue());
+    return !listed.healthy() && (requested || s.remediation(member).isDue());
   }
 
   /// Names the new member first. If the old member's data may be intact, the new Pod must also
@@ -304,7 +304,7 @@ public final class MembershipRules {
     return successor != null
         && successor.pod() instanceof PodState.Present pod
         && switch (pod.node()) {
-          case READY, UNKNOWN -> pod.trouble() == PodState.Trouble.STUCK;
+          case READY, UNKNOWN -> pod.problem() == PodState.Problem.STUCK;
           case NOT_READY, GONE -> true;
           case UNBOUND ->
               s.observed().now().isAfter(replacement.startedAt().plus(LEARNER_START_LIMIT));
@@ -345,7 +345,7 @@ public final class MembershipRules {
       case PodState.Present pod ->
           pod.node().mayBeReady()
                   && pod.phase() == PodState.Phase.RUNNING
-                  && pod.trouble() == PodState.Trouble.NONE
+                  && pod.problem() == PodState.Problem.NONE
               ? Optional.empty()
               : Optional.of(
                   new Step.Wait(name + " must start before the failed member is removed"));
@@ -368,7 +368,7 @@ public final class MembershipRules {
                 && (refused
                     || (!mayBeBusy(s, next)
                         && !s.operationIsYoungerThan(
-                            next.has(PodState.Trouble.UNSCHEDULABLE)
+                            next.has(PodState.Problem.UNSCHEDULABLE)
                                 ? MOVE_PLACEMENT_LIMIT
                                 : LEARNER_START_LIMIT))))
         .map(next ->

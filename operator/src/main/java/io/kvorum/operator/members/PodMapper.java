@@ -19,7 +19,7 @@ import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.PodState.NodeState;
 import io.kvorum.operator.model.PodState.Phase;
 import io.kvorum.operator.model.PodState.Role;
-import io.kvorum.operator.model.PodState.Trouble;
+import io.kvorum.operator.model.PodState.Problem;
 import io.kvorum.operator.objects.ClusterSettings;
 import io.kvorum.operator.objects.Labels;
 import io.kvorum.operator.objects.MemberArguments;
@@ -74,7 +74,7 @@ public final class PodMapper {
         PodRevision.identity(settings, pod),
         role(pod),
         name.isEmpty() ? NodeState.UNBOUND : nodeState(pod, node, !nodes.isEmpty()),
-        trouble(pod, now),
+        problem(pod, now),
         restarts(pod, now),
         exitCode(pod, now),
         initialPeerUrls(pod),
@@ -210,12 +210,12 @@ public final class PodMapper {
             .anyMatch(c -> "Ready".equals(c.getType()) && "True".equals(c.getStatus()));
   }
 
-  private static Trouble trouble(Pod pod, Instant now) {
+  private static Problem problem(Pod pod, Instant now) {
     if (pod.getStatus() != null && "Evicted".equals(pod.getStatus().getReason())) {
-      return Trouble.EVICTED;
+      return Problem.EVICTED;
     }
     if (hasCondition(pod, "PodScheduled", "False", "Unschedulable") && !awaitsVolume(pod, now)) {
-      return Trouble.UNSCHEDULABLE;
+      return Problem.UNSCHEDULABLE;
     }
     Optional<ContainerStatus> container = container(pod);
     String waiting =
@@ -225,23 +225,23 @@ public final class PodMapper {
             .map(w -> w.getReason())
             .orElse("");
     if (IMAGE_ERRORS.contains(waiting)) {
-      return Trouble.IMAGE;
+      return Problem.IMAGE;
     }
     if (CONFIGURATION_ERRORS.contains(waiting)) {
-      return Trouble.CONFIGURATION;
+      return Problem.CONFIGURATION;
     }
     if (dueAt(pod).filter(due -> now.isAfter(due.plus(OVERDUE))).isPresent()) {
-      return Trouble.STUCK;
+      return Problem.STUCK;
     }
     if (isStable(pod, now)
         && role(pod) != Role.SUSPENDED
         && container.filter(store -> Boolean.TRUE.equals(store.getReady())).isEmpty()
         && now.isAfter(readinessSince(pod).plus(STABLE))) {
-      return Trouble.UNREADY;
+      return Problem.UNREADY;
     }
     return end(pod, now).filter(PodMapper::isOutOfMemory).isPresent() && !isReady(pod)
-        ? Trouble.OUT_OF_MEMORY
-        : Trouble.NONE;
+        ? Problem.OUT_OF_MEMORY
+        : Problem.NONE;
   }
 
   /// The kernel has killed it, or its heap was full. A replacement would fare no better.
@@ -325,7 +325,7 @@ public final class PodMapper {
 
   /// The exit code of a member that has failed, with the last line of its log. One that was killed
   /// by a signal has not said why.
-  public static Optional<String> lastWords(Pod pod, Instant now) {
+  public static Optional<String> terminationMessage(Pod pod, Instant now) {
     return end(pod, now)
         .filter(end -> end.getExitCode() != null && end.getExitCode() != 0)
         .map(end -> {

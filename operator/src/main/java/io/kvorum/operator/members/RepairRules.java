@@ -51,7 +51,7 @@ public final class RepairRules {
     return member.pod() instanceof PodState.Present pod
         && pod.terminating()
         && pod.node().mayBeReady()
-        && pod.trouble() != PodState.Trouble.STUCK;
+        && pod.problem() != PodState.Problem.STUCK;
   }
 
   private static Stream<Step> stopPod(ObservedMember member) {
@@ -103,7 +103,7 @@ public final class RepairRules {
     return switch (member.pod()) {
       case PodState.Absent() ->
           DataSafety.hasData(member)
-                  && (!s.isUnheard() || s.observed().refused().acceptsPod())
+                  && (!s.isNeverSeen() || s.observed().refused().acceptsPod())
                   && (member.record().phase().votes() || member.seed() || !s.awaitsSecondLearner())
               ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
               : Optional.empty();
@@ -122,7 +122,7 @@ public final class RepairRules {
     if (member.isSuspended()) {
       return Optional.empty();
     }
-    if (pod.trouble() == PodState.Trouble.UNSCHEDULABLE
+    if (pod.problem() == PodState.Problem.UNSCHEDULABLE
         && pod.placement().restricted()
         && (member.record().phase().votes() || s.ownVoters().size() < s.wanted())
         && s.avoided(member).equals(Spread.Avoided.NOTHING)) {
@@ -140,7 +140,7 @@ public final class RepairRules {
       return Optional.of(
           s.begin(ChangeType.UPDATE_MEMBER, member.name(), "it fails with the old Pod spec"));
     }
-    if (isCutOffByItsPod(s, member) && retries && !s.outlook(member).keepsPod()) {
+    if (isCutOffByItsPod(s, member) && retries && !s.remediation(member).keepsPod()) {
       return delete(member, pod, "it has no leader; retrying with the current Pod spec");
     }
     ListedMember listed = s.listingOf(member);
@@ -232,7 +232,7 @@ public final class RepairRules {
         startsAs,
         initialCluster(s, member),
         s.schemeOf(member),
-        s.wantsSuspended(member) || s.isOnTrial(member) ? PodState.Role.SUSPENDED : role,
+        s.wantsSuspended(member) || s.isCanary(member) ? PodState.Role.SUSPENDED : role,
         votes ? "" : predecessor(s, member),
         s.avoided(member),
         reason);

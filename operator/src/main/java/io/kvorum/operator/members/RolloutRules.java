@@ -58,7 +58,7 @@ public final class RolloutRules {
     return listed.member() != null
         && !s.canary().precedesOldSettings(listed.member())
         && listed.member().pod() instanceof PodState.Present pod
-        && pod.trouble() == PodState.Trouble.UNSCHEDULABLE;
+        && pod.problem() == PodState.Problem.UNSCHEDULABLE;
   }
 
   public static Optional<Step> rollOut(Situation s) {
@@ -140,7 +140,7 @@ public final class RolloutRules {
       return new Step.Wait(
           "restarting " + listed.name() + " would leave too few healthy voters for a quorum");
     }
-    if (listed.member() != null && s.outlook(listed.member()).keepsPod()) {
+    if (listed.member() != null && s.remediation(listed.member()).keepsPod()) {
       return new Step.Wait(listed.name() + " is unhealthy: " + s.diagnose(listed).why());
     }
     Optional<ListedMember> unready =

@@ -103,7 +103,7 @@ public record Canary(Situation s) {
         && learner.pod() instanceof PodState.Present pod
         && s.needsNewPod(learner, pod)
         && (s.isCrashLooping(learner)
-            || learner.has(PodState.Trouble.IMAGE)
+            || learner.has(PodState.Problem.IMAGE)
             || (!learner.isReady() && !s.operationIsYoungerThan(OLD_SETTINGS_LIMIT)));
   }
 
@@ -142,7 +142,7 @@ public record Canary(Situation s) {
     StoreMemberRecord.Outage outage = member.record().outage();
     return s.needsNewPod(member, pod)
         && s.objection(DataSafety.withoutPod(member, pod, "")).isEmpty()
-        && (pod.trouble() != PodState.Trouble.NONE || s.isCrashLooping(member))
+        && (pod.problem() != PodState.Problem.NONE || s.isCrashLooping(member))
         && (member.answers() ? isStranded(member) : !pod.ready() && !awaitsNode(member))
         && (!s.hasQuorum() || (outage != null && isOverdue(outage.since())));
   }
@@ -151,13 +151,13 @@ public record Canary(Situation s) {
   /// has only just returned, would explain it.
   private boolean isStranded(ObservedMember member) {
     return member.isCutOff()
-        && (s.outlook(member).diagnosis().remedy() == MemberDiagnosis.Remedy.OWNER
+        && (s.remediation(member).diagnosis().remedy() == MemberDiagnosis.Remedy.OWNER
             || (member.record().phase().votes()
                 && s.spread().voters().stream()
                     .allMatch(voter ->
                         voter.isCutOff()
                             && DataSafety.pinsVolume(voter.pod())
-                            && (hasNewSettings(voter) || voter.has(PodState.Trouble.UNREADY)))));
+                            && (hasNewSettings(voter) || voter.has(PodState.Problem.UNREADY)))));
   }
 
   /// Whether the member's node explains why it is down. But the edit may lead to other nodes, so
@@ -206,7 +206,7 @@ public record Canary(Situation s) {
   private boolean failsWithNewSettings(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod
         && !s.isOutdated(member, pod)
-        && (pod.trouble() != PodState.Trouble.NONE || pod.restarts() > 0);
+        && (pod.problem() != PodState.Problem.NONE || pod.restarts() > 0);
   }
 
   private List<ObservedMember> members() {

@@ -3,15 +3,15 @@ package io.kvorum.operator.model;
 import io.kvorum.crds.Reason;
 import io.kvorum.operator.model.MemberDiagnosis.Remedy;
 import io.kvorum.operator.model.PodState.NodeState;
-import io.kvorum.operator.model.PodState.Trouble;
+import io.kvorum.operator.model.PodState.Problem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// Finds out why a member cannot do its work, and what the remedy is. [Outlook] then says when that
-/// is applied.
+/// Finds out why a member cannot do its work, and what the remedy is. [Remediation] then says when
+/// that is applied.
 ///
 /// The messages contain no counters or times, because each change of a message costs a write to the
 /// StoreMember.
@@ -87,7 +87,7 @@ public final class FailureDetector {
     }
     if (up.leaderId().isEmpty()) {
       String advice = "check NetworkPolicies and DNS for port " + Naming.PEER_PORT;
-      return member.has(Trouble.UNREADY) && s.hasQuorum()
+      return member.has(Problem.UNREADY) && s.hasQuorum()
           ? ownFault(Reason.NO_LEADER, "it has no leader", advice)
           : waits(Reason.NO_LEADER, "it has no leader", advice);
     }
@@ -172,14 +172,14 @@ public final class FailureDetector {
                     "its node is gone",
                     Remedy.REPLACE_LATER,
                     "it returns if another node can attach its volume");
-            case READY, UNBOUND, UNKNOWN -> ofTrouble(pod);
+            case READY, UNBOUND, UNKNOWN -> ofProblem(pod);
           };
     };
   }
 
   /// A Pod that fits no node is most likely held by its volume to the node that it last ran on.
   private NodeState nodeOf(PodState.Present pod) {
-    if (pod.trouble() != Trouble.UNSCHEDULABLE
+    if (pod.problem() != Problem.UNSCHEDULABLE
         || member.node().isEmpty()
         || s.observed().nodes().isEmpty()) {
       return pod.node();
@@ -188,8 +188,8 @@ public final class FailureDetector {
     return last == null ? NodeState.GONE : last.ready() ? pod.node() : NodeState.NOT_READY;
   }
 
-  private MemberDiagnosis ofTrouble(PodState.Present pod) {
-    return switch (pod.trouble()) {
+  private MemberDiagnosis ofProblem(PodState.Present pod) {
+    return switch (pod.problem()) {
       case UNSCHEDULABLE ->
           nodeAway(
               Reason.UNSCHEDULABLE,

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// What only the status needs to know of a member.
 ///
 /// @param throttlingMillicores its CPU limit while that slows it down, and otherwise 0
-/// @param trouble Kubernetes' message on why the Pod is not running
+/// @param problem Kubernetes' message on why the Pod is not running
 /// @param unbound whether that message is about a claim that gets no volume
 /// @param since the Pod's creation time
 /// @param expandedAt when the operator last asked for a larger volume; long ago if unknown
@@ -16,7 +16,7 @@ public record MemberDetails(
     int featureLevel,
     int throttlingMillicores,
     long databaseBytes,
-    @Nullable String trouble,
+    @Nullable String problem,
     boolean unbound,
     Instant since,
     Instant expandedAt) {

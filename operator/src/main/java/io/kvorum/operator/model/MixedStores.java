@@ -42,7 +42,7 @@ public final class MixedStores {
 
   /// Whether no store is chosen yet, and no Pod is in the client Service.
   public static boolean keepsClientsOut(Situation s) {
-    return s.isUnheard()
+    return s.isNeverSeen()
         && s.observed().leftovers().pods().isEmpty()
         && s.observed().members().stream()
             .noneMatch(

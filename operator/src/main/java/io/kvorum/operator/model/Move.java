@@ -75,7 +75,7 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
                     s.recordedDegradation(listed).stream()
                         .map(begun -> offItsNode(s, listed, begun.reason()))),
             own.stream()
-                .filter(listed -> listed.sick() && s.outlook(member(listed)).isDue())
+                .filter(listed -> listed.sick() && s.remediation(member(listed)).isDue())
                 .map(listed -> offItsNode(s, listed, s.diagnose(listed).why())))
         .findFirst();
   }
@@ -99,7 +99,7 @@ public record Move(ListedMember voter, String why, Spread.Avoided avoided, boole
                 && own.size() > 1
                 && !listed.sick()
                 && s.catchUp(member(listed)).isEmpty()
-                && member(listed).has(PodState.Trouble.UNREADY))
+                && member(listed).has(PodState.Problem.UNREADY))
         .map(listed -> new Move(listed, "it does not become ready", Spread.Avoided.NOTHING, true));
   }
 

@@ -26,8 +26,8 @@ public record ObservedMember(
         : record.node();
   }
 
-  public boolean has(PodState.Trouble trouble) {
-    return pod instanceof PodState.Present there && there.trouble() == trouble;
+  public boolean has(PodState.Problem problem) {
+    return pod instanceof PodState.Present there && there.problem() == problem;
   }
 
   /// Whether its volume was made for another class or a larger size than the spec has now.

@@ -21,7 +21,7 @@ public sealed interface PodState {
       String template,
       Role role,
       NodeState node,
-      Trouble trouble,
+      Problem problem,
       int restarts,
       OptionalInt exitCode,
       Set<String> initialPeerUrls,
@@ -72,7 +72,7 @@ public sealed interface PodState {
   }
 
   /// Why the container is not running, according to Kubernetes.
-  enum Trouble {
+  enum Problem {
     NONE,
     UNSCHEDULABLE,
     IMAGE,

@@ -313,8 +313,8 @@ public final class Situation {
     return listed.member() == null ? 0 : listed.member().serial();
   }
 
-  public Outlook outlook(ObservedMember member) {
-    return new Outlook(this, member, FailureDetector.diagnose(this, member));
+  public Remediation remediation(ObservedMember member) {
+    return new Remediation(this, member, FailureDetector.diagnose(this, member));
   }
 
   /// Whether its container keeps exiting, even if it runs just now.
@@ -488,7 +488,7 @@ public final class Situation {
 
   /// Whether the member is a successor that is not in the member list yet. Its Pod only shows that
   /// it gets a node and its volume, and runs no store.
-  public boolean isOnTrial(ObservedMember member) {
+  public boolean isCanary(ObservedMember member) {
     return !member.seed()
         && member.record().memberId() == null
         && listingOf(member) == null
@@ -625,7 +625,7 @@ public final class Situation {
 
   /// Whether the cluster was put together from what an earlier one left, and has never responded. A
   /// backup tool may still be bringing its volumes back.
-  public boolean isUnheard() {
+  public boolean isNeverSeen() {
     return clusterRecord().bootstrapped() && clusterRecord().clusterId() == null && !listKnown();
   }
 }

@@ -175,7 +175,7 @@ public final class RecoveryRequests {
     }
     return switch (member.pod()) {
       case PodState.Absent() -> s.observed().refused().equals(ObservedState.Refused.NOTHING);
-      case PodState.Present pod when pod.terminating() || pod.trouble() != PodState.Trouble.NONE ->
+      case PodState.Present pod when pod.terminating() || pod.problem() != PodState.Problem.NONE ->
           false;
       case PodState.Present pod when pod.phase() == PodState.Phase.PENDING ->
           pod.node().mayBeReady() || pod.node() == PodState.NodeState.UNBOUND;
@@ -373,7 +373,7 @@ public final class RecoveryRequests {
       case STARTING ->
           candidate != null
                   && candidate.pod() instanceof PodState.Present pod
-                  && (pod.restarts() > 0 || pod.trouble() != PodState.Trouble.NONE)
+                  && (pod.restarts() > 0 || pod.problem() != PodState.Problem.NONE)
               ? Optional.of(
                   "Pod %s does not start; see kubectl describe pod %1$s -n %2$s"
                       .formatted(candidate.name(), s.naming().namespace()))

@@ -194,7 +194,7 @@ public final class RecoveryRules {
             .flatMap(voter -> Stream.ofNullable(voter.member()))
             .flatMap(member ->
                 Optional.ofNullable(member.record().outage())
-                    .map(outage -> s.outlook(member).replacementTime().orElse(outage.since()))
+                    .map(outage -> s.remediation(member).replacementTime().orElse(outage.since()))
                     .stream())
             .anyMatch(due -> due.plus(YIELD_LIMIT).isAfter(start));
   }
@@ -344,7 +344,7 @@ public final class RecoveryRules {
   static boolean lingers(PodState.Present pod) {
     return pod.node() == PodState.NodeState.NOT_READY
         || pod.node() == PodState.NodeState.GONE
-        || pod.trouble() == PodState.Trouble.STUCK;
+        || pod.problem() == PodState.Problem.STUCK;
   }
 
   private static Step copy(Situation s, RecoveryRecord recovery, ObservedMember candidate) {

@@ -104,13 +104,13 @@ public final class SourceSettings {
   }
 
   List<String> unknownParts() {
-    return SourceShape.unknownParts(pod, this);
+    return SourcePodSpec.unknownParts(pod, this);
   }
 
   /// Whether the data seems to be on no persistent volume. `false` does not mean that it is safe.
   boolean losesData() {
     Predicate<JsonNode> persists =
-        mount -> SourceShape.is("persistentVolumeClaim|hostPath|nfs", pod, mount);
+        mount -> SourcePodSpec.is("persistentVolumeClaim|hostPath|nfs", pod, mount);
     return container.path("volumeMounts").valueStream().noneMatch(persists)
         || Stream.of("ETCD_DATA_DIR", "ETCD_WAL_DIR")
             .flatMap(name -> directory(name).stream())

@@ -132,8 +132,8 @@ public final class AdminClient implements AutoCloseable {
   private final Set<MemberEndpoint> watched = ConcurrentHashMap.newKeySet();
   private final SeenRevisions revisions;
   private final Runnable guard;
-  private final SpaceMemory memory =
-      new SpaceMemory(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
+  private final SpaceHistory memory =
+      new SpaceHistory(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
   private volatile @Nullable String accessDenied;
   private Supplier<List<AuthenticateRequest>> logins = List::of;
   private volatile Runnable leaderLost = () -> {};
@@ -168,7 +168,7 @@ public final class AdminClient implements AutoCloseable {
     login = Login.NONE;
   }
 
-  public SpaceMemory memory() {
+  public SpaceHistory memory() {
     return memory;
   }
 

@@ -121,7 +121,7 @@ final class ScheduleSimulation {
             null);
     ScheduleDecision decision =
         SchedulePlanner.next(
-            settings, StoreStates.read(state, "u", ScheduleMemory.class), observed);
+            settings, StoreStates.read(state, "u", ScheduleState.class), observed);
     state = new StoreState();
     state.setSpec(StoreStates.spec("u", decision.memory()));
     status = ScheduleStatusBuilder.of(settings, observed, decision, status);
@@ -133,7 +133,7 @@ final class ScheduleSimulation {
     return decision;
   }
 
-  private void create(ScheduleMemory.Current run) {
+  private void create(ScheduleState.Current run) {
     assertThat(obstacle).as("an obstacle when a run starts").isNull();
     assertThat(settings.spec().paused()).isFalse();
     assertThat(runs).as("one run at a time").allMatch(other -> other.phase().isFinal());

@@ -68,7 +68,7 @@ final class BuggyPlanners {
   }
 
   static PodState.Present with(
-      PodState.Present p, String template, PodState.Trouble trouble, OptionalInt exitCode) {
+      PodState.Present p, String template, PodState.Problem problem, OptionalInt exitCode) {
     return new PodState.Present(
         p.uid(),
         p.terminating(),
@@ -77,7 +77,7 @@ final class BuggyPlanners {
         template,
         p.role(),
         p.node(),
-        trouble,
+        problem,
         p.restarts(),
         exitCode,
         p.initialPeerUrls(),
@@ -230,11 +230,11 @@ final class BuggyPlanners {
 
   static Step ofExitCodes(DesiredState desired, ObservedState o) {
     return PlannerSimulationTest.sound(
-        desired, withPods(o, p -> with(p, p.template(), p.trouble(), OptionalInt.empty())));
+        desired, withPods(o, p -> with(p, p.template(), p.problem(), OptionalInt.empty())));
   }
 
-  static ObservedState ofTroubles(ObservedState o) {
-    return withPods(o, p -> with(p, p.template(), PodState.Trouble.NONE, p.exitCode()));
+  static ObservedState ofProblems(ObservedState o) {
+    return withPods(o, p -> with(p, p.template(), PodState.Problem.NONE, p.exitCode()));
   }
 
   static Step ofCommonCauses(DesiredState desired, ObservedState o) {
@@ -359,13 +359,13 @@ final class BuggyPlanners {
                 : m);
   }
 
-  static UnaryOperator<ObservedState> without(PodState.Trouble trouble) {
+  static UnaryOperator<ObservedState> without(PodState.Problem problem) {
     return o ->
         withPods(
             o,
             p ->
-                p.trouble() == trouble
-                    ? with(p, p.template(), PodState.Trouble.NONE, p.exitCode())
+                p.problem() == problem
+                    ? with(p, p.template(), PodState.Problem.NONE, p.exitCode())
                     : p);
   }
 
@@ -512,7 +512,7 @@ final class BuggyPlanners {
         p.template(),
         p.role(),
         node,
-        p.trouble(),
+        p.problem(),
         restarts,
         p.exitCode(),
         p.initialPeerUrls(),

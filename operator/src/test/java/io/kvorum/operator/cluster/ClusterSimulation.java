@@ -87,7 +87,7 @@ public final class ClusterSimulation {
 
   private int requestsMade;
 
-  private Instant lastLook = Instant.EPOCH;
+  private Instant lastPoll = Instant.EPOCH;
   public DesiredState desired;
 
   /// What [CutOverSimulation] shows of an import.
@@ -678,14 +678,14 @@ public final class ClusterSimulation {
     boolean hibernates =
         desired.replicas() == 0
             && kubernetes.volumes.values().stream().noneMatch(volume -> volume.terminating);
-    if (now.isAfter(lastLook.plus(StoreMemberRecord.Outage.LONGEST_PAUSE))) {
+    if (now.isAfter(lastPoll.plus(StoreMemberRecord.Outage.LONGEST_PAUSE))) {
       silentSince.clear();
       sickSince.clear();
     }
     if (hibernates) {
       silentSince.keySet().removeIf(id -> !kubernetes.pods.containsKey(nameOf(id)));
     }
-    lastLook = now;
+    lastPoll = now;
     List<String> running = runningVoters(Duration.ZERO);
     for (String id : running) {
       if (isSick(nameOf(id))) {
@@ -712,7 +712,7 @@ public final class ClusterSimulation {
   /// A member that may come back is given up only after it was waited for, and when somebody else
   /// has started on a node that Kubernetes takes for ready, unless its own container runs and
   /// fails.
-  private void checkPatience(Step.RemoveMember remove) {
+  private void checkTimeout(Step.RemoveMember remove) {
     boolean surplus = store.voters().size() > Math.max(1, desired.replicas());
     Volume volume = volumeOf(remove.id());
     if (surplus
@@ -931,8 +931,8 @@ public final class ClusterSimulation {
         pod.role,
         kubernetes.node(pod, now),
         pod.running && now.isAfter(pod.readyAt.plus(FakeKubernetes.STABLE))
-            ? PodState.Trouble.UNREADY
-            : pod.trouble,
+            ? PodState.Problem.UNREADY
+            : pod.problem,
         pod.restarts,
         pod.exitCode,
         pod.initialPeerUrls,
@@ -1104,7 +1104,7 @@ public final class ClusterSimulation {
       recoveries.check(step);
     }
     if (step instanceof Step.RemoveMember remove && !refused) {
-      checkPatience(remove);
+      checkTimeout(remove);
     }
     if (step instanceof Step.UpdateClusterState(ClusterRecord next, var _)
         && stateVersion == kubernetes.stateVersion

@@ -11,7 +11,7 @@ import io.kvorum.crds.StoreBackupStatus;
 import io.kvorum.operator.backup.BackupSource;
 import io.kvorum.operator.backup.ObservedSchedule;
 import io.kvorum.operator.backup.ScheduleDecision;
-import io.kvorum.operator.backup.ScheduleMemory;
+import io.kvorum.operator.backup.ScheduleState;
 import io.kvorum.operator.backup.SchedulePlanner;
 import io.kvorum.operator.backup.ScheduleSettings;
 import io.kvorum.operator.model.RecoveryRecord;
@@ -45,7 +45,7 @@ final class FakeBackups {
   private final List<FakeBucket.Cluster> copies = new ArrayList<>();
 
   private ScheduleSettings settings = USUAL;
-  private Optional<ScheduleMemory> memory = Optional.empty();
+  private Optional<ScheduleState> memory = Optional.empty();
   private FakeBucket.Cluster cluster;
   private FakeBucket.Data oldVolumes = FakeBucket.Data.EMPTY;
   private Instant wakeAt = Instant.MIN;
@@ -178,7 +178,7 @@ final class FakeBackups {
     return decision;
   }
 
-  private ObservedSchedule.Run run(ScheduleMemory.Current run) {
+  private ObservedSchedule.Run run(ScheduleState.Current run) {
     boolean saved =
         bucket.save(
             cluster, run.type() != BackupType.DELTA, world.now, jobsFail ? 0 : callsOfNextJob);

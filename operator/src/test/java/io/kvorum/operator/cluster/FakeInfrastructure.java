@@ -55,31 +55,31 @@ final class FakeInfrastructure {
   }
 
   /// What keeps the Pod from running.
-  static PodState.Trouble trouble(PodSpec pod) {
+  static PodState.Problem problem(PodSpec pod) {
     Container main = pod.getContainers().getFirst();
     if (isMissing(pod.getNodeSelector())
         || amount(main.getResources().getRequests(), "cpu", 0) > NODE_CPUS) {
-      return PodState.Trouble.UNSCHEDULABLE;
+      return PodState.Problem.UNSCHEDULABLE;
     }
     if (isMissing(pod.getVolumes())) {
-      return PodState.Trouble.STUCK;
+      return PodState.Problem.STUCK;
     }
     if (isMissing(main.getImage())
         || isMissing(pod.getImagePullSecrets())
         || main.getImagePullPolicy().equals("Never")) {
-      return PodState.Trouble.IMAGE;
+      return PodState.Problem.IMAGE;
     }
     if (isMissing(List.of(main.getEnv(), main.getEnvFrom(), main.getCommand()))) {
-      return PodState.Trouble.CONFIGURATION;
+      return PodState.Problem.CONFIGURATION;
     }
     return amount(main.getResources().getLimits(), "memory", Long.MAX_VALUE) < LEAST_MEMORY_BYTES
-        ? PodState.Trouble.OUT_OF_MEMORY
-        : PodState.Trouble.NONE;
+        ? PodState.Problem.OUT_OF_MEMORY
+        : PodState.Problem.NONE;
   }
 
   /// The code with which a member exits at once; 0 if it runs.
   static int exitCode(Pod pod, long volumeBytes) {
-    if (trouble(pod.getSpec()) == PodState.Trouble.OUT_OF_MEMORY) {
+    if (problem(pod.getSpec()) == PodState.Problem.OUT_OF_MEMORY) {
       return 137;
     }
     if (maxRequestBytes(pod) > Integer.MAX_VALUE) {
@@ -100,7 +100,7 @@ final class FakeInfrastructure {
     Pod pod = job.pod();
     return job.refusal().isEmpty()
         && admits(pod)
-        && trouble(pod.getSpec()) == PodState.Trouble.NONE;
+        && problem(pod.getSpec()) == PodState.Problem.NONE;
   }
 
   static boolean succeeds(CtlJob job) {

@@ -68,10 +68,10 @@ final class FakeKubernetes {
     Instant readyAt = Instant.EPOCH;
     int restarts;
     OptionalInt exitCode = OptionalInt.empty();
-    PodState.Trouble trouble = PodState.Trouble.NONE;
+    PodState.Problem problem = PodState.Problem.NONE;
 
     /// What its spec causes on any node.
-    PodState.Trouble defect = PodState.Trouble.NONE;
+    PodState.Problem defect = PodState.Problem.NONE;
 
     /// Its spec makes the member exit at once, with this code; 0 if it does not.
     int exitsWith;
@@ -330,14 +330,14 @@ final class FakeKubernetes {
     boolean nowhere =
         node < 0
             || unplaceable.contains(pod.template)
-            || pod.defect == PodState.Trouble.UNSCHEDULABLE
+            || pod.defect == PodState.Problem.UNSCHEDULABLE
             || volume.terminating
             || volume.capacity == 0;
     if (nowhere) {
-      pod.trouble = PodState.Trouble.UNSCHEDULABLE;
+      pod.problem = PodState.Problem.UNSCHEDULABLE;
       return;
     }
-    pod.trouble = PodState.Trouble.NONE;
+    pod.problem = PodState.Problem.NONE;
     pod.node = node;
     pod.scheduledAt = now;
     volume.node = node;
@@ -347,11 +347,11 @@ final class FakeKubernetes {
     Volume volume = volumes.get(name);
     if (pod.node >= 0 && !pod.mounted && volume != null) {
       pod.mounted =
-          !volume.unmountable && (pod.defect == PodState.Trouble.NONE || pod.exitsWith != 0);
+          !volume.unmountable && (pod.defect == PodState.Problem.NONE || pod.exitsWith != 0);
       boolean stuck = !pod.mounted && now.isAfter(pod.scheduledAt.plus(STUCK_AFTER));
-      pod.trouble = stuck ? PodState.Trouble.STUCK : PodState.Trouble.NONE;
-      if (pod.defect != PodState.Trouble.NONE && pod.defect != PodState.Trouble.STUCK) {
-        pod.trouble = pod.defect;
+      pod.problem = stuck ? PodState.Problem.STUCK : PodState.Problem.NONE;
+      if (pod.defect != PodState.Problem.NONE && pod.defect != PodState.Problem.STUCK) {
+        pod.problem = pod.defect;
       }
     }
   }

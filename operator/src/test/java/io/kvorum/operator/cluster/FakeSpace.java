@@ -6,7 +6,7 @@ import io.kvorum.operator.cluster.FakeKubernetes.Pod;
 import io.kvorum.operator.model.SpaceUsage;
 import io.kvorum.operator.model.Step;
 import io.kvorum.operator.model.StoreAlarm;
-import io.kvorum.operator.store.SpaceMemory;
+import io.kvorum.operator.store.SpaceHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -32,7 +32,7 @@ final class FakeSpace {
   final Map<String, Long> quotas = new HashMap<>();
 
   private final TreeMap<Instant, Long> revisions = new TreeMap<>(Map.of(Instant.MIN, 0L));
-  private SpaceMemory memory;
+  private SpaceHistory memory;
   private long revision;
   private long compacted;
   private long unspentMillis;
@@ -50,11 +50,11 @@ final class FakeSpace {
 
   FakeSpace(ClusterSimulation world) {
     this.world = world;
-    this.memory = new SpaceMemory(() -> world.now);
+    this.memory = new SpaceHistory(() -> world.now);
   }
 
   void restartOperator() {
-    memory = new SpaceMemory(() -> world.now);
+    memory = new SpaceHistory(() -> world.now);
   }
 
   boolean isFull() {

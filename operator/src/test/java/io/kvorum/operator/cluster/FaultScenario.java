@@ -114,7 +114,7 @@ final class FaultScenario {
   void runWithOperations(RandomGenerator asking) {
     liveThroughFaults(() -> askOrCancel(asking));
     reviveNodes();
-    status.expectNoTrouble();
+    status.expectNoProblems();
     String member = anyMember(asking);
     requireSuccess(OperationType.MOVE_LEADER, member);
     assertThat(world.nameOf(String.valueOf(world.store.leader()))).isEqualTo(member);
@@ -350,7 +350,7 @@ final class FaultScenario {
 
   /// Nothing fails, so nothing is Degraded or Stalled.
   private void doPlannedWork() {
-    status.expectNoTrouble();
+    status.expectNoProblems();
     newTemplate(random.nextBoolean() ? Scheme.HTTPS : world.desired.peerScheme());
     awaitHealthyVoters(this::isDone);
     if (random.nextBoolean()) {

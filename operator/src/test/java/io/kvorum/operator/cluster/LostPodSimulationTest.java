@@ -430,7 +430,7 @@ final class LostPodSimulationTest {
     run.sim.onNewPod =
         name -> {
           if (name.equals("demo-4")) {
-            Objects.requireNonNull(run.kubernetes.pods.get(name)).defect = PodState.Trouble.IMAGE;
+            Objects.requireNonNull(run.kubernetes.pods.get(name)).defect = PodState.Problem.IMAGE;
           }
         };
     run.until(() -> run.kubernetes.pods.containsKey("demo-4"));
@@ -844,8 +844,8 @@ final class LostPodSimulationTest {
     void breakPod(String name, Defect defect) {
       var pod = Objects.requireNonNull(kubernetes.pods.get(name));
       switch (defect) {
-        case IMAGE -> pod.defect = PodState.Trouble.IMAGE;
-        case UNSCHEDULABLE -> pod.defect = PodState.Trouble.UNSCHEDULABLE;
+        case IMAGE -> pod.defect = PodState.Problem.IMAGE;
+        case UNSCHEDULABLE -> pod.defect = PodState.Problem.UNSCHEDULABLE;
         case CRASH -> {
           pod.exitsWith = 1;
           pod.running = false;
@@ -986,7 +986,7 @@ final class LostPodSimulationTest {
       long wrong =
           kubernetes.pods.values().stream()
               .filter(each -> each.role == PodState.Role.VOTER)
-              .filter(each -> each.defect == PodState.Trouble.IMAGE)
+              .filter(each -> each.defect == PodState.Problem.IMAGE)
               .count();
       require(wrong <= mostWrongPods, "a wrong edit has reached a quorum");
     }

@@ -459,7 +459,7 @@ final class ManifestSimulation {
         Objects.requireNonNull(
             kubernetes.pods.getOrDefault(name, world.recoveries.fencedPods.get(name)));
     pod.template = PodRevision.identity(settings, real);
-    pod.defect = FakeInfrastructure.trouble(real.getSpec());
+    pod.defect = FakeInfrastructure.problem(real.getSpec());
     pod.exitsWith =
         FakeInfrastructure.exitCode(
             real, Objects.requireNonNull(world.recoveries.volume(name)).bytes);

@@ -103,7 +103,7 @@ final class ObserverTest {
     return volume;
   }
 
-  private ObservedState look() {
+  private ObservedState observe() {
     return view().observed();
   }
 
@@ -141,7 +141,7 @@ final class ObserverTest {
     has(
         RETIRED,
         "items: [{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: demo-2, labels: {kvorum.io/survivor: demo-2, kvorum.io/successor: demo-4, kvorum.io/successor-cluster-id: b2}}}]");
-    ObservedState seen = look();
+    ObservedState seen = observe();
 
     assertThat(seen.recovery().retiredVolumes())
         .containsExactly(new RecoveryState.RetiredVolume("demo-2", "demo-2", 4, "b2"));
@@ -160,7 +160,7 @@ final class ObserverTest {
     has(JOBS, "items: [%s, %s]".formatted(job.formatted(1), job.formatted(3)));
     has(CLAIM, "metadata: {name: demo-1}");
 
-    assertThat(Planner.next(Demo.settings("").desired(), look()).step())
+    assertThat(Planner.next(Demo.settings("").desired(), observe()).step())
         .isEqualTo(new Step.DeleteJob("demo-3", "its record and its volume were lost"));
   }
 
@@ -235,7 +235,7 @@ final class ObserverTest {
           - {apiVersion: kvorum.io/v1beta1, kind: StoreBackup, metadata: {name: b}, status: {clusterID: other, revision: 99}}
         """);
 
-    ObservedState seen = look();
+    ObservedState seen = observe();
     assertThat(seen.recovery().job())
         .isEqualTo(
             new RestoreJobState.Succeeded(
@@ -267,7 +267,7 @@ final class ObserverTest {
         .andReturn(200, pod)
         .always();
 
-    ObservedState seen = look();
+    ObservedState seen = observe();
 
     assertThat(seen.members().getFirst().pod()).isInstanceOf(PodState.Present.class);
     assertThat(seen.supports().mislabelled())
@@ -281,7 +281,7 @@ final class ObserverTest {
         "/api/v1/namespaces/default/persistentvolumeclaims?labelSelector=%21kvorum.io%2Fcluster",
         "items: [{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: demo-1}}]");
 
-    assertThat(Stall.of(Demo.settings("").desired(), look()).map(Stall::reason))
+    assertThat(Stall.of(Demo.settings("").desired(), observe()).map(Stall::reason))
         .contains(Reason.VOLUMES_EXIST);
   }
 
@@ -355,7 +355,7 @@ final class ObserverTest {
         .withPath(CLAIM)
         .andReturn(500, new StatusBuilder().withCode(500).withMessage("later").build())
         .always();
-    assertThat(look().members().getFirst().volume()).isInstanceOf(ReadResult.Unknown.class);
+    assertThat(observe().members().getFirst().volume()).isInstanceOf(ReadResult.Unknown.class);
   }
 
   @Test
@@ -370,7 +370,7 @@ final class ObserverTest {
         .withPath("/api/v1/namespaces/default/secrets/demo-client-bundle")
         .andReturn(403, new StatusBuilder().withCode(403).withMessage("forbidden").build())
         .always();
-    assertThat(look().members().getFirst().health())
+    assertThat(observe().members().getFirst().health())
         .isEqualTo(new MemberHealth.Silent("forbidden"));
   }
 
@@ -378,7 +378,7 @@ final class ObserverTest {
   void claimThatTheCacheLacks_isAskedFor() {
     cached.add(recordOf(Demo.UID));
     server.expect().get().withPath(CLAIM).andReturn(200, volumeOf(Demo.UID)).always();
-    assertThat(look().members().getFirst().volume())
+    assertThat(observe().members().getFirst().volume())
         .isEqualTo(
             new ReadResult.Known<>(
                 new VolumeState.Present("claim", false, false, 1, 0, false, true)));
@@ -392,7 +392,7 @@ final class ObserverTest {
     PersistentVolumeClaim claim = volumeOf(Demo.UID);
     claim.getMetadata().getAnnotations().put("kvorum.io/created-for", createdFor);
     cached.addAll(List.of(record, claim));
-    assertThat(look().members().getFirst().volume())
+    assertThat(observe().members().getFirst().volume())
         .isEqualTo(
             new ReadResult.Known<>(
                 new VolumeState.Present("claim", false, false, 1, 0, false, found)));
@@ -404,7 +404,7 @@ final class ObserverTest {
     PersistentVolumeClaim other = volumeOf(Demo.UID);
     other.getMetadata().setLabels(Map.of());
     server.expect().get().withPath(CLAIM).andReturn(200, other).always();
-    assertThat(look().members().getFirst().volume())
+    assertThat(observe().members().getFirst().volume())
         .isEqualTo(new ReadResult.Known<>(new VolumeState.Foreign()));
   }
 
@@ -413,7 +413,7 @@ final class ObserverTest {
     StoreMember record = recordOf("before");
     cached.add(record);
     cached.add(volumeOf("before"));
-    ObservedState ending = look();
+    ObservedState ending = observe();
     assertThat(ending.members()).isEmpty();
     assertThat(ending.leftovers().earlier())
         .isEqualTo(
@@ -421,7 +421,7 @@ final class ObserverTest {
                 List.of("StoreMember demo-1"), false, List.of(List.of("demo-1"))));
 
     record.getMetadata().setOwnerReferences(List.of());
-    assertThat(look().leftovers().earlier())
+    assertThat(observe().leftovers().earlier())
         .isEqualTo(new ObservedState.Earlier(List.of(), true, List.of(List.of("demo-1"))));
   }
 
@@ -431,7 +431,7 @@ final class ObserverTest {
     PersistentVolumeClaim later = volumeOf("second");
     later.getMetadata().setName("demo-2");
     cached.add(later);
-    assertThat(look().leftovers().earlier().volumes())
+    assertThat(observe().leftovers().earlier().volumes())
         .containsExactly(List.of("demo-1"), List.of("demo-2"));
   }
 
@@ -440,10 +440,10 @@ final class ObserverTest {
     PersistentVolumeClaim own = volumeOf(Demo.UID);
     own.getMetadata().setName("demo-2");
     cached.addAll(List.of(volumeOf("first"), own));
-    assertThat(look().existingVolumes()).containsExactly("demo-2");
+    assertThat(observe().existingVolumes()).containsExactly("demo-2");
 
     own.getMetadata().getAnnotations().put("kvorum.io/adopted-from", "first");
-    assertThat(look().existingVolumes()).containsExactly("demo-2", "demo-1");
+    assertThat(observe().existingVolumes()).containsExactly("demo-2", "demo-1");
   }
 
   @ParameterizedTest
@@ -455,7 +455,7 @@ final class ObserverTest {
             PersistentVolumeClaim.class);
     claim.setMetadata(volumeOf("before").getMetadata());
     cached.add(claim);
-    assertThat(look().existingVolumes()).hasSize(volumes);
+    assertThat(observe().existingVolumes()).hasSize(volumes);
   }
 
   @Test
@@ -465,10 +465,10 @@ final class ObserverTest {
     record.getMetadata().setUid("first");
     record.setSpec(MemberMapper.spec(record, learned));
     cached.add(record);
-    assertThat(look().members().getFirst().record()).isEqualTo(learned);
+    assertThat(observe().members().getFirst().record()).isEqualTo(learned);
 
     record.getMetadata().setUid("restored");
-    assertThat(look().members().getFirst().record())
+    assertThat(observe().members().getFirst().record())
         .isEqualTo(StoreMemberRecord.announced("http://a"));
   }
 

@@ -459,7 +459,7 @@ final class PlanScript {
         line.getOrDefault("template", line.containsKey("https") ? "t1s" : "t1"),
         role(line),
         NodeState.valueOf(line.getOrDefault("node", "READY")),
-        PodState.Trouble.valueOf(line.getOrDefault("trouble", "NONE")),
+        PodState.Problem.valueOf(line.getOrDefault("problem", "NONE")),
         Integer.parseInt(line.getOrDefault("restarts", "0")),
         exit == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(exit)),
         Stream.of(line.getOrDefault("toldOf", "demo-1,demo-2,demo-3").split(",", -1))

@@ -262,12 +262,12 @@ final class PlannerSimulationTest {
                 .from(14),
             new Bug(
                     "a Pod that never starts is waited for",
-                    BuggyPlanners.seeing(BuggyPlanners.without(PodState.Trouble.STUCK)))
+                    BuggyPlanners.seeing(BuggyPlanners.without(PodState.Problem.STUCK)))
                 .from(14),
             new Bug("volumes without records are not taken up", BuggyPlanners::ofLostRecords)
                 .from(11),
             Bug.inStatus("a planned restart counts as trouble", BuggyPlanners::ofOperations),
-            Bug.inStatus("a Pod that fits no node is not told", BuggyPlanners::ofTroubles).from(24),
+            Bug.inStatus("a Pod that fits no node is not told", BuggyPlanners::ofProblems).from(24),
             Bug.inStatus(
                 "a deleted claim is not told",
                 o -> BuggyPlanners.withMembers(o, BuggyPlanners::asIfItStayed)),
@@ -306,7 +306,7 @@ final class PlannerSimulationTest {
                 .from(12),
             new Bug(
                     "a member that is cut off is waited for",
-                    BuggyPlanners.seeing(BuggyPlanners.without(PodState.Trouble.UNREADY)))
+                    BuggyPlanners.seeing(BuggyPlanners.without(PodState.Problem.UNREADY)))
                 .shownBy("last step: Wait")
                 .from(3),
             new Bug(
@@ -331,7 +331,7 @@ final class PlannerSimulationTest {
                     BuggyPlanners::withoutLostNodes)
                 .shownBy("not true")
                 .from(23))
-        .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug, OrdinaryDays::run)));
+        .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug, RoutineFaults::run)));
   }
 
   static Step sound(DesiredState desired, ObservedState observed) {

@@ -221,10 +221,10 @@ final class RecoverySimulationTest {
         o.members().stream()
             .map(m -> PlannerSimulationTest.with(m, new MemberHealth.Silent("not asked")))
             .toList();
-    ObservedState unheard =
+    ObservedState neverSeen =
         PlannerSimulationTest.with(
             o, down, o.clusterRecord(), new ReadResult.Unknown<>("not asked"));
-    return sound(desired, BuggyPlanners.withPods(unheard, RecoverySimulationTest::unready));
+    return sound(desired, BuggyPlanners.withPods(neverSeen, RecoverySimulationTest::unready));
   }
 
   private static PodState.Present unready(PodState.Present p) {
@@ -236,7 +236,7 @@ final class RecoverySimulationTest {
         p.template(),
         p.role(),
         p.node(),
-        p.trouble(),
+        p.problem(),
         p.restarts(),
         p.exitCode(),
         p.initialPeerUrls(),

@@ -42,7 +42,7 @@ final class StatusChecker {
   private final ClusterSimulation world;
   private final UnaryOperator<ObservedState> reported;
   private final StoreCluster cluster = new StoreCluster();
-  private boolean noTrouble;
+  private boolean noProblems;
   private boolean noHelp;
 
   StatusChecker(ClusterSimulation world, UnaryOperator<ObservedState> reported) {
@@ -63,7 +63,7 @@ final class StatusChecker {
         "Ready while a member is missing");
     require(!is("Available") || !world.space.isFull(), "Available without space");
     require(!is("Available") || !world.store.isCorrupt(), "Available while CORRUPT");
-    require(!noTrouble || !(is("Degraded") || is("Stalled")), "trouble in planned work");
+    require(!noProblems || !(is("Degraded") || is("Stalled")), "trouble in planned work");
     require(
         !is("Ready")
             || world.desired.replicas() > 0
@@ -210,8 +210,8 @@ final class StatusChecker {
   }
 
   /// From now on nothing fails.
-  void expectNoTrouble() {
-    noTrouble = true;
+  void expectNoProblems() {
+    noProblems = true;
   }
 
   /// Whether the owner is told to look at the member.
@@ -240,7 +240,7 @@ final class StatusChecker {
   private static boolean fitsNoNode(ObservedMember member) {
     return stays(member)
         && member.pod() instanceof PodState.Present pod
-        && pod.trouble() == PodState.Trouble.UNSCHEDULABLE;
+        && pod.problem() == PodState.Problem.UNSCHEDULABLE;
   }
 
   private static boolean losesItsVolume(ObservedMember member) {
@@ -273,7 +273,7 @@ final class StatusChecker {
     ObservedState seen =
         BuggyPlanners.withPods(
             reported.apply(observed),
-            pod -> BuggyPlanners.with(pod, template, pod.trouble(), pod.exitCode()));
+            pod -> BuggyPlanners.with(pod, template, pod.problem(), pod.exitCode()));
     cluster.getMetadata().setGeneration((long) world.desired.replicas());
     cluster.setStatus(StatusBuilder.of(cluster, settings, seen, Map.of(), StepResult.of(decision)));
   }

@@ -77,7 +77,7 @@ final class World {
     faults.world.afterTick = this::step;
     var recoveries = new RecoveryScenario(random, faults);
     switch (story) {
-      case ORDINARY_DAYS -> OrdinaryDays.run(random, faults);
+      case ORDINARY_DAYS -> RoutineFaults.run(random, faults);
       case FAULTS -> faults.run();
       case OPERATIONS -> faults.runWithOperations(random);
       case LOST_STATE -> faults.runWithLostState(random);

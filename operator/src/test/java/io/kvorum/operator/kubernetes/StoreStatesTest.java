@@ -15,7 +15,7 @@ import io.kvorum.crds.StoreState;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.Demo;
 import io.kvorum.operator.backup.ArchiveCoverage;
-import io.kvorum.operator.backup.ScheduleMemory;
+import io.kvorum.operator.backup.ScheduleState;
 import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataOrigin;
 import io.kvorum.operator.model.RecoveryRecord;
@@ -114,10 +114,10 @@ final class StoreStatesTest {
             "a warning",
             "c1-1",
             "a fork");
-    var served = new ScheduleMemory.LastRun(TIME, null);
+    var served = new ScheduleState.LastRun(TIME, null);
     assertStored(
         "schedule",
-        new ScheduleMemory(
+        new ScheduleState(
             2,
             new ArchiveCoverage("c1", "s3://safe", newest, new ArchiveCoverage.Gap(7, "a gap")),
             Map.of(
@@ -126,9 +126,9 @@ final class StoreStatesTest {
                 BackupType.DELTA,
                 served,
                 BackupType.VERIFIED,
-                new ScheduleMemory.LastRun(TIME, new ScheduleMemory.Failure(2, TIME, FAILURE))),
+                new ScheduleState.LastRun(TIME, new ScheduleState.Failure(2, TIME, FAILURE))),
             TIME,
-            new ScheduleMemory.Current("run", BackupType.DELTA, TIME, "c1", "s3://safe"),
+            new ScheduleState.Current("run", BackupType.DELTA, TIME, "c1", "s3://safe"),
             List.of("p")));
   }
 

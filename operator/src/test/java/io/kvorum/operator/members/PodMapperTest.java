@@ -50,8 +50,8 @@ final class PodMapperTest {
             "%d %s %s"
                 .formatted(
                     state.restarts(),
-                    state.trouble(),
-                    PodMapper.messageOf(pod).or(() -> PodMapper.lastWords(pod, NOW)).orElse(""))
+                    state.problem(),
+                    PodMapper.messageOf(pod).or(() -> PodMapper.terminationMessage(pod, NOW)).orElse(""))
                 .strip())
         .isEqualTo(expected);
   }

@@ -30,18 +30,18 @@ final class TinyRegistry implements AutoCloseable {
 
   private final AtomicInteger uploads = new AtomicInteger();
   private final HttpServer server;
-  private final ServerSocket front;
+  private final ServerSocket listeners;
 
   TinyRegistry() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/", this::answer);
     server.start();
-    front = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
+    listeners = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
     Thread.startVirtualThread(this::accept);
   }
 
   String address() {
-    return "localhost:" + front.getLocalPort();
+    return "localhost:" + listeners.getLocalPort();
   }
 
   /// The blob or manifest at a path such as `team/store/manifests/1.0`.
@@ -62,7 +62,7 @@ final class TinyRegistry implements AutoCloseable {
   private void accept() {
     try {
       while (true) {
-        Socket client = front.accept();
+        Socket client = listeners.accept();
         Thread.startVirtualThread(() -> relay(client));
       }
     } catch (IOException _) {
@@ -150,7 +150,7 @@ final class TinyRegistry implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    front.close();
+    listeners.close();
     server.stop(0);
   }
 }

@@ -42,7 +42,7 @@ final class KubernetesTrial {
       return CompletableFuture.completedFuture(traffic)
           .thenComposeAsync(KubernetesTraffic::watch, loop)
           .thenComposeAsync(_ -> begin(), loop)
-          .get(plan.duration().plus(plan.patience()).toSeconds() + SPARE_SECONDS, TimeUnit.SECONDS);
+          .get(plan.duration().plus(plan.timeout()).toSeconds() + SPARE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       throw new IllegalStateException("the watches did not start: " + FutureCall.describe(e), e);
     } catch (TimeoutException e) {
@@ -77,7 +77,7 @@ final class KubernetesTrial {
             && tally.openRequests() == 0
             && traffic.watchesHaveCaughtUp();
     long behind = Math.max(now - Math.min(next.nextDueNanos(), end), traffic.worstLagNanos());
-    if (done || behind > plan.patience().toNanos()) {
+    if (done || behind > plan.timeout().toNanos()) {
       outcome.complete(result(now, Math.min(now, end)));
     } else {
       var _ = loop.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);

@@ -4,9 +4,9 @@ import java.time.Duration;
 
 /// The size and length of one trial.
 ///
-/// @param patience the trial ends early if the writes or a watch fall this far behind
+/// @param timeout the trial ends early if the writes or a watch fall this far behind
 /// @param restarts whether an API server restarts
-record TrialPlan(int nodes, Duration duration, Duration patience, boolean restarts) {
+record TrialPlan(int nodes, Duration duration, Duration timeout, boolean restarts) {
 
   /// The time between the compactor's rounds. It is shortened so that every trial has a compaction.
   double compactionSeconds() {

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 final class TrialSeries {
 
   /// A store that is this far behind has failed the trial. Waiting longer only costs time.
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /// A confirmation is long, and ends at the first lag that fails it.
   private static final Duration LIMIT = Duration.ofNanos(KubernetesModel.LIMIT_NANOS);
@@ -58,7 +58,7 @@ final class TrialSeries {
         // A restart would take up most of a search's short trial.
         SystemTrials.Trial trial =
             measure(
-                new TrialPlan(next.getAsInt(), settings.duration(), PATIENCE, !settings.find()));
+                new TrialPlan(next.getAsInt(), settings.duration(), TIMEOUT, !settings.find()));
         trials.add(trial);
         ProgressLine.say("  " + KubernetesTable.progress(trial));
         search = search.after(next.getAsInt(), trial.result().passed());
@@ -89,7 +89,7 @@ final class TrialSeries {
               new TrialPlan(
                   settings.nodes(),
                   Collections.min(List.of(left, settings.duration())),
-                  PATIENCE,
+                  TIMEOUT,
                   true));
       left = left.minusNanos((long) Math.ceil(trial.result().seconds() * 1e9));
       ProgressLine.say("  warm-up, " + KubernetesTable.progress(trial));

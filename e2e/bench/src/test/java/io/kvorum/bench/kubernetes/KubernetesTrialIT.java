@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class KubernetesTrialIT {
 
   private static final int NODES = 130;
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
   private static final ObjectPopulation population = new ObjectPopulation();
 
   @TempDir private static Path sharedFolder;
@@ -43,7 +43,7 @@ class KubernetesTrialIT {
 
   private static TrialResult trial() {
     var plan =
-        new TrialPlan(NODES, Duration.ofSeconds(1), Duration.ofSeconds(PATIENCE_SECONDS), true);
+        new TrialPlan(NODES, Duration.ofSeconds(1), Duration.ofSeconds(TIMEOUT_SECONDS), true);
     try (Connections connections = cluster.connectToLeader(1)) {
       return new KubernetesTrial(plan, connections, population).run();
     }
@@ -56,7 +56,7 @@ class KubernetesTrialIT {
           new ApiServerClient(connections, 0)
               .list(RegistryResource.PODS, RegistryResource.PODS.namespacePrefix(1), 3);
       // 780 Pods in 100 namespaces.
-      assertThat(pods.get(PATIENCE_SECONDS, TimeUnit.SECONDS).objects()).isEqualTo(8);
+      assertThat(pods.get(TIMEOUT_SECONDS, TimeUnit.SECONDS).objects()).isEqualTo(8);
     }
     for (int round = 0; round < 2; round++) {
       // A stale revision costs another attempt, not a failure.
@@ -87,7 +87,7 @@ class KubernetesTrialIT {
         population
             .eventLeases
             .expireEvent(connections.channel(0))
-            .get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
       }
       assertThat(BenchCluster.countKeys(connections.channel(0))).isEqualTo(before - 100);
     }

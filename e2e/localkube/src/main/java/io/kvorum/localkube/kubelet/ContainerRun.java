@@ -114,7 +114,7 @@ final class ContainerRun {
   }
 
   /// Updates the state if the process has exited.
-  void look() {
+  void poll() {
     if (state instanceof Running running && !running.process().isAlive()) {
       ended(running);
     }
@@ -297,7 +297,7 @@ final class ContainerRun {
   void stop(Duration grace) {
     if (state instanceof Running(Process process, _, _)) {
       stopProcess(process, grace);
-      look();
+      poll();
     }
   }
 

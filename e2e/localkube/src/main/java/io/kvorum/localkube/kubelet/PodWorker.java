@@ -25,7 +25,7 @@ final class PodWorker {
 
   /// The resync interval, for changes that do not wake the worker, such as a claim that is bound
   /// late.
-  private static final Duration IDLE_LOOK = Duration.ofSeconds(10);
+  private static final Duration IDLE_POLL = Duration.ofSeconds(10);
 
   private static final Duration SYNC = Duration.ofMinutes(1);
   private static final Duration RETRY = Duration.ofSeconds(1);
@@ -157,7 +157,7 @@ final class PodWorker {
     }
     if (lost) {
       stopAll(Duration.ZERO);
-      await(IDLE_LOOK);
+      await(IDLE_POLL);
     } else if (Json.has(pod.get(), "metadata", "deletionTimestamp")) {
       terminate(pod.get());
     } else {
@@ -201,17 +201,17 @@ final class PodWorker {
     publish(pod, true);
     site.volumes().remove(uid);
     site.cluster().client().delete(site.cluster().pods().path(pod), uid);
-    await(IDLE_LOOK);
+    await(IDLE_POLL);
   }
 
   /// Starts the containers that are due. Returns the delay until the next sync.
   private Duration step(ObjectNode pod) {
     if (PodJson.isOver(pod)) {
       site.volumes().remove(uid);
-      return IDLE_LOOK;
+      return IDLE_POLL;
     }
-    init.forEach(ContainerRun::look);
-    main.forEach(ContainerRun::look);
+    init.forEach(ContainerRun::poll);
+    main.forEach(ContainerRun::poll);
     String policy = Json.text(pod, "spec", "restartPolicy");
     refreshVolumes(pod);
     Duration wait = stepInit(pod, policy);
@@ -252,7 +252,7 @@ final class PodWorker {
         return maybeStart(run, pod, policy.equals("Never") ? "Never" : "OnFailure");
       }
     }
-    return IDLE_LOOK;
+    return IDLE_POLL;
   }
 
   private static Duration shorter(Duration a, Duration b) {
@@ -272,7 +272,7 @@ final class PodWorker {
               };
         };
     if (!wanted) {
-      return IDLE_LOOK;
+      return IDLE_POLL;
     }
     Duration pause = run.untilStart();
     if (pause.isPositive()) {
@@ -294,7 +294,7 @@ final class PodWorker {
               + image
               + "; supported images: "
               + site.images().known());
-      return IDLE_LOOK;
+      return IDLE_POLL;
     }
     try {
       var bare = new ContainerCommand.Place(pod, address, Map.of(), site.cluster());
@@ -303,7 +303,7 @@ final class PodWorker {
               pod, address, site.volumes().mounts(run.spec(), bare), site.cluster());
       run.start(launch(run, found.get(), place), place);
       site.cluster().event(pod, "Normal", "Started", "Started container " + run.name());
-      return IDLE_LOOK;
+      return IDLE_POLL;
     } catch (Volumes.Unmountable e) {
       run.waitFor("ContainerCreating", "");
       warn("FailedMount", String.valueOf(e.getMessage()));

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 final class Detached {
 
   private static final String CHILD = "KVORUM_DETACHED";
-  private static final long LOOK_MILLIS = 200;
+  private static final long POLL_MILLIS = 200;
 
   /// The time allowed for startup, in addition to the wait for the clusters.
   private static final Duration START = Duration.ofMinutes(4);
@@ -43,7 +43,7 @@ final class Detached {
     long end = System.nanoTime() + wait.plus(START).toNanos();
     long shown = 0;
     while (System.nanoTime() < end) {
-      boolean ended = child.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      boolean ended = child.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
       // The file is empty for a moment before the verdict is written.
       boolean done = Files.exists(ready) && Files.size(ready) > 0;
       shown = show(log, shown, out);

@@ -59,7 +59,7 @@ final class ConformanceIT {
   @AutoClose private static Contestant etcd;
   @AutoClose private static Contestant kvorum;
   private static KnownDifferences known;
-  private static final ExcuseCounts counts = new ExcuseCounts();
+  private static final ExemptionCounts counts = new ExemptionCounts();
 
   /// A member and the connection to it.
   private record Contestant(Product product, MemberCluster member, Server server)
@@ -117,7 +117,7 @@ final class ConformanceIT {
   @ParameterizedTest
   @MethodSource("keptSequences")
   void sequenceThatOnceFailed(Path file) throws IOException {
-    SequenceJudge.Verdict verdict = judge(SequenceStep.parseAll(Files.readString(file)), kvorum);
+    SequenceChecker.Verdict verdict = judge(SequenceStep.parseAll(Files.readString(file)), kvorum);
     assertThat(verdict.unexplained()).isEmpty();
     assertThat(verdict.unanswered()).as("steps that etcd did not answer").isEmpty();
   }
@@ -128,7 +128,7 @@ final class ConformanceIT {
     Seeds.forEach(
         SEEDS,
         random -> {
-          SequenceJudge.Verdict verdict = requireSame(new Generator(random).sequence(), kvorum);
+          SequenceChecker.Verdict verdict = requireSame(new Generator(random).sequence(), kvorum);
           verdict.agreed().forEach(coverage::add);
           counts.add(verdict);
         });
@@ -156,16 +156,16 @@ final class ConformanceIT {
     }
   }
 
-  private static SequenceJudge.Verdict requireSame(List<SequenceStep> steps, Contestant ours) {
-    SequenceJudge.Verdict verdict = judge(steps, ours);
+  private static SequenceChecker.Verdict requireSame(List<SequenceStep> steps, Contestant ours) {
+    SequenceChecker.Verdict verdict = judge(steps, ours);
     if (!verdict.unexplained().isEmpty()) {
       report(verdict.unexplained(), shrunk(steps, ours), ours);
     }
     return verdict;
   }
 
-  private static SequenceJudge.Verdict judge(List<SequenceStep> steps, Contestant ours) {
-    return new SequenceJudge(known, ConformanceIT::runOnEtcd, ours::runAndSurvive).judge(steps);
+  private static SequenceChecker.Verdict judge(List<SequenceStep> steps, Contestant ours) {
+    return new SequenceChecker(known, ConformanceIT::runOnEtcd, ours::runAndSurvive).judge(steps);
   }
 
   /// Replaces an etcd that stopped answering. If it lives, it may still carry out the last call.

@@ -55,7 +55,7 @@ final class BrokenSnapshotIT {
       cluster.heal();
       assertThat(counter(late, "etcd_network_snapshot_receive_success")).isPositive();
       assertThat(received(cluster, late) - before)
-          .as(() -> "bytes sent; the members say\n" + cluster.lastWords())
+          .as(() -> "bytes sent; the members say\n" + cluster.logTails())
           .isLessThan(2L * KEYS * VALUE_BYTES);
       cluster.assertEqualContent();
     }

@@ -67,7 +67,7 @@ sealed interface Fault {
   }
 
   /// It hears nothing, but is heard.
-  record Deafen(int member) implements Fault {
+  record DropInbound(int member) implements Fault {
     @Override
     public void begin(FaultyCluster cluster) {
       cluster.network().inbound(cluster.member(member).name(), LinkCondition::hold);
@@ -216,7 +216,7 @@ sealed interface Fault {
         new Stop(some),
         new Pause(some),
         new Isolate(some),
-        new Deafen(some),
+        new DropInbound(some),
         new Mute(some),
         new Unplug(some),
         new Reset(some),
@@ -239,7 +239,7 @@ sealed interface Fault {
       case Kill _,
           Pause _,
           Isolate _,
-          Deafen _,
+          DropInbound _,
           Mute _,
           Unplug _,
           Reset _,

@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
 final class FaultyCluster implements AutoCloseable {
 
   static final Duration BOUND = Duration.ofMinutes(3);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final String[] FLAGS = {"--snapshot-catchup-entries=50"};
 
   private final Path folder;
@@ -155,7 +155,7 @@ final class FaultyCluster implements AutoCloseable {
   StatusResponse status(MemberProcess member) {
     try (var client = new StoreClient(member.endpoint())) {
       return MaintenanceGrpc.newBlockingStub(client.channel())
-          .withDeadlineAfter(PATIENCE.toSeconds(), SECONDS)
+          .withDeadlineAfter(TIMEOUT.toSeconds(), SECONDS)
           .status(StatusRequest.getDefaultInstance());
     }
   }
@@ -256,7 +256,7 @@ final class FaultyCluster implements AutoCloseable {
           try (var client = new StoreClient(at.endpoint())) {
             return step.isDone(
                 ClusterGrpc.newBlockingStub(client.channel())
-                    .withDeadlineAfter(PATIENCE.toSeconds(), SECONDS));
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), SECONDS));
           }
         };
     Await.until(what, BOUND, attempt);
@@ -302,7 +302,7 @@ final class FaultyCluster implements AutoCloseable {
   }
 
   /// What the members said last.
-  String lastWords() {
+  String logTails() {
     return members.stream()
         .map(member -> {
           Program program = member.program();

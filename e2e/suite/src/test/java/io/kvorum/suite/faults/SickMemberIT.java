@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("store")
 final class SickMemberIT {
-  private static final String SENDS_AWAY = "sends its clients away";
+  private static final String DRAINS_CLIENTS = "sends its clients away";
   private static final String PATIENT = "--dial-timeout=10s";
   private static final LockRequest LOCK =
       LockRequest.newBuilder().setName(ByteString.copyFromUtf8("lock")).build();
@@ -118,7 +118,7 @@ final class SickMemberIT {
           var client = new SteadyGoClient(balancer.endpoint(), "--ttl=10");
           Program _ = delaySyncs(sick, "300ms")) {
         long began = System.nanoTime();
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         Await.until(
             "the client has left",
             BOUND,
@@ -142,7 +142,7 @@ final class SickMemberIT {
       MemberProcess sick = cluster.start().follower();
       try (var client = new SteadyGoClient(sick.endpoint(), "--ttl=5");
           Program _ = delaySyncs(sick, "300ms")) {
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         assertThat(page(sick, "/health")).contains("true");
         // The fault outlasts four rounds of sending away.
         Pacing.pause(Duration.ofSeconds(16));
@@ -158,7 +158,7 @@ final class SickMemberIT {
       MemberProcess sick = cluster.start().follower();
       try (var client = new SteadyGoClient(sick.endpoint(), "--ttl=5")) {
         try (Program _ = delaySyncs(sick, "300ms")) {
-          sick.program().awaitLine(SENDS_AWAY, BOUND);
+          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
           // The stall begins just before the last round of sending away.
           Pacing.pause(Duration.ofSeconds(58));
         }
@@ -196,7 +196,7 @@ final class SickMemberIT {
                   .start()) {
         renewer.awaitLine("keepalived", BOUND);
         try (Program _ = delaySyncs(sick, "300s")) {
-          sick.program().awaitLine(SENDS_AWAY, BOUND);
+          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
           awaitRenewalsBeyondTheTtl(renewer);
 
           assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
@@ -237,7 +237,7 @@ final class SickMemberIT {
         renewer.awaitLine("keepalived", BOUND);
         cluster.network().blockPort(sick.name());
         assertThat(etcdctl(leader, root, "role", "add", "missed")).contains("created");
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         awaitRenewalsBeyondTheTtl(renewer);
 
         assertThat(etcdctl(leader, root, "lease", "list")).contains(lease);
@@ -262,7 +262,7 @@ final class SickMemberIT {
           Program.command("etcdctl", PATIENT, only, root, "lease", "keep-alive", lease).start()) {
         renewer.awaitLine("keepalived", BOUND);
         cluster.network().blockPort(sick.name());
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         awaitRenewalsBeyondTheTtl(renewer);
 
         assertThat(etcdctl(leader, "lease", "list")).contains(lease);
@@ -284,7 +284,7 @@ final class SickMemberIT {
       var _ = etcdctl(only, "auth", "enable");
       try (var client = new SteadyGoClient(sick.endpoint(), root, "--ttl=600")) {
         cluster.network().isolate(sick.name());
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         // The fault outlasts four rounds of sending away, and then a login's timeout.
         Pacing.pause(Duration.ofSeconds(25));
         Program.Result login =
@@ -323,7 +323,7 @@ final class SickMemberIT {
                   .start();
           var _ = new SteadyGoClient(sound, root);
           Program _ = delaySyncs(sick, "300s")) {
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         assertThat(etcdctl(leader, root, "user", "revoke-role", "former", "root"))
             .contains("revoked");
         var _ =
@@ -363,7 +363,7 @@ final class SickMemberIT {
       try (var client = new StoreClient(sick.endpoint());
           var _ = new SteadyGoClient(leader.endpoint(), root);
           Program _ = delaySyncs(sick, "300s")) {
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         assertThat(etcdctl(sound, root, "user", "revoke-role", "former", "root"))
             .contains("revoked");
         var login =
@@ -415,7 +415,7 @@ final class SickMemberIT {
           sick.program().awaitLine("is sick", BOUND);
           assertThat(etcdctl("--endpoints=" + sound, root, "auth", "disable")).contains("Disabled");
         }
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         awaitRenewalsBeyondTheTtl(renewers.getFirst());
         awaitRenewalsBeyondTheTtl(renewers.getLast());
         assertThat(renewers).noneMatch(renewer -> renewer.output().contains("expired"));
@@ -439,7 +439,7 @@ final class SickMemberIT {
       var _ = etcdctl(leader, "auth", "enable");
       try (var _ = new SteadyGoClient(sound, root);
           Program _ = delaySyncs(sick, "1500ms")) {
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         for (String key : List.of("a", "b", "c")) {
           var _ = etcdctl(leader, root, "put", key, "visible");
           var _ = etcdctl(leader, root, "role", "grant-permission", "app", "read", key);
@@ -483,7 +483,7 @@ final class SickMemberIT {
           assertThat(Program.command("etcdctl", only, "compact", "9").run(BOUND).exitCode())
               .isZero();
           try (Program _ = delaySyncs(sick, "300ms")) {
-            sick.program().awaitLine(SENDS_AWAY, BOUND);
+            sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
             // The fault outlasts two rounds of sending away.
             Pacing.pause(Duration.ofSeconds(4));
           }
@@ -523,7 +523,7 @@ final class SickMemberIT {
         var waiting = LockGrpc.newFutureStub(waiter.channel()).lock(LOCK);
         awaitWrites(cluster, sick);
         cluster.network().isolate(sick.name());
-        sick.program().awaitLine(SENDS_AWAY, BOUND);
+        sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         // The fault outlasts three rounds of sending away.
         Pacing.pause(Duration.ofSeconds(9));
         assertThat(waiting.isDone()).isEqualTo(leaves);
@@ -601,7 +601,7 @@ final class SickMemberIT {
         Await.until("it waits for the lock", BOUND, () -> revision(cluster, sick) == 3);
         try (Program _ = delaySyncs(sick, "300s")) {
           try (var _ = new SteadyGoClient(sound.endpoint())) {
-            sick.program().awaitLine(SENDS_AWAY, BOUND);
+            sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
           }
           var _ = locks.unlock(UnlockRequest.newBuilder().setKey(key).build());
           var next =
@@ -626,7 +626,7 @@ final class SickMemberIT {
         var _ = LockGrpc.newBlockingStub(client.channel()).lock(first);
         var waiting = LockGrpc.newFutureStub(client.channel()).lock(second);
         try (var _ = new SteadyGoClient(cluster.leader().endpoint())) {
-          sick.program().awaitLine(SENDS_AWAY, BOUND);
+          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         }
         // The slowdown outlasts all rounds of sending away.
         Pacing.pause(Duration.ofSeconds(72));
@@ -649,11 +649,11 @@ final class SickMemberIT {
       long began = System.nanoTime();
       assertThat(page(cluster.member(0), "/readyz")).contains("[-]linearizable_read");
       assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(6));
-      assertThat(cluster.lastWords()).doesNotContain("is sick");
+      assertThat(cluster.logTails()).doesNotContain("is sick");
       cluster.heal();
       awaitWrites(cluster, cluster.member(0));
       client.finish();
-      assertThat(cluster.lastWords()).doesNotContain(SENDS_AWAY);
+      assertThat(cluster.logTails()).doesNotContain(DRAINS_CLIENTS);
     }
   }
 
@@ -672,7 +672,7 @@ final class SickMemberIT {
       var waiting = LockGrpc.newFutureStub(client.channel()).lock(second);
       try (Program _ = delaySyncs(sick, "900ms")) {
         try (var _ = new SteadyGoClient(leader.endpoint())) {
-          sick.program().awaitLine(SENDS_AWAY, BOUND);
+          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
         }
         // The quorum is lost just before the last round of sending away.
         Pacing.pause(Duration.ofMillis(61_500));
@@ -694,7 +694,7 @@ final class SickMemberIT {
       var all = IntStream.range(0, 3).mapToObj(i -> cluster.member(i).endpoint()).toList();
       try (var client = new SteadyGoClient(String.join(",", all), "--ttl=10")) {
         try (Program _ = delaySyncs(sick, "300s")) {
-          sick.program().awaitLine(SENDS_AWAY, BOUND);
+          sick.program().awaitLine(DRAINS_CLIENTS, BOUND);
           // The member is stuck for longer than the TTL.
           Pacing.pause(Duration.ofSeconds(80));
         }

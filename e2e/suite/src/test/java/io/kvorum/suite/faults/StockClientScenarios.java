@@ -67,7 +67,7 @@ abstract class StockClientScenarios {
               tallies.getLast(),
               told);
           if (tallies.getLast().failed() > 0) {
-            System.out.println(leaving.program().errors() + cluster.lastWords());
+            System.out.println(leaving.program().errors() + cluster.logTails());
           }
         }
       }

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// - `post <path>` and `request <method> <path>` send the input as the body, with curl
 /// - `sign-in <user> <password>` gets a token for later requests, `as <user>` selects a user's last
 ///   token, `token <text>` sets any token, and `token` clears it
-/// - `patience <text>` sets the `Grpc-Timeout` header of later requests
+/// - `timeout <text>` sets the `Grpc-Timeout` header of later requests
 /// - `show <certificate>` sets the client certificate of later requests
 /// - `open <name> <path>` opens a stream, `lines <name> <n>` waits for n lines, and `close <name>`
 ///   closes it

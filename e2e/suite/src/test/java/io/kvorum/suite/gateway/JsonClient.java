@@ -33,7 +33,7 @@ final class JsonClient implements AutoCloseable {
   /// What the header `Authorization` says; empty: there is none.
   private String token = "";
 
-  private String patience = "";
+  private String timeout = "";
 
   /// The last token of each user.
   private final Map<String, String> tokens = new HashMap<>();
@@ -72,7 +72,7 @@ final class JsonClient implements AutoCloseable {
         yield "ok";
       }
       case "patience" -> {
-        patience = args.getFirst();
+        timeout = args.getFirst();
         yield "ok";
       }
       case "show" -> {
@@ -127,8 +127,8 @@ final class JsonClient implements AutoCloseable {
     if (!token.isEmpty()) {
       arguments.addAll(List.of("-H", "Authorization: " + token));
     }
-    if (!patience.isEmpty()) {
-      arguments.addAll(List.of("-H", "Grpc-Timeout: " + patience));
+    if (!timeout.isEmpty()) {
+      arguments.addAll(List.of("-H", "Grpc-Timeout: " + timeout));
     }
     if (certificates != null) {
       arguments.addAll(

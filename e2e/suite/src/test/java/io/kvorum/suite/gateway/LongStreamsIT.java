@@ -142,6 +142,6 @@ final class LongStreamsIT {
         return JSON.readTree(line).path("result");
       }
     }
-    throw new AssertionError("the stream has ended: " + member.lastWords());
+    throw new AssertionError("the stream has ended: " + member.logTails());
   }
 }

@@ -3,7 +3,7 @@ package io.kvorum.suite.history;
 import io.kvorum.suite.history.RecordedOperation.Guard;
 import io.kvorum.suite.history.RecordedOperation.Put;
 import io.kvorum.suite.history.RecordedOperation.Read;
-import io.kvorum.suite.history.RecordedOperation.Refused;
+import io.kvorum.suite.history.RecordedOperation.CompareFailed;
 import io.kvorum.suite.history.RecordedOperation.Rejected;
 import io.kvorum.suite.history.RecordedOperation.Row;
 import io.kvorum.suite.history.RecordedOperation.Seen;
@@ -100,7 +100,7 @@ public final class HistoryChecker {
           explainAcknowledged(operation, write, written);
         }
       }
-      case Refused refused -> {
+      case CompareFailed refused -> {
         if (found != 0) {
           violated("refused but written: " + operation + ", " + chronicle.commit(found));
         }
@@ -177,7 +177,7 @@ public final class HistoryChecker {
         .allMatch(guard -> chronicle.modRevision(guard.key(), revision) == guard.modRevision());
   }
 
-  private void explainRefusal(RecordedOperation operation, Write write, Refused refused) {
+  private void explainRefusal(RecordedOperation operation, Write write, CompareFailed refused) {
     if (hold(write.guards(), refused.revision())) {
       violated("refused though the guards hold at its revision: " + operation);
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.suite.history.RecordedOperation.Guard;
 import io.kvorum.suite.history.RecordedOperation.Put;
 import io.kvorum.suite.history.RecordedOperation.Read;
-import io.kvorum.suite.history.RecordedOperation.Refused;
+import io.kvorum.suite.history.RecordedOperation.CompareFailed;
 import io.kvorum.suite.history.RecordedOperation.Rejected;
 import io.kvorum.suite.history.RecordedOperation.Row;
 import io.kvorum.suite.history.RecordedOperation.Seen;
@@ -218,7 +218,7 @@ final class HistoryCheckerTest {
     RecordedOperation put = at(20, PUT_C.request(), new Written(10, 0));
     assertThat(judged(GOOD.stream().map(one -> one.equals(PUT_C) ? put : one).toList(), twice))
         .anyMatch(v -> v.startsWith("written twice"));
-    var ownValue = new Refused(3, List.of(new Row("k", "b", 3, 0)));
+    var ownValue = new CompareFailed(3, List.of(new Row("k", "b", 3, 0)));
     assertThat(instead(SET_B, at(10, SET_B.request(), ownValue)))
         .anyMatch(v -> v.startsWith("refused but written"));
     assertThat(instead(DELETE, at(40, DELETE.request(), new Written(7, 0))))
@@ -240,11 +240,11 @@ final class HistoryCheckerTest {
     assertThat(instead(SET_B, at(10, Write.swapping("k", "b", 0), new Written(3, 0))))
         .anyMatch(violation -> violation.startsWith("written though a guard"));
     Row a = new Row("k", "a", 2, 0);
-    assertThat(instead(SET_B, at(10, Write.swapping("k", "b", 1), new Refused(2, List.of(a)))))
+    assertThat(instead(SET_B, at(10, Write.swapping("k", "b", 1), new CompareFailed(2, List.of(a)))))
         .anyMatch(violation -> violation.startsWith("refused but written"));
-    assertThat(with(at(12, Write.swapping("k", "n", 2), new Refused(2, List.of(a)))))
+    assertThat(with(at(12, Write.swapping("k", "n", 2), new CompareFailed(2, List.of(a)))))
         .anyMatch(violation -> violation.startsWith("refused though"));
-    assertThat(with(at(12, Write.swapping("k", "n", 1), new Refused(2, List.of(E)))))
+    assertThat(with(at(12, Write.swapping("k", "n", 1), new CompareFailed(2, List.of(E)))))
         .anyMatch(violation -> violation.startsWith("refused showing"));
   }
 

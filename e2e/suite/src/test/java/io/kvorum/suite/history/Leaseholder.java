@@ -19,7 +19,7 @@ final class Leaseholder {
 
   private static final int SECONDS = 2;
   private static final int MOST_RENEWALS = 4;
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private final int number;
   private final String prefix;
@@ -70,7 +70,7 @@ final class Leaseholder {
 
   private static LeaseGrpc.LeaseBlockingStub leases(StoreClient client) {
     return LeaseGrpc.newBlockingStub(client.channel())
-        .withDeadlineAfter(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+        .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private static LeaseHistory.Renewal grant(StoreClient client, long id) {
@@ -84,7 +84,7 @@ final class Leaseholder {
 
   private static LeaseHistory.Renewal renew(StoreClient client, long id) {
     long invoked = System.nanoTime();
-    long seconds = client.renew(id, PATIENCE);
+    long seconds = client.renew(id, TIMEOUT);
     if (seconds <= 0) {
       throw Status.NOT_FOUND.withDescription("the lease has ended").asRuntimeException();
     }

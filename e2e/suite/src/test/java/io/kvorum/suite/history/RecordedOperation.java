@@ -56,7 +56,7 @@ record RecordedOperation(Request request, Result result, long invoked, long comp
   record Written(long revision, long deleted) implements Result {}
 
   /// A guard did not hold: nothing was written; the store was at `revision`, and this stood there.
-  record Refused(long revision, List<Row> rows) implements Result {}
+  record CompareFailed(long revision, List<Row> rows) implements Result {}
 
   /// The store was at `revision`; of the `count` keys asked for, these are the first.
   record Seen(long revision, List<Row> rows, long count) implements Result {}

@@ -104,7 +104,7 @@ final class RequestGenerator {
         write.puts().forEach(put -> modRevisions.put(put.key(), written.revision()));
         write.deletes().forEach(this::forget);
       }
-      case RecordedOperation.Refused refused -> {
+      case RecordedOperation.CompareFailed refused -> {
         ((Write) request).guards().forEach(guard -> modRevisions.remove(guard.key()));
         remember(refused.rows());
       }

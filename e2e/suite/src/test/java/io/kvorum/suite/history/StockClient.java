@@ -12,7 +12,7 @@ public abstract class StockClient implements AutoCloseable {
 
   /// Long enough for an election on a loaded machine. The Go client repeats a call only while its
   /// caller still waits.
-  static final Duration PATIENCE = Duration.ofSeconds(30);
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   abstract RecordedOperation.Result ask(RecordedOperation.Request request);
 

@@ -26,7 +26,7 @@ public final class StockGoClient extends StockClient {
     String address = Loopback.next(PORT) + ":" + PORT;
     program = Program.command("goclient", address, String.join(",", endpoints)).start();
     program.awaitLine("ready", BOUND);
-    relay = new StoreClient(address, PATIENCE);
+    relay = new StoreClient(address, TIMEOUT);
   }
 
   @Override
@@ -38,7 +38,7 @@ public final class StockGoClient extends StockClient {
   public void removeMember(long id) {
     var _ =
         ClusterGrpc.newBlockingStub(relay.channel())
-            .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+            .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
             .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
   }
 

@@ -90,7 +90,7 @@ public final class StockJetcdClient extends StockClient {
         ? new RecordedOperation.Written(
             revision,
             response.getDeleteResponses().stream().mapToLong(DeleteResponse::getDeleted).sum())
-        : new RecordedOperation.Refused(
+        : new RecordedOperation.CompareFailed(
             revision,
             response.getGetResponses().stream().flatMap(each -> rows(each).stream()).toList());
   }
@@ -119,7 +119,7 @@ public final class StockJetcdClient extends StockClient {
   private <T> T call(Function<Client, CompletableFuture<T>> call) {
     replacement.readLock().lock();
     try {
-      return call.apply(client).orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+      return call.apply(client).orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     } catch (CompletionException e) {
       Status status = Status.fromThrowable(e);
       throw (status.getDescription() == null ? status.withDescription(e.getMessage()) : status)

@@ -34,29 +34,29 @@ import java.util.concurrent.TimeUnit;
 /// A blocking client of one member: one request at a time, never retried.
 public final class StoreClient implements AutoCloseable {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final ManagedChannel channel;
-  private final Duration patience;
+  private final Duration timeout;
 
   /// `endpoint` is `host:port`, plaintext.
   public StoreClient(String endpoint) {
-    this(endpoint, PATIENCE);
+    this(endpoint, TIMEOUT);
   }
 
-  /// @param patience how long it waits for an answer
-  public StoreClient(String endpoint, Duration patience) {
-    this(NettyChannelBuilder.forTarget(endpoint).usePlaintext().build(), patience);
+  /// @param timeout how long it waits for an answer
+  public StoreClient(String endpoint, Duration timeout) {
+    this(NettyChannelBuilder.forTarget(endpoint).usePlaintext().build(), timeout);
   }
 
   /// Closes the channel in the end.
   public StoreClient(ManagedChannel channel) {
-    this(channel, PATIENCE);
+    this(channel, TIMEOUT);
   }
 
-  private StoreClient(ManagedChannel channel, Duration patience) {
+  private StoreClient(ManagedChannel channel, Duration timeout) {
     this.channel = channel;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /// The channel, for calls this class has no method for.
@@ -66,7 +66,7 @@ public final class StoreClient implements AutoCloseable {
 
   private KVGrpc.KVBlockingStub kv() {
     return KVGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(patience.toMillis(), TimeUnit.MILLISECONDS);
+        .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /// The revision of the write.
@@ -164,7 +164,7 @@ public final class StoreClient implements AutoCloseable {
         ? new RecordedOperation.Written(
             revision,
             answers.stream().mapToLong(op -> op.getResponseDeleteRange().getDeleted()).sum())
-        : new RecordedOperation.Refused(
+        : new RecordedOperation.CompareFailed(
             revision,
             answers.stream().flatMap(op -> rows(op.getResponseRange()).stream()).toList());
   }

@@ -220,7 +220,7 @@ public final class Workload {
           visits.incrementAndGet();
           return false;
         }
-        case RecordedOperation.Seen _, RecordedOperation.Refused _ -> {}
+        case RecordedOperation.Seen _, RecordedOperation.CompareFailed _ -> {}
       }
       Pacing.pause(pause);
     }

@@ -30,7 +30,7 @@ final class Crowd implements AutoCloseable {
   enum Pace {
     READS,
     SLOW,
-    DEAF,
+    STALLED,
     /// It sends most of its requests, and then nothing.
     MUTE
   }

@@ -78,7 +78,7 @@ final class HostileClientsIT {
           random -> {
             String attack = client.attack(random);
             assertThat(cluster.isAlive())
-                .as("%s kills it: %s", attack, cluster.lastWords())
+                .as("%s kills it: %s", attack, cluster.logTails())
                 .isTrue();
           });
       assertGoesOn(cluster);

@@ -140,7 +140,7 @@ final class OverloadIT {
     void ignore(int connections, Demand demand) throws IOException {
       crowds.add(
           new Crowd(
-              member.address(), demand, Demand.Protocol.JSON, Crowd.Pace.DEAF, connections, 1));
+              member.address(), demand, Demand.Protocol.JSON, Crowd.Pace.STALLED, connections, 1));
     }
 
     /// The sum of the member's samples whose lines begin so.

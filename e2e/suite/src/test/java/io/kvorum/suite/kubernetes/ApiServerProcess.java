@@ -13,7 +13,7 @@ import java.util.Map;
 /// A real kube-apiserver, ready to serve.
 final class ApiServerProcess implements AutoCloseable {
   private static final int API_PORT = 6443;
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
   private static final String[] TLS_FLAGS = {
     "--etcd-cafile=ca.crt", "--etcd-certfile=tls.crt", "--etcd-keyfile=tls.key"
   };

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class ApplicationsIT {
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
 
   /// Takes and keeps the leader's lock with Patroni's own code, which needs no PostgreSQL.
   private static final String PATRONI =
@@ -41,12 +41,12 @@ final class ApplicationsIT {
       """;
 
   private final LocalKubernetes kubernetes;
-  private final BackupTrial trial;
+  private final BackupFixture trial;
   @TempDir private Path folder;
 
   ApplicationsIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
-    this.trial = new BackupTrial(kubernetes);
+    this.trial = new BackupFixture(kubernetes);
   }
 
   @AfterEach
@@ -68,7 +68,7 @@ final class ApplicationsIT {
           "auth: {tenants: [{namespace: red, prefix: /red/, quotaBytes: 1Mi}]}");
       red.apply("StoreUser", "apiserver", user);
       blue.apply("StoreUser", "apiserver", user);
-      new BackupTrial(blue).awaitReason("storeusers/apiserver", "NotAllowed");
+      new BackupFixture(blue).awaitReason("storeusers/apiserver", "NotAllowed");
       trial.awaitEndpoint("planes");
       String address = kubernetes.service("planes");
       kubernetes.patch(
@@ -94,7 +94,7 @@ final class ApplicationsIT {
         assertThat(first.kubectl("create", "configmap", "more").run(BOUND).errors())
             .contains("the tenant has reached its quota");
         Kubernetes.mustSucceed(second.kubectl("create", "configmap", "more"));
-        new BackupTrial(red)
+        new BackupFixture(red)
             .await(
                 "storeusers/apiserver",
                 "it is full",
@@ -105,7 +105,7 @@ final class ApplicationsIT {
         assertThat(second.program.errors()).doesNotContain("permission denied");
 
         kubernetes.patch("planes", "{\"auth\": {\"tenants\": null}}");
-        new BackupTrial(red).awaitReason("storeusers/apiserver", "NotAllowed");
+        new BackupFixture(red).awaitReason("storeusers/apiserver", "NotAllowed");
         assertThat(hostile.get("/red/0")).isEqualTo("etcdserver: permission denied");
       }
     }

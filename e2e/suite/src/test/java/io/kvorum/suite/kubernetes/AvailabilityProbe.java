@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// A client that writes five times per second, and checks each time whether the status says
 /// Available.
 final class AvailabilityProbe implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private final Supplier<List<String>> endpoints;
   private final StatusRows rows;
@@ -47,10 +47,10 @@ final class AvailabilityProbe implements AutoCloseable {
   AvailabilityProbe(Supplier<List<String>> endpoints, StatusRows rows) {
     this.endpoints = endpoints;
     this.rows = rows;
-    var _ = clock.scheduleWithFixedDelay(this::look, 0, 200, TimeUnit.MILLISECONDS);
+    var _ = clock.scheduleWithFixedDelay(this::poll, 0, 200, TimeUnit.MILLISECONDS);
   }
 
-  private void look() {
+  private void poll() {
     boolean served = endpoints.get().stream().anyMatch(_ -> write());
     outage.see(served);
     disagreement.see(rows.latest().map(row -> row.available() == served).orElse(false));
@@ -64,7 +64,7 @@ final class AvailabilityProbe implements AutoCloseable {
       if (members.isEmpty()) {
         return false;
       }
-      client = new StoreClient(members.get(dialled++ % members.size()), PATIENCE);
+      client = new StoreClient(members.get(dialled++ % members.size()), TIMEOUT);
     }
     try {
       return client.put("witness", "") > 0;

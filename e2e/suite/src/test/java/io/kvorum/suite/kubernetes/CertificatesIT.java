@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("kubernetes")
 final class CertificatesIT {
 
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
   private static final String PEERS =
       "{\"tls\":{\"peer\":{\"source\":\"Secret\",\"secretRef\":{\"name\":\"%s\"}}}}";
 
@@ -187,7 +187,7 @@ final class CertificatesIT {
               kubernetes.patch("secure", "{\"tls\":{\"client\":{\"caOverlap\":\"1s\"}}}");
               Kubernetes.await(
                   "the former authority is no longer trusted",
-                  TrialCluster.SETTLES,
+                  ClusterFixture.SETTLES,
                   () ->
                       !decoded(field("secure-client-bundle", "ca.crt"))
                           .contains(decoded(authority)));

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("nightly")
 final class ChaosIT {
   private static final boolean SOAKS = Effort.wanted() == Effort.SOAK;
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
 
   /// An operator may have to start anew, and wait for the lease of the one before.
   private static final Duration STATUS_FOLLOWS = Duration.ofMinutes(2);
@@ -77,7 +77,7 @@ final class ChaosIT {
     long seed = Long.getLong("seed", SOAKS ? new SplittableRandom().nextLong() : 1);
     var random = new SplittableRandom(seed);
     List<Edit> edits = List.copyOf(EnumSet.complementOf(EnumSet.of(Edit.UNDO)));
-    try (var cluster = new TrialCluster(kubernetes, "chaos", 3, MANIFEST);
+    try (var cluster = new ClusterFixture(kubernetes, "chaos", 3, MANIFEST);
         var witness = cluster.witness()) {
       List<Fault> faults =
           Stream.of(Fault.values()).filter(each -> offers(kubernetes, each)).toList();

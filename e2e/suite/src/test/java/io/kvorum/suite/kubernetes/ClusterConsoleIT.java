@@ -24,12 +24,12 @@ final class ClusterConsoleIT {
         """;
     kubernetes.apply(
         Chart.CLUSTER.render(values).replaceAll("default(?=\"?\n|\\.svc)", kubernetes.namespace()));
-    kubernetes.awaitSettled("shown", 3, TrialCluster.SETTLES);
+    kubernetes.awaitSettled("shown", 3, ClusterFixture.SETTLES);
     kubernetes.apply(
         "StoreBackupSchedule",
         "nightly",
         "clusterRef: {name: shown}, schedule: '0 2 * * *', firstBackup: Immediate, "
-            + BackupTrial.claim(kubernetes, "backups"));
+            + BackupFixture.claim(kubernetes, "backups"));
     try {
       BrowserTests.run(
           "clusters",

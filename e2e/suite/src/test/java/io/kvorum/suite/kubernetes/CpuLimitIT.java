@@ -31,13 +31,13 @@ final class CpuLimitIT {
     try (var kubernetes = start(directory)) {
       installOperator(kubernetes);
       CLUSTERS.forEach(name -> kubernetes.apply(manifest(name)));
-      new BackupTrial(kubernetes)
+      new BackupFixture(kubernetes)
           .await(
               "storeclusters/secure",
               "it names the limit",
               cluster -> cluster.at("/status/warnings").toString().contains("(100m)"));
       awaitSettled(kubernetes, "has formed");
-      try (var plain = new TrialCluster(kubernetes, "plain", 3, manifest("plain"))) {
+      try (var plain = new ClusterFixture(kubernetes, "plain", 3, manifest("plain"))) {
         CLUSTERS.forEach(
             name -> kubernetes.patch(name, "{\"config\":{\"quotaBackendBytes\":\"256Mi\"}}"));
         awaitSettled(kubernetes, "has restarted");
@@ -56,7 +56,7 @@ final class CpuLimitIT {
         var etcd = new EtcdServer(directory);
         var source = new StoreContents(etcd.endpoint())) {
       installOperator(kubernetes);
-      var trial = new BackupTrial(kubernetes);
+      var trial = new BackupFixture(kubernetes);
       long last = source.fill().getLast();
       var written = source.keys(last);
 
@@ -128,7 +128,7 @@ final class CpuLimitIT {
 
   private void awaitSettled(Kubernetes kubernetes, String what) {
     for (String name : CLUSTERS) {
-      kubernetes.awaitSettled(name, 3, BackupTrial.BOUND);
+      kubernetes.awaitSettled(name, 3, BackupFixture.BOUND);
       tell(name + " " + what);
       assertThat(kubernetes.members(name)).containsExactly(name + "-1", name + "-2", name + "-3");
       assertThat(kubernetes.kubectl("logs", name + "-1")).doesNotContain("ended the warm-up");
@@ -137,10 +137,10 @@ final class CpuLimitIT {
   }
 
   private static void backUp(Kubernetes kubernetes, String name) {
-    String destination = BackupTrial.claim(kubernetes, "archive-" + name);
+    String destination = BackupFixture.claim(kubernetes, "archive-" + name);
     kubernetes.apply(
         "StoreBackup", name, "clusterRef: {name: %s}, %s".formatted(name, destination));
-    new BackupTrial(kubernetes)
+    new BackupFixture(kubernetes)
         .await(
             "storebackups/" + name,
             "it has succeeded",

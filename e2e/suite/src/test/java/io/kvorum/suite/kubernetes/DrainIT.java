@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @Tag("kubernetes")
 final class DrainIT {
 
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
 
   @Test
   void nodeOfAMemberThatCannotBeSpared_isDrained(Kubernetes kubernetes) {

@@ -77,7 +77,7 @@ final class FakeMembers implements ResourceEventHandler<Pod>, AutoCloseable {
     awaited.put(pod, created);
     long begun = System.nanoTime();
     client.pods().withName(pod).delete();
-    return created.get(TrialCluster.SETTLES.toSeconds(), TimeUnit.SECONDS) - begun;
+    return created.get(ClusterFixture.SETTLES.toSeconds(), TimeUnit.SECONDS) - begun;
   }
 
   /// How many clusters were asked for their members after this `System.nanoTime`.

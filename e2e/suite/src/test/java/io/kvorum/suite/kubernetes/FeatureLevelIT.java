@@ -27,13 +27,13 @@ final class FeatureLevelIT {
   void level_risesOnlyWhenTheCapIsRemoved(Kubernetes kubernetes) {
     try {
       kubernetes.applyCluster(NAME, SPEC);
-      kubernetes.awaitSettled(NAME, 1, TrialCluster.SETTLES);
-      Kubernetes.await("the status has a level", TrialCluster.SETTLES, () -> level(kubernetes) > 0);
+      kubernetes.awaitSettled(NAME, 1, ClusterFixture.SETTLES);
+      Kubernetes.await("the status has a level", ClusterFixture.SETTLES, () -> level(kubernetes) > 0);
       assertThat(level(kubernetes)).as("the capped level").isEqualTo(CAP);
 
       kubernetes.patch(NAME, "{\"config\":{\"maxFeatureLevel\":null}}");
       Kubernetes.await(
-          "the level rises", TrialCluster.SETTLES, () -> level(kubernetes) == NEXT_LEVEL);
+          "the level rises", ClusterFixture.SETTLES, () -> level(kubernetes) == NEXT_LEVEL);
     } finally {
       kubernetes.kubectl("delete", "kvc", NAME, "--ignore-not-found");
     }

@@ -72,9 +72,9 @@ final class HelmWaitIT {
   private Program.Result helm(String name, String spec) {
     return KubernetesTools.helm("upgrade", name, Chart.CLUSTER.folder().toString(), "--install")
         .with("--kubeconfig=" + kubernetes.kubeconfig(), "--namespace=" + kubernetes.namespace())
-        .with("--values=-", "--wait", "--timeout=" + TrialCluster.SETTLES.toSeconds() + "s")
+        .with("--values=-", "--wait", "--timeout=" + ClusterFixture.SETTLES.toSeconds() + "s")
         .run(
             "spec: {%s}".formatted(spec).getBytes(StandardCharsets.UTF_8),
-            TrialCluster.SETTLES.plus(Kubernetes.COMMAND_BOUND));
+            ClusterFixture.SETTLES.plus(Kubernetes.COMMAND_BOUND));
   }
 }

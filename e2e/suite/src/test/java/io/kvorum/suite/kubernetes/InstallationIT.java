@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kubernetes")
 final class InstallationIT {
 
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
   private static final String MANIFESTS = ProjectRoot.find().resolve("manifests").toString();
   private static final String SYSTEM = "--namespace=kvorum-system";
 

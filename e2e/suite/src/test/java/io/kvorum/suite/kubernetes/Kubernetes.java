@@ -282,7 +282,7 @@ abstract class Kubernetes implements AutoCloseable {
     try {
       await(
           "%s is %s: %s".formatted(name, type, words),
-          TrialCluster.SETTLES,
+          ClusterFixture.SETTLES,
           () -> {
             JsonNode cluster = storeCluster(name);
             JsonNode found = condition(cluster, type);
@@ -348,10 +348,10 @@ abstract class Kubernetes implements AutoCloseable {
 
   /// Waits until the cluster has settled and all its Pods are ready. Returns their endpoints.
   List<String> awaitEndpoints(String cluster, int replicas) {
-    awaitSettled(cluster, replicas, TrialCluster.SETTLES);
+    awaitSettled(cluster, replicas, ClusterFixture.SETTLES);
     await(
         "the Pods of " + cluster + " are ready",
-        TrialCluster.SETTLES,
+        ClusterFixture.SETTLES,
         () -> endpoints(cluster).size() == replicas);
     return endpoints(cluster);
   }

@@ -65,7 +65,7 @@ final class LargeClusterIT {
   /// Kubernetes compacts every five minutes. The steps of a small store would see none of that.
   private static final long COMPACTION_SECONDS = Math.clamp(MEGABYTES / 30, 10, 300);
 
-  private static final Duration BOUND = BackupTrial.BOUND.plusSeconds(MEGABYTES / 2);
+  private static final Duration BOUND = BackupFixture.BOUND.plusSeconds(MEGABYTES / 2);
   private static final String CLUSTER = "storeclusters/large";
   private static final Pattern PROGRESS =
       Pattern.compile(
@@ -137,7 +137,7 @@ final class LargeClusterIT {
     assertKept(written);
     String restore =
         "type: Restore, restore: {backupRef: {name: verified}, confirmClusterID: '%s'}"
-            .formatted(new BackupTrial(kubernetes).clusterId("large"));
+            .formatted(new BackupFixture(kubernetes).clusterId("large"));
     step("restore", Writes.MAY_BE_LOST, () -> operate("restore", restore, 3));
     assertKept(saved);
     service.assertAll();
@@ -285,7 +285,7 @@ final class LargeClusterIT {
         "StoreBackup",
         name,
         "clusterRef: {name: large}, type: %s, %s"
-            .formatted(type, BackupTrial.claim(kubernetes, "archive")));
+            .formatted(type, BackupFixture.claim(kubernetes, "archive")));
     awaitSuccess("storebackups/" + name);
   }
 

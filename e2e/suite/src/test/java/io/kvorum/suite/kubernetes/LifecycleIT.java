@@ -28,7 +28,7 @@ final class LifecycleIT {
 
   @Test
   void cluster_underLoad_survivesScalingAndLosses(Kubernetes kubernetes) throws Exception {
-    try (var cluster = new TrialCluster(kubernetes, "demo", 1, MANIFEST)) {
+    try (var cluster = new ClusterFixture(kubernetes, "demo", 1, MANIFEST)) {
       cluster.act("scale 1 to 3", 3, () -> cluster.scale(3));
       assertThat(cluster.members()).containsExactly("demo-1", "demo-2", "demo-3");
 
@@ -91,11 +91,11 @@ final class LifecycleIT {
     String path =
         "/apis/kvorum.io/v1beta1/namespaces/%s/storeoperations/replace"
             .formatted(kubernetes.namespace());
-    Kubernetes.await("it is begun", TrialCluster.SETTLES, () -> kubernetes.get(path).has("status"));
+    Kubernetes.await("it is begun", ClusterFixture.SETTLES, () -> kubernetes.get(path).has("status"));
     kubernetes.killOperator();
     Kubernetes.await(
         "it has succeeded",
-        TrialCluster.SETTLES,
+        ClusterFixture.SETTLES,
         () -> kubernetes.get(path).at("/status/phase").asText().equals("Succeeded"));
   }
 }

@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 @Tag("kubernetes")
 final class LostQuorumIT {
 
-  private static final Duration BOUND = BackupTrial.BOUND;
+  private static final Duration BOUND = BackupFixture.BOUND;
   private static final String CLUSTER = "storeclusters/lost";
 
-  private final BackupTrial trial;
+  private final BackupFixture trial;
   private final LocalKubernetes kubernetes;
 
   LostQuorumIT(LocalKubernetes kubernetes) {
-    this.trial = new BackupTrial(kubernetes);
+    this.trial = new BackupFixture(kubernetes);
     this.kubernetes = kubernetes;
   }
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 @Tag("kubernetes")
 final class ManyClustersIT {
 
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
   private static final int AT_ONCE = Effort.choose(4, 10);
   private static final int CLUSTERS = Integer.getInteger("clusters", Effort.choose(4, 200));
 

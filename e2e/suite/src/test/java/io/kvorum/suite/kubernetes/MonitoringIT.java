@@ -68,7 +68,7 @@ final class MonitoringIT {
       assertThat(prometheus.sinceStart("sum(kvorum_cluster_in_service" + OURS + ")"))
           .containsExactly("{} 0.000");
 
-      try (var cluster = new TrialCluster(kubernetes, NAME, 3, MANIFEST.formatted(""))) {
+      try (var cluster = new ClusterFixture(kubernetes, NAME, 3, MANIFEST.formatted(""))) {
         kubernetes.apply(SCHEDULE);
         prometheus.scrapeMembers(members(kubernetes, cluster.members()));
         awaitSeries(prometheus, "kvorum_cluster_in_service" + OURS + " == 1");
@@ -155,6 +155,6 @@ final class MonitoringIT {
   }
 
   private static void await(String what, Callable<Boolean> condition) {
-    Await.until(what, TrialCluster.SETTLES, Duration.ofMillis(500), condition);
+    Await.until(what, ClusterFixture.SETTLES, Duration.ofMillis(500), condition);
   }
 }

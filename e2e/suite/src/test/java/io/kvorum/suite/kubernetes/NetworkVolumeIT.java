@@ -28,7 +28,7 @@ final class NetworkVolumeIT {
 
   @Test
   void member_whoseNodeIsDeleted_movesWithItsData(Kubernetes kubernetes) throws Exception {
-    try (var cluster = new TrialCluster(kubernetes, "cloud", 3, MANIFEST)) {
+    try (var cluster = new ClusterFixture(kubernetes, "cloud", 3, MANIFEST)) {
       String member =
           cluster.members().stream()
               .filter(
@@ -45,7 +45,7 @@ final class NetworkVolumeIT {
             kubernetes.awaitCondition("cloud", "Degraded", "its node is gone");
             Kubernetes.await(
                 member + " runs on another node",
-                TrialCluster.SETTLES,
+                ClusterFixture.SETTLES,
                 () -> !List.of("", lost.node()).contains(kubernetes.container(member).node()));
           });
 

@@ -33,7 +33,7 @@ final class OperatorLoadIT {
   private static final int MEMBERS = 3;
   private static final int REPAIRS = 15;
   private static final Duration MEASUREMENT = Duration.ofSeconds(60);
-  private static final Duration BOUND = TrialCluster.SETTLES.plusSeconds(5L * CLUSTERS);
+  private static final Duration BOUND = ClusterFixture.SETTLES.plusSeconds(5L * CLUSTERS);
 
   @Test
   void operator_repairsOneCluster_whileATenthIsUnreachable(@TempDir Path folder) throws Exception {
@@ -138,7 +138,7 @@ final class OperatorLoadIT {
     for (int i = 0; i < REPAIRS; i++) {
       nanos[i] = members.nanosToReplace("c0-" + MEMBERS);
       Pacing.pause(Duration.ofSeconds(1));
-      kubernetes.awaitSettled("c0", MEMBERS, TrialCluster.SETTLES);
+      kubernetes.awaitSettled("c0", MEMBERS, ClusterFixture.SETTLES);
     }
     Arrays.sort(nanos);
     return nanos[REPAIRS / 2] / 1e6;

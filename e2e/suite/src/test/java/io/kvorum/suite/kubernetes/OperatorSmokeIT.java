@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("smoke")
 final class OperatorSmokeIT {
 
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
 
   @Test
   void cluster_growsToThree_losesAVolume_andKeepsItsData(LocalKubernetes kubernetes) {

@@ -49,7 +49,7 @@ final class OperatorStopsIT {
     deleteBudgets();
     Kubernetes.await(
         "the next operator works",
-        TrialCluster.SETTLES,
+        ClusterFixture.SETTLES,
         () -> kubernetes.get(budgets()).path("items").size() == CLUSTERS.size());
   }
 

@@ -47,7 +47,7 @@ final class PartitionIT {
       for (String member : MEMBERS) {
         Kubernetes.await(
             member + " has an address",
-            TrialCluster.SETTLES,
+            ClusterFixture.SETTLES,
             () -> !address(kubernetes, member).isEmpty());
         network.join(member, address(kubernetes, member));
       }

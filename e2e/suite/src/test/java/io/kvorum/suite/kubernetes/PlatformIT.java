@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kubernetes")
 final class PlatformIT {
 
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
 
   /// The init container prints the name of every Pod in which it has seen this volume.
   private static final String SETTINGS =
@@ -43,12 +43,12 @@ final class PlatformIT {
   private static final String KINDS = "pods,services,secrets,pvc,configmaps,pdb,kvm,storestates";
 
   private final LocalKubernetes kubernetes;
-  private final BackupTrial trial;
+  private final BackupFixture trial;
   private final Path folder;
 
   PlatformIT(LocalKubernetes kubernetes, @TempDir Path folder) {
     this.kubernetes = kubernetes;
-    this.trial = new BackupTrial(kubernetes);
+    this.trial = new BackupFixture(kubernetes);
     this.folder = folder;
   }
 
@@ -60,7 +60,7 @@ final class PlatformIT {
 
   @Test
   void cluster_fitsIn_andSoDoItsJobs() throws IOException {
-    String archive = BackupTrial.claim(kubernetes, "archive");
+    String archive = BackupFixture.claim(kubernetes, "archive");
     kubernetes.kubectl("label", "pvc/archive", "team=a");
     makeDemands();
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kubernetes")
 final class PluginIT {
 
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
 
   private final Kubernetes kubernetes;
 

@@ -1,6 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
-import static io.kvorum.suite.kubernetes.TrialCluster.SETTLES;
+import static io.kvorum.suite.kubernetes.ClusterFixture.SETTLES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.charts.Chart;
@@ -24,7 +24,7 @@ final class ProductionDefaultsIT {
         LocalKubernetes.start(
             directory.resolve("state"), up -> up.with("--no-operator", "--warm-up").asShipped())) {
       Chart.OPERATOR.install(kubernetes.kubeconfig(), "{}", "--wait");
-      try (var cluster = new TrialCluster(kubernetes, "demo", 3, Chart.CLUSTER.render("{}"))) {
+      try (var cluster = new ClusterFixture(kubernetes, "demo", 3, Chart.CLUSTER.render("{}"))) {
         cluster.act("lose the leader", 3, () -> cluster.deletePodAndVolume(cluster.leader()));
         cluster.act("back up", 3, () -> backUp(kubernetes));
         cluster.judge();
@@ -37,9 +37,9 @@ final class ProductionDefaultsIT {
   }
 
   private static void backUp(Kubernetes kubernetes) {
-    String destination = BackupTrial.claim(kubernetes, "archive");
+    String destination = BackupFixture.claim(kubernetes, "archive");
     kubernetes.apply("StoreBackup", "once", "clusterRef: {name: demo}, " + destination);
-    new BackupTrial(kubernetes)
+    new BackupFixture(kubernetes)
         .await(
             "storebackups/once",
             "it has succeeded",

@@ -150,7 +150,7 @@ final class RealKubernetes extends Kubernetes {
     }
     await(
         "a shell runs on " + container.node(),
-        TrialCluster.SETTLES,
+        ClusterFixture.SETTLES,
         () -> !shellOn(container.node()).isEmpty());
     String script =
         "for f in $(grep -sl \"$1\" /proc/[0-9]*/cgroup); do p=${f#/proc/}; p=${p%%/*}; %s; done"
@@ -198,7 +198,7 @@ final class RealKubernetes extends Kubernetes {
     String health = "/api/v1/nodes/%s/proxy/healthz".formatted(node);
     await(
         node + " is back",
-        TrialCluster.SETTLES,
+        ClusterFixture.SETTLES,
         () -> tryKubectl("", "get", "--raw", health).exitCode() == 0);
   }
 
@@ -209,7 +209,7 @@ final class RealKubernetes extends Kubernetes {
     kubectl("delete", "namespace", namespace, faults, "--wait=false");
     await(
         "the namespace of the tests is gone",
-        TrialCluster.SETTLES,
+        ClusterFixture.SETTLES,
         () -> get("/api/v1/namespaces/" + namespace).isMissingNode());
     closeProxy();
   }

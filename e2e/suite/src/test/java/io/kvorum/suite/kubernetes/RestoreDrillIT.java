@@ -22,12 +22,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 final class RestoreDrillIT {
   private final LocalKubernetes kubernetes;
-  private final BackupTrial trial;
+  private final BackupFixture trial;
   private final List<String> blocks;
 
   RestoreDrillIT(LocalKubernetes kubernetes) throws IOException {
     this.kubernetes = kubernetes;
-    this.trial = new BackupTrial(kubernetes);
+    this.trial = new BackupFixture(kubernetes);
     this.blocks =
         Pattern.compile("(?s)```\\w+\n(.*?)```")
             .matcher(Files.readString(ProjectRoot.find().resolve("docs/run/drills.md")))
@@ -47,16 +47,16 @@ final class RestoreDrillIT {
     assertThat(blocks).hasSize(4);
     try (S3Server s3 = new S3Server(folder)) {
       Path bucket = s3.createBucket("backups");
-      String destination = BackupTrial.bucket(s3, "backups");
+      String destination = BackupFixture.bucket(s3, "backups");
       String production = applyAndWrite(kubernetes, destination);
-      List<Path> saved = BackupTrial.files(bucket, ".db");
+      List<Path> saved = BackupFixture.files(bucket, ".db");
 
       String drill;
       try (LocalKubernetes elsewhere = kubernetes.withNamespace("drill")) {
         drill = applyAndWrite(elsewhere, destination);
         elsewhere.kubectl("delete", "kvc,kvbs", "--all");
       }
-      assertThat(BackupTrial.files(bucket, ".db")).containsAll(saved);
+      assertThat(BackupFixture.files(bucket, ".db")).containsAll(saved);
       String manifest = blocks.get(0).replaceFirst("destination: .*", destination);
       kubernetes.apply(manifest.replace("name: drill", "name: early"));
       assertThat(trial.awaitReason("storeclusters/early", "RestoreFailed"))
@@ -81,7 +81,7 @@ final class RestoreDrillIT {
 
   /// Applies production's manifests, and returns the timeline in which a write was saved.
   private static String applyAndWrite(Kubernetes in, String destination) {
-    var site = new BackupTrial(in);
+    var site = new BackupFixture(in);
     site.applyCredentials(S3Server.SECRET_KEY);
     site.applyCluster(
         "demo", "bootstrap: {restore: {ifEmpty: StartEmpty, %s}}".formatted(destination));
@@ -99,7 +99,7 @@ final class RestoreDrillIT {
         .asText();
   }
 
-  private static void write(BackupTrial site) {
+  private static void write(BackupFixture site) {
     try (var store = new StoreContents(site.awaitEndpoint("demo"))) {
       var _ = store.put("key", "value", 0);
     }

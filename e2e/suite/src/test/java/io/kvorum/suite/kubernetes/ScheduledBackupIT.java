@@ -45,7 +45,7 @@ final class ScheduledBackupIT {
   private final Path folder;
   private final S3Server s3;
   private final Path bucket;
-  private final BackupTrial trial;
+  private final BackupFixture trial;
   private final Kubernetes kubernetes;
 
   /// What the deleted cluster held.
@@ -60,7 +60,7 @@ final class ScheduledBackupIT {
     this.folder = folder;
     this.s3 = new S3Server(folder.resolve("s3"));
     this.bucket = s3.createBucket("backups");
-    this.trial = new BackupTrial(kubernetes);
+    this.trial = new BackupFixture(kubernetes);
     this.kubernetes = kubernetes;
   }
 
@@ -108,7 +108,7 @@ final class ScheduledBackupIT {
           "StoreBackupSchedule",
           "minutely",
           "clusterRef: {name: origin}, schedule: '* * * * *', firstBackup: Immediate, deltas: {interval: 30s}, retention: {keepLast: %d}, %s"
-              .formatted(KEPT, BackupTrial.bucket(s3, "backups")));
+              .formatted(KEPT, BackupFixture.bucket(s3, "backups")));
       JsonNode newest = writeDuringRuns(store);
       requireEtcdServes(newest, store);
 
@@ -116,7 +116,7 @@ final class ScheduledBackupIT {
       trial.awaitSaved("minutely", atTime);
       Instant time = Instant.now().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
       Kubernetes.await(
-          "the time is past", BackupTrial.BOUND, () -> Instant.now().isAfter(time.plusSeconds(1)));
+          "the time is past", BackupFixture.BOUND, () -> Instant.now().isAfter(time.plusSeconds(1)));
 
       long earlier = store.put("mark", "earlier", 0);
       etcdctl(
@@ -163,11 +163,11 @@ final class ScheduledBackupIT {
     // The verified backup stays beside the newest three, and the next run may be uploading.
     Kubernetes.await(
         "retention has deleted the old backups",
-        BackupTrial.BOUND,
+        BackupFixture.BOUND,
         () ->
             !Files.exists(file(runs.firstEntry().getValue()))
-                && BackupTrial.files(bucket, ".db").size() <= KEPT + 1);
-    assertThat(BackupTrial.files(bucket, ".db")).hasSizeGreaterThanOrEqualTo(KEPT);
+                && BackupFixture.files(bucket, ".db").size() <= KEPT + 1);
+    assertThat(BackupFixture.files(bucket, ".db")).hasSizeGreaterThanOrEqualTo(KEPT);
     return runs.lastEntry().getValue();
   }
 
@@ -191,7 +191,7 @@ final class ScheduledBackupIT {
 
   private void restore(String name, String more) {
     trial.applyCluster(
-        name, "bootstrap: {restore: {%s%s}}".formatted(BackupTrial.bucket(s3, "backups"), more));
+        name, "bootstrap: {restore: {%s%s}}".formatted(BackupFixture.bucket(s3, "backups"), more));
   }
 
   /// The cluster says that it has this revision, and equals the old one there. Returns its
@@ -212,7 +212,7 @@ final class ScheduledBackupIT {
   private static void requireUsers(String endpoint) {
     etcdctl(endpoint, "auth enable", "--user=alice:wonder get mark");
     Program.Result write =
-        BackupTrial.etcdctl(endpoint, "--user=alice:wonder put mark mine").run(BackupTrial.BOUND);
+        BackupFixture.etcdctl(endpoint, "--user=alice:wonder put mark mine").run(BackupFixture.BOUND);
     assertThat(write.errors()).contains("permission denied");
     etcdctl(endpoint, "--user=root:secret auth disable");
   }
@@ -220,7 +220,7 @@ final class ScheduledBackupIT {
   /// Damages every full backup, since an older one could stand in for the newest. Mends them after
   /// the refusal, so that the next attempt succeeds.
   private void refuseDamagedBackups(String cluster, String more) throws IOException {
-    List<Path> fulls = BackupTrial.files(bucket, ".db");
+    List<Path> fulls = BackupFixture.files(bucket, ".db");
     flipOneBit(fulls);
     restore(cluster, more);
     String message = trial.awaitReason("storeclusters/" + cluster, "RestoreFailed");
@@ -242,7 +242,7 @@ final class ScheduledBackupIT {
 
   private static void etcdctl(String endpoint, String... commands) {
     for (String command : commands) {
-      Kubernetes.mustSucceed(BackupTrial.etcdctl(endpoint, command));
+      Kubernetes.mustSucceed(BackupFixture.etcdctl(endpoint, command));
     }
   }
 }

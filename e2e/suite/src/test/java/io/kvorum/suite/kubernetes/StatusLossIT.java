@@ -26,14 +26,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("nightly")
 final class StatusLossIT {
 
-  private static final Duration BOUND = TrialCluster.SETTLES;
-  private static final Duration WRITE_PATIENCE = Duration.ofSeconds(1);
+  private static final Duration BOUND = ClusterFixture.SETTLES;
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(1);
   private static final String CLUSTER = "storeclusters/wiped";
   private static final String SCHEDULE = "storebackupschedules/yearly";
   private static final String OF_CLUSTER = "clusterRef: {name: wiped}, ";
 
   private final LocalKubernetes kubernetes;
-  private final BackupTrial trial;
+  private final BackupFixture trial;
   private final List<String> acknowledged = new ArrayList<>();
 
   /// The status that each operation and backup has finished with.
@@ -44,7 +44,7 @@ final class StatusLossIT {
 
   StatusLossIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
-    this.trial = new BackupTrial(kubernetes);
+    this.trial = new BackupFixture(kubernetes);
   }
 
   @Test
@@ -91,7 +91,7 @@ final class StatusLossIT {
   }
 
   private void backUp() {
-    String spec = OF_CLUSTER + BackupTrial.claim(kubernetes, "archive");
+    String spec = OF_CLUSTER + BackupFixture.claim(kubernetes, "archive");
     kubernetes.apply("StoreBackup", "once", spec);
     follow("storebackups/once");
     kubernetes.apply(
@@ -135,7 +135,7 @@ final class StatusLossIT {
 
   private void write() {
     String key = "key-" + acknowledged.size();
-    try (var client = new StoreClient(kubernetes.service("wiped"), WRITE_PATIENCE)) {
+    try (var client = new StoreClient(kubernetes.service("wiped"), WRITE_TIMEOUT)) {
       client.put(key, "");
       acknowledged.add(key);
     } catch (StatusRuntimeException _) {

@@ -41,7 +41,7 @@ final class SteadyWriter implements AutoCloseable {
   /// Waits for a few more writes, and returns the longest pause since the last call.
   Duration awaitProgress() {
     int wanted = acknowledged.size() + 20;
-    Kubernetes.await("writes succeed", BackupTrial.BOUND, () -> acknowledged.size() >= wanted);
+    Kubernetes.await("writes succeed", BackupFixture.BOUND, () -> acknowledged.size() >= wanted);
     var pause = Duration.ofNanos(longestPauseNanos);
     longestPauseNanos = 0;
     return pause;

@@ -38,7 +38,7 @@ final class UpstreamEtcdIT {
   @Test
   void upstreamCluster_underLoad_isFormedScaledAndHealed(Kubernetes kubernetes) throws Exception {
     kubernetes.needsUpstreamEtcd();
-    try (var cluster = new TrialCluster(kubernetes, "stock", 1, MANIFEST)) {
+    try (var cluster = new ClusterFixture(kubernetes, "stock", 1, MANIFEST)) {
       cluster.act("scale 1 to 3", 3, () -> cluster.scale(3));
       assertThat(cluster.members()).containsExactly("stock-1", "stock-2", "stock-3");
       cluster.act("kill -9 the leader", 3, () -> cluster.killProcess(cluster.leader()));

@@ -76,7 +76,7 @@ final class UserClient implements AutoCloseable {
 
   /// Waits until a StoreUser is Ready, and returns its Secret.
   static Map<String, String> awaitSecret(Kubernetes kubernetes, String user) {
-    new BackupTrial(kubernetes)
+    new BackupFixture(kubernetes)
         .await(
             "storeusers/" + user,
             "it is Ready",

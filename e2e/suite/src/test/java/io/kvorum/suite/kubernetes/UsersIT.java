@@ -41,17 +41,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class UsersIT {
-  private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final Duration BOUND = ClusterFixture.SETTLES;
   private static final String ETCD =
       "engine: Etcd, version: v3.6.18, image: {repository: quay.io/coreos/etcd, command: [etcd]}";
   private static final String DENIED = "etcdserver: permission denied";
 
   private final LocalKubernetes kubernetes;
-  private final BackupTrial trial;
+  private final BackupFixture trial;
 
   UsersIT(LocalKubernetes kubernetes) {
     this.kubernetes = kubernetes;
-    this.trial = new BackupTrial(kubernetes);
+    this.trial = new BackupFixture(kubernetes);
   }
 
   @AfterEach
@@ -140,7 +140,7 @@ final class UsersIT {
       kubernetes.awaitSettled("safe", 3, BOUND);
       kubernetes.patch("safe", "{\"version\": \"%s\"}".formatted(isEtcd ? "v3.6.19" : "0.1.1"));
       kubernetes.awaitCondition("safe", "Ready", "");
-      String destination = BackupTrial.claim(kubernetes, "archive");
+      String destination = BackupFixture.claim(kubernetes, "archive");
       for (String backup : List.of("Full", "Verified")) {
         String name = backup.toLowerCase(Locale.ROOT);
         kubernetes.apply(
@@ -327,7 +327,7 @@ final class UsersIT {
     kubernetes.apply(
         "StoreBackup",
         "before",
-        "clusterRef: {name: back}, type: Full, " + BackupTrial.claim(kubernetes, "archive"));
+        "clusterRef: {name: back}, type: Full, " + BackupFixture.claim(kubernetes, "archive"));
     trial.await(
         "storebackups/before",
         "it has succeeded",
@@ -343,7 +343,7 @@ final class UsersIT {
     var address = new AtomicReference<>("");
     Kubernetes.await(
         "the restored member has an address",
-        BackupTrial.BOUND,
+        BackupFixture.BOUND,
         () -> {
           address.set(
               kubernetes
@@ -414,7 +414,7 @@ final class UsersIT {
                   .startsWith("-----BEGIN CERTIFICATE"));
       awaitAnswer("OK", () -> putOnce(secret, kubernetes.service("shared")));
       kubernetes.kubectl("delete", "kvc", "shared");
-      new BackupTrial(team).awaitReason("storeusers/app", "ClusterNotFound");
+      new BackupFixture(team).awaitReason("storeusers/app", "ClusterNotFound");
       team.kubectl("delete", "kvu", "app");
     }
   }
@@ -458,7 +458,7 @@ final class UsersIT {
             .collect(Collectors.joining()));
     Await.until(
         "all are Ready",
-        BackupTrial.BOUND,
+        BackupFixture.BOUND,
         Duration.ofSeconds(2),
         () ->
             kubernetes

@@ -126,12 +126,12 @@ public final class MemberCluster implements AutoCloseable {
 
   /// Fails if a member has ended, as it does on a bug, or if one of its threads met an error.
   public void assertNoCrash() {
-    assertThat(isAlive()).as(this::lastWords).isTrue();
-    assertThat(lastWords()).doesNotContain("OutOfMemoryError", "Invariant", "StackOverflow");
+    assertThat(isAlive()).as(this::logTails).isTrue();
+    assertThat(logTails()).doesNotContain("OutOfMemoryError", "Invariant", "StackOverflow");
   }
 
   /// What the members wrote last on standard error.
-  public String lastWords() {
+  public String logTails() {
     return members.stream()
         .map(member -> member.program().errors())
         .map(text -> text.substring(Math.max(0, text.length() - LAST_WORDS)))

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// etcd and Kvorum live through the same [MetricsStory]. After each step, every metric that the
+/// etcd and Kvorum live through the same [MetricsScenario]. After each step, every metric that the
 /// call the same must be in its stated relation to etcd's.
 @Tag("store")
 final class MetricValuesIT {
@@ -58,12 +58,12 @@ final class MetricValuesIT {
 
   /// The samples of one cluster.
   private static final class Readings {
-    final MetricsStory story;
+    final MetricsScenario story;
     Map<String, Double> now = Map.of();
     Map<String, Double> base = Map.of();
     final Set<String> risen = new TreeSet<>();
 
-    Readings(MetricsStory story) {
+    Readings(MetricsScenario story) {
       this.story = story;
     }
 
@@ -112,11 +112,11 @@ final class MetricValuesIT {
   void values_followThoseOfEtcd(@TempDir Path etcdFolder, @TempDir Path ourFolder)
       throws IOException {
     List<Rule> rules = rules();
-    try (var etcdStory = new MetricsStory(Product.ETCD, etcdFolder);
-        var ourStory = new MetricsStory(Product.KVORUM, ourFolder)) {
+    try (var etcdStory = new MetricsScenario(Product.ETCD, etcdFolder);
+        var ourStory = new MetricsScenario(Product.KVORUM, ourFolder)) {
       var etcd = new Readings(etcdStory);
       var ours = new Readings(ourStory);
-      for (MetricsStory.Step step : MetricsStory.STEPS) {
+      for (MetricsScenario.Step step : MetricsScenario.STEPS) {
         step.action().accept(etcdStory);
         step.action().accept(ourStory);
         Await.until(

@@ -49,7 +49,7 @@ final class WatchEndsIT {
     cases.put("EMPTY_RANGE", () -> endsAlone("range is empty", "b end=a"));
     cases.put("NEGATIVE_REVISION", () -> endsAlone(COMPACTED, "b from=-1"));
     cases.put("DUPLICATE_ID", () -> endsAlone("duplicate watch ID", "twin", "twin"));
-    cases.put("TOO_WIDE TOO_SLOW", this::wideRevision);
+    cases.put("TOO_WIDE TOO_SLOW", this::oversizedRevision);
     cases.put("COMPACTED", this::compaction);
     cases.put("NO_MEMORY", this::tooManyWatchers);
     cases.put("STOPPED", this::restart);
@@ -174,7 +174,7 @@ final class WatchEndsIT {
 
   /// Two watches take fragments on one stream, while their client is too slow for a proxy. The Go
   /// client resumes without an error, so `SharedWatchesTest` checks the status.
-  private void wideRevision() {
+  private void oversizedRevision() {
     try (var store = new StoreClient(cluster.endpoints(), BOUND)) {
       for (int i = 0; i < WIDE_KEYS; i++) {
         store.put("w" + i, "v".repeat(1 << 20));

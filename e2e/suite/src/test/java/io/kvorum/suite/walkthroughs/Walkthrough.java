@@ -172,7 +172,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
       }
       case "ended" -> {
         int exitCode = machine.member().awaitExit(BOUND);
-        yield "exit " + exitCode + "\n" + lastWords(machine);
+        yield "exit " + exitCode + "\n" + logTails(machine);
       }
       case "stop" -> {
         step.args().forEach(name -> machine(name).stop());
@@ -273,7 +273,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
   }
 
   /// The error that a member ended with, if it did.
-  private String lastWords(WalkthroughHost machine) throws IOException {
+  private String logTails(WalkthroughHost machine) throws IOException {
     String words = "";
     for (String line : machine.member().errors().lines().toList()) {
       if (line.startsWith("{")) {

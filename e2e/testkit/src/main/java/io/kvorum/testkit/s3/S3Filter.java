@@ -154,7 +154,7 @@ public final class S3Filter {
           case SLOW_DOWN -> refusal(503, "SlowDown", "Please reduce your request rate.");
           case ERROR_BEFORE -> Optional.of(INTERNAL_ERROR);
           case NONE, ERROR_AFTER, RESET_BEFORE, RESET_AFTER, TRUNCATED_BODY ->
-              rule.apply(call).or(() -> byHabit(call));
+              rule.apply(call).or(() -> byQuirk(call));
         };
     if (refusal.isPresent()) {
       return refused(refusal.get().status(), refusal.get());
@@ -171,7 +171,7 @@ public final class S3Filter {
     return refused(call.createsObject() && call.has("uploadId") ? 200 : 500, INTERNAL_ERROR);
   }
 
-  private Optional<S3Refusal> byHabit(S3Call call) {
+  private Optional<S3Refusal> byQuirk(S3Call call) {
     if (strict && (call.has("delete") || usesNewerChecksums(call.headers()))) {
       return refusal(400, "InvalidArgument", "No batch deletes, chunked signing or checksums.");
     }

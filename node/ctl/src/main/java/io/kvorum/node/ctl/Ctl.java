@@ -9,8 +9,8 @@ import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.format.OutputFormat;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.ctl.v2.V2Ctl;
 import java.io.IOException;
@@ -65,7 +65,7 @@ final class Ctl {
         case CommandParser.Request.Help(String path) ->
             console.output().text(Help.on(path, groups));
         case CommandParser.Request.Run(ParsedCommand line) -> {
-          CtlConfig settings = GlobalFlags.read(line.flags(), console);
+          ClientConfig settings = GlobalFlags.read(line.flags(), console);
           OutputFormat.check(line.flags().text("write-out"));
           LIBRARY_LOG.setLevel(line.flags().on("debug") ? Level.INFO : Level.OFF);
           try (var invocation = new Invocation(settings, line, console)) {
@@ -74,7 +74,7 @@ final class Ctl {
         }
       }
       return ExitStatus.OK;
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       console.output().flush();
       if (!e.text().isEmpty()) {
         console.errors().line("Error: " + e.text());

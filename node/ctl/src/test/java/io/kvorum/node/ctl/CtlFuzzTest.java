@@ -18,7 +18,7 @@ import io.kvorum.node.backup.delta.DeltaReader;
 import io.kvorum.node.cli.command.CommandParser;
 import io.kvorum.node.cli.flags.ShellWords;
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.etcdformat.DamagedBackupException;
 import io.kvorum.node.etcdformat.KeyBucket;
@@ -86,10 +86,10 @@ final class CtlFuzzTest extends FuzzTarget {
   /// ctl keeps each byte of its input in one character.
   private static FuzzedParser line(ThrowingConsumer<String> reader) {
     return FuzzedParser.ofBytes(
-        bytes -> reader.accept(new String(bytes, ISO_8859_1)), CtlFailure.class);
+        bytes -> reader.accept(new String(bytes, ISO_8859_1)), ClientFailure.class);
   }
 
-  private static void quoteAndRead(byte[] bytes) throws CtlFailure {
+  private static void quoteAndRead(byte[] bytes) throws ClientFailure {
     byte[] quoted = GoText.quote(ByteString.copyFrom(bytes)).getBytes(UTF_8);
     assertThat(ShellWords.split(new String(quoted, ISO_8859_1)))
         .containsExactly(new String(bytes, ISO_8859_1));

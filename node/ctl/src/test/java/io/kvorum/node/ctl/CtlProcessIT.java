@@ -24,7 +24,7 @@ final class CtlProcessIT {
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   /// A loaded machine may take longer than the client would wait by itself.
-  private static final String PATIENCE = "2m";
+  private static final String TIMEOUT = "2m";
 
   /// Together more than clients take in one answer unless told.
   private static final int BIG_VALUES = 6;
@@ -42,7 +42,7 @@ final class CtlProcessIT {
         .with(words)
         .environment("LC_ALL", "C")
         .environment("ETCDCTL_ENDPOINTS", server.endpoint())
-        .environment("ETCDCTL_COMMAND_TIMEOUT", PATIENCE);
+        .environment("ETCDCTL_COMMAND_TIMEOUT", TIMEOUT);
   }
 
   private CommandRun here(List<String> words) {
@@ -53,7 +53,7 @@ final class CtlProcessIT {
     return CommandRun.of(
         words,
         input,
-        Map.of("ETCDCTL_ENDPOINTS", server.endpoint(), "ETCDCTL_COMMAND_TIMEOUT", PATIENCE));
+        Map.of("ETCDCTL_ENDPOINTS", server.endpoint(), "ETCDCTL_COMMAND_TIMEOUT", TIMEOUT));
   }
 
   @Test
@@ -94,7 +94,7 @@ final class CtlProcessIT {
     Program.Result result =
         Program.command("bash", "-c", command + " | head -c 5; echo \" ${PIPESTATUS[0]}\"")
             .environment("ETCDCTL_ENDPOINTS", server.endpoint())
-            .environment("ETCDCTL_COMMAND_TIMEOUT", PATIENCE)
+            .environment("ETCDCTL_COMMAND_TIMEOUT", TIMEOUT)
             .run(BOUND);
     assertThat(result.errors()).isEmpty();
     assertThat(result.output()).isEqualTo("big0\n 141\n");

@@ -10,8 +10,8 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.tls.Pem;
 import io.kvorum.node.net.tls.ServerNames;
 import java.io.IOException;
@@ -80,7 +80,7 @@ public final class DiscoveryCommand {
     this.behindProxy = behindProxy;
   }
 
-  private static void run(Invocation invocation) throws CtlFailure, IOException {
+  private static void run(Invocation invocation) throws ClientFailure, IOException {
     FlagValues flags = invocation.flags();
     BOUNDS.forEach((name, value) -> {
       if (System.getProperty(name) == null) {
@@ -89,7 +89,7 @@ public final class DiscoveryCommand {
     });
     Duration life = flags.duration("token-ttl");
     if (life.compareTo(MIN_LIFETIME) < 0) {
-      throw CtlFailure.badArguments("--token-ttl must be at least 1m");
+      throw ClientFailure.badArguments("--token-ttl must be at least 1m");
     }
     var limits =
         new DiscoveryService.Limits(
@@ -118,10 +118,10 @@ public final class DiscoveryCommand {
     changes.follow(invocation.client().sharing(), invocation.console().errors());
   }
 
-  private static HttpServer server(FlagValues flags, boolean secure) throws CtlFailure {
-    ClientEndpoint where = CtlConfig.endpoint(flags.text("listen-addr"));
+  private static HttpServer server(FlagValues flags, boolean secure) throws ClientFailure {
+    ClientEndpoint where = ClientConfig.endpoint(flags.text("listen-addr"));
     if (where.isUnix()) {
-      throw CtlFailure.badArguments("--listen-addr=%s must be host:port".formatted(where.text()));
+      throw ClientFailure.badArguments("--listen-addr=%s must be host:port".formatted(where.text()));
     }
     var address = new InetSocketAddress(where.host(), where.port());
     try {
@@ -134,15 +134,15 @@ public final class DiscoveryCommand {
           new HttpsConfigurator(tls(flags.text("cert-file"), flags.text("key-file"))));
       return server;
     } catch (IOException e) {
-      throw CtlFailure.error("cannot listen on " + where.text() + ": " + e.getMessage());
+      throw ClientFailure.error("cannot listen on " + where.text() + ": " + e.getMessage());
     }
   }
 
-  private static SSLContext tls(String certificate, String key) throws CtlFailure {
+  private static SSLContext tls(String certificate, String key) throws ClientFailure {
     try {
       return Pem.serverContext(Path.of(certificate), Path.of(key));
     } catch (IOException | GeneralSecurityException e) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "cannot load --cert-file=%s and --key-file=%s: %s"
               .formatted(certificate, key, e.getMessage()));
     }

@@ -2,7 +2,7 @@ package io.kvorum.node.discovery;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
@@ -68,7 +68,7 @@ final class DiscoveryRegistry {
   record Removal(long revision, Optional<KeyValue> previous) {}
 
   /// Creates a token that expires after `life`.
-  String create(int size, Duration life) throws CtlFailure, IOException {
+  String create(int size, Duration life) throws ClientFailure, IOException {
     var bytes = new byte[TOKEN_BYTES];
     RANDOM.nextBytes(bytes);
     String token = HexFormat.of().formatHex(bytes);
@@ -82,12 +82,12 @@ final class DiscoveryRegistry {
                 .addSuccess(put(key, "" + size, lease))
                 .build());
     if (!response.getSucceeded()) {
-      throw CtlFailure.error("the generated token already exists");
+      throw ClientFailure.error("the generated token already exists");
     }
     return token;
   }
 
-  Snapshot read(String token) throws CtlFailure, IOException {
+  Snapshot read(String token) throws ClientFailure, IOException {
     var request =
         TxnRequest.newBuilder()
             .addSuccess(range(RangeRequest.newBuilder().setKey(sizeKey(token))))
@@ -110,7 +110,7 @@ final class DiscoveryRegistry {
   ///
   /// @param onlyNew whether to keep an existing registration with the same ID
   Registration register(String token, String id, String value, boolean onlyNew)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     Snapshot before = read(token);
     if (before.size().isEmpty()) {
       return new Registration.NoToken(before.revision());
@@ -141,7 +141,7 @@ final class DiscoveryRegistry {
         : new Registration.Exists(revision);
   }
 
-  Removal remove(String token, String id) throws CtlFailure, IOException {
+  Removal remove(String token, String id) throws ClientFailure, IOException {
     var request =
         DeleteRangeRequest.newBuilder().setKey(memberKey(token, id)).setPrevKv(true).build();
     var response = client.write(KVGrpc.getDeleteRangeMethod(), request);
@@ -149,7 +149,7 @@ final class DiscoveryRegistry {
         response.getHeader().getRevision(), response.getPrevKvsList().stream().findFirst());
   }
 
-  private TxnResponse commit(TxnRequest request) throws CtlFailure, IOException {
+  private TxnResponse commit(TxnRequest request) throws ClientFailure, IOException {
     return client.write(KVGrpc.getTxnMethod(), request);
   }
 

@@ -2,7 +2,7 @@ package io.kvorum.node.discovery;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.time.Duration;
@@ -57,7 +57,7 @@ final class DiscoveryService {
         case 1 -> top(request.path().getFirst(), request);
         default -> below(request);
       };
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       return DiscoveryResponse.message(503, "the backing cluster is unavailable: " + e.text());
     } catch (IOException e) {
       return DiscoveryResponse.message(
@@ -66,7 +66,7 @@ final class DiscoveryService {
   }
 
   private DiscoveryResponse top(String word, DiscoveryRequest request)
-      throws CtlFailure, IOException, InterruptedException {
+      throws ClientFailure, IOException, InterruptedException {
     if (!request.isGet()) {
       return notAllowed();
     }
@@ -86,7 +86,7 @@ final class DiscoveryService {
     };
   }
 
-  private DiscoveryResponse create(DiscoveryRequest request) throws CtlFailure, IOException {
+  private DiscoveryResponse create(DiscoveryRequest request) throws ClientFailure, IOException {
     String given = request.parameter("size");
     int size;
     try {
@@ -108,7 +108,7 @@ final class DiscoveryService {
   }
 
   private DiscoveryResponse below(DiscoveryRequest request)
-      throws CtlFailure, IOException, InterruptedException {
+      throws ClientFailure, IOException, InterruptedException {
     String token = request.path().getFirst();
     String rest = String.join("/", request.path().subList(1, request.path().size()));
     if (!NAME.matcher(token).matches()) {
@@ -128,7 +128,7 @@ final class DiscoveryService {
     };
   }
 
-  private DiscoveryResponse size(String token) throws CtlFailure, IOException {
+  private DiscoveryResponse size(String token) throws ClientFailure, IOException {
     DiscoveryRegistry.Snapshot now = registry().read(token);
     String key = key(token) + "/_config/size";
     return now.size()
@@ -136,7 +136,7 @@ final class DiscoveryService {
         .orElseGet(() -> DiscoveryResponse.notFound(key, now.revision()));
   }
 
-  private DiscoveryResponse list(String token) throws CtlFailure, IOException {
+  private DiscoveryResponse list(String token) throws ClientFailure, IOException {
     DiscoveryRegistry.Snapshot now = registry().read(token);
     if (now.size().isEmpty()) {
       return DiscoveryResponse.notFound(key(token), now.revision());
@@ -148,7 +148,7 @@ final class DiscoveryService {
     return got(DiscoveryResponse.directory(key(token), children, now.size().get()), now.revision());
   }
 
-  private DiscoveryResponse member(String token, String id) throws CtlFailure, IOException {
+  private DiscoveryResponse member(String token, String id) throws ClientFailure, IOException {
     DiscoveryRegistry.Snapshot now = registry().read(token);
     String key = key(token) + "/" + id;
     return now.members().stream()
@@ -163,7 +163,7 @@ final class DiscoveryService {
   }
 
   private DiscoveryResponse register(String token, String id, DiscoveryRequest request)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     String value = request.parameter("value");
     if (value.indexOf('=') < 1 || value.length() > MAX_VALUE_LENGTH) {
       return DiscoveryResponse.badForm("the form field 'value' must be NAME=PEER_URL");
@@ -189,7 +189,7 @@ final class DiscoveryService {
     };
   }
 
-  private DiscoveryResponse remove(String token, String id) throws CtlFailure, IOException {
+  private DiscoveryResponse remove(String token, String id) throws ClientFailure, IOException {
     DiscoveryRegistry.Removal removal = registry().remove(token, id);
     String key = key(token) + "/" + id;
     return removal
@@ -212,7 +212,7 @@ final class DiscoveryService {
   ///
   /// @param id the only member to wait for, or empty for any
   private DiscoveryResponse awaited(String token, String id, DiscoveryRequest request)
-      throws CtlFailure, IOException, InterruptedException {
+      throws ClientFailure, IOException, InterruptedException {
     if (!waiting.tryAcquire()) {
       return DiscoveryResponse.message(503, "too many waiting requests: try again");
     }

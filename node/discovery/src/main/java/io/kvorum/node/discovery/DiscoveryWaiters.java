@@ -3,7 +3,7 @@ package io.kvorum.node.discovery;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.ChangeFeed;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.client.keys.RemoteStore;
@@ -86,7 +86,7 @@ final class DiscoveryWaiters {
         }
       } catch (ConsoleOutput.Closed e) {
         throw e;
-      } catch (CtlFailure | IOException e) {
+      } catch (ClientFailure | IOException e) {
         errors.line("cannot watch the tokens: " + e.getMessage());
         errors.flush();
         LockSupport.parkNanos(PAUSE.toNanos());
@@ -95,7 +95,7 @@ final class DiscoveryWaiters {
   }
 
   /// Wakes waiters for each change until the feed ends.
-  private void pass(ChangeFeed feed) throws CtlFailure, IOException {
+  private void pass(ChangeFeed feed) throws ClientFailure, IOException {
     while (true) {
       switch (feed.next(QUIET)) {
         case ChangeFeed.Update.Changes changes -> changes.events().forEach(this::announce);

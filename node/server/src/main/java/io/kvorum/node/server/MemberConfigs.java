@@ -23,7 +23,7 @@ final class MemberConfigs {
       NodeTls tls) {
     return new MemberConfig(
         decision.identity(),
-        decision.founding(),
+        decision.bootstrapMode(),
         folders,
         peers,
         config.cluster().advertiseClientUrls().stream().map(Url::text).toList(),

@@ -108,7 +108,7 @@ final class Node {
       if (known.exists()) {
         return forward(known.read());
       }
-      return config.proxy().mode() == V2ProxyConfig.Mode.OFF ? takePart() : forward(founders());
+      return config.proxy().mode() == V2ProxyConfig.Mode.OFF ? runMember() : forward(initialMembers());
     } catch (IOException e) {
       return ProcessExit.logReason(
           StartFailure.ofDisk("cannot use the data directory " + config.dataDirectory(), e));
@@ -118,15 +118,15 @@ final class Node {
   }
 
   /// Runs a member of the [WarmUp] until it is stopped. Its end is not that of the process.
-  void practise() throws IOException {
+  void runWarmUp() throws IOException {
     isScratch = true;
-    var _ = takePart();
+    var _ = runMember();
   }
 
   /// Runs a member, or a proxy if discovery finds the cluster full.
-  private ExitCode takePart() throws IOException {
+  private ExitCode runMember() throws IOException {
     new Takeover(config.dataDirectory(), config.logDirectory()).maybeRun();
-    String founders;
+    String initialMembers;
     try (Member.Preparation _ = start.prepare();
         DataDirectory directory =
             DataDirectory.open(config.dataDirectory(), config.logDirectory());
@@ -146,14 +146,14 @@ final class Node {
           || !(config.cluster().discovery().orElse(null) instanceof DiscoveryConfig.Http)) {
         throw StartFailure.configuration(String.valueOf(full.getMessage()));
       }
-      founders = full.founders();
+      initialMembers = full.initialMembers();
     }
     log.info("discovery: cluster is full; this process becomes a proxy of its members");
-    return forward(peerUrls(founders));
+    return forward(peerUrls(initialMembers));
   }
 
   /// Returns the peer URLs of the members behind an explicitly configured proxy.
-  private List<URI> founders() {
+  private List<URI> initialMembers() {
     if (config.cluster().discovery().orElse(null) instanceof DiscoveryConfig.Http place) {
       try (TokenDiscovery search = TokenDiscovery.at(place)) {
         return peerUrls(search.observe());
@@ -162,8 +162,8 @@ final class Node {
     return peerUrls(config.cluster().initialMembers());
   }
 
-  private static List<URI> peerUrls(String founders) {
-    return Stream.of(founders.split(",", -1))
+  private static List<URI> peerUrls(String initialMembers) {
+    return Stream.of(initialMembers.split(",", -1))
         .map(pair -> URI.create(pair.substring(pair.indexOf('=') + 1).strip()))
         .toList();
   }
@@ -234,9 +234,9 @@ final class Node {
     MemberConfig.Peers peers = MemberConfigs.peers(config, tls);
     try (EventLoops loops = EventLoops.startSharing("client-io");
         var port = new PeerPort(peers, config.limits().maxRequestBytes(), loops.shared())) {
-      var front = new ClientPorts(config, loops, metrics, tls.clients(), early);
-      front.secureAdminPort(tls.admin());
-      front.requirePortsFree();
+      var listeners = new ClientPorts(config, loops, metrics, tls.clients(), early);
+      listeners.secureAdminPort(tls.admin());
+      listeners.requirePortsFree();
       Bootstrap.Decision decision = decide(directory, new BootstrapPeers(tls, port));
       Member member;
       try {
@@ -244,7 +244,7 @@ final class Node {
             start.start(
                 MemberConfigs.of(config, decision, directory.folders(), peers, tls),
                 port,
-                new RecordingFront(front, directory),
+                new RecordingListeners(listeners, directory),
                 new Events(directory, damage, metrics));
       } catch (StartFailure failure) {
         // Bootstrap's findings are not recorded: a log that is missing may only be mounted late.
@@ -252,7 +252,7 @@ final class Node {
         throw failure;
       }
       try {
-        front.openMetrics(member.status());
+        listeners.openMetrics(member.status());
         log.atInfo()
             .addKeyValue("local-member-id", Long.toHexString(decision.identity().memberId()))
             .addKeyValue("initial-advertise-peer-urls", config.cluster().advertisePeerUrls())
@@ -267,7 +267,7 @@ final class Node {
               config.warmUp(), member.status(), scratch -> new Node(scratch, start, probe))) {
         code = await(member);
       }
-      front.close(0);
+      listeners.close(0);
       return code;
     }
   }
@@ -278,9 +278,9 @@ final class Node {
     log.atInfo()
         .addKeyValue("cluster-id", Long.toHexString(decision.identity().clusterId()))
         .addKeyValue("member-id", Long.toHexString(decision.identity().memberId()))
-        .addKeyValue("founding", decision.founding().getClass().getSimpleName())
+        .addKeyValue("bootstrap-mode", decision.bootstrapMode().getClass().getSimpleName())
         .log("determined the cluster ID and member ID");
-    if (decision.founding() instanceof MemberConfig.Founding.Resume
+    if (decision.bootstrapMode() instanceof MemberConfig.BootstrapMode.Resume
         && config.cluster().discovery().isPresent()) {
       log.warn("discovery is ignored: the data directory belongs to a cluster already");
     }

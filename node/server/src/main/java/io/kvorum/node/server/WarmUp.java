@@ -120,7 +120,7 @@ final class WarmUp implements AutoCloseable {
       Files.createDirectory(
           folder,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      Thread cluster = spawn(() -> practise(folder));
+      Thread cluster = spawn(() -> runWarmUp(folder));
       awaitCompilers();
       cluster.join();
       StateFolder.delete(folder);
@@ -180,7 +180,7 @@ final class WarmUp implements AutoCloseable {
         });
   }
 
-  private void practise(Path folder) throws IOException, InterruptedException {
+  private void runWarmUp(Path folder) throws IOException, InterruptedException {
     var scratch = new ArrayList<Node>();
     var threads = new ArrayList<Thread>();
     var channels = new ArrayList<ManagedChannel>();
@@ -189,7 +189,7 @@ final class WarmUp implements AutoCloseable {
       for (int i = 0; i < 2 && !end.isDone(); i++) {
         Node node = nodes.apply(config(folder.resolve("m" + i), i, ports));
         scratch.add(node);
-        threads.add(spawn(node::practise));
+        threads.add(spawn(node::runWarmUp));
       }
       while (!end.isDone() && scratch.stream().anyMatch(Node::isStarting)) {
         pause();

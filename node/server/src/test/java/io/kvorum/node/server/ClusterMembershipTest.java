@@ -37,7 +37,7 @@ class ClusterMembershipTest {
       }
       Await.until("the last write is everywhere", LocalCluster.BOUND, () -> holds(last, "k49"));
       cluster.nodes().forEach(LocalCluster.Node::kill);
-      last.start(new MemberConfig.Founding.Resume(true));
+      last.start(new MemberConfig.BootstrapMode.Resume(true));
       putUntilDone(last, "after", "all");
       for (int i = 0; i < 50; i++) {
         assertThat(get(last, "k" + i)).isEqualTo("v" + i);
@@ -56,7 +56,7 @@ class ClusterMembershipTest {
     try (var cluster = LocalCluster.started(folder, 3)) {
       var one = cluster.follower();
       one.kill();
-      one.start(new MemberConfig.Founding.Resume(true));
+      one.start(new MemberConfig.BootstrapMode.Resume(true));
       putUntilDone(one, "a", "b");
       assertThat(members(one)).hasSize(3);
     }

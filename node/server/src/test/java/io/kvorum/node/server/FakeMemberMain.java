@@ -7,7 +7,7 @@ import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.server.cluster.peer.ClusterProbe;
 import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.listener.ClientFront;
+import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.member.Member;
 import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.status.LocalStatus;
@@ -36,13 +36,13 @@ public final class FakeMemberMain {
   }
 
   private static Member start(
-      MemberConfig config, PeerPort port, ClientFront front, MemberEvents events)
+      MemberConfig config, PeerPort port, ClientListeners listeners, MemberEvents events)
       throws IOException {
     Files.writeString(config.folders().log().resolve("segment"), "x");
     Files.writeString(config.folders().state().resolve("CURRENT"), "x");
     events.opened();
-    var member = new TrialMember(config, front);
-    front.open(
+    var member = new TrialMember(config, listeners);
+    listeners.open(
         List.of(new Ends(events, member).bindService()),
         _ -> CompletableFuture.completedFuture(HttpAnswer.notFound()),
         member,
@@ -91,13 +91,13 @@ public final class FakeMemberMain {
 
   private static final class TrialMember implements Member, LocalStatus {
     private final MemberConfig config;
-    private final ClientFront front;
+    private final ClientListeners listeners;
     private final MemberCounters counters = new MemberCounters();
     private volatile boolean hangs;
 
-    TrialMember(MemberConfig config, ClientFront front) {
+    TrialMember(MemberConfig config, ClientListeners listeners) {
       this.config = config;
-      this.front = front;
+      this.listeners = listeners;
     }
 
     @Override
@@ -110,7 +110,7 @@ public final class FakeMemberMain {
       while (hangs) {
         java.util.concurrent.locks.LockSupport.park();
       }
-      front.close(graceful ? 1_000 : 0);
+      listeners.close(graceful ? 1_000 : 0);
       LoggerFactory.getLogger(TrialMember.class).info("a member's parts log until they are closed");
     }
 

@@ -26,15 +26,15 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
-import io.kvorum.node.server.listener.ClientFront;
+import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.member.Member;
 import io.kvorum.node.server.member.RunningMember;
 import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.limits.Share;
 import io.kvorum.testkit.Await;
@@ -185,7 +185,7 @@ public final class LocalCluster implements AutoCloseable {
     private final String name;
     private final String address;
     private @Nullable Member member;
-    private @Nullable TestFront front;
+    private @Nullable TestListeners listeners;
     private @Nullable ManagedChannel channel;
     private CompletableFuture<MemberEvents.StopReason> stopped = new CompletableFuture<>();
 
@@ -212,12 +212,12 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     void found() {
-      start(new Founding.Found(nodes.stream().map(Node::named).toList()));
+      start(new BootstrapMode.NewCluster(nodes.stream().map(Node::named).toList()));
     }
 
     void join() {
       start(
-          new Founding.Join(
+          new BootstrapMode.Join(
               nodes.stream()
                   .filter(node -> node == this || node.isRunning())
                   .map(Node::named)
@@ -225,15 +225,15 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     void resume() {
-      start(new Founding.Resume(false));
+      start(new BootstrapMode.Resume(false));
     }
 
-    void start(Founding founding) {
+    void start(BootstrapMode bootstrapMode) {
       stopped = new CompletableFuture<>();
-      var opened = new TestFront(new InetSocketAddress(address, CLIENT_PORT));
-      front = opened;
+      var opened = new TestListeners(new InetSocketAddress(address, CLIENT_PORT));
+      listeners = opened;
       try {
-        MemberConfig config = config(founding);
+        MemberConfig config = config(bootstrapMode);
         var port = new PeerPort(config.peers(), config.limits().maxRequestBytes());
         member = RunningMember.START.start(config, port, opened, new Events(stopped));
       } catch (IOException failure) {
@@ -252,7 +252,7 @@ public final class LocalCluster implements AutoCloseable {
       }
     }
 
-    private MemberConfig config(Founding founding) throws IOException {
+    private MemberConfig config(BootstrapMode bootstrapMode) throws IOException {
       Path home = folder.resolve(name);
       var folders =
           new MemberConfig.Folders(
@@ -261,7 +261,7 @@ public final class LocalCluster implements AutoCloseable {
               Files.createDirectories(home.resolve("received")));
       return new MemberConfig(
           new MemberConfig.Identity(CLUSTER_ID, id, name),
-          founding,
+          bootstrapMode,
           folders,
           new MemberConfig.Peers(
               List.of(new InetSocketAddress(address, PEER_PORT)),
@@ -282,7 +282,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     void awaitOpen() {
-      Await.until(name + " is open for clients", BOUND, () -> front != null && front.isOpen());
+      Await.until(name + " is open for clients", BOUND, () -> listeners != null && listeners.isOpen());
     }
 
     boolean isRunning() {
@@ -363,7 +363,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /// The services as a front has them, to be called without a connection.
     List<ServerServiceDefinition> services() {
-      return front == null ? List.of() : front.services;
+      return listeners == null ? List.of() : listeners.services;
     }
 
     MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
@@ -376,13 +376,13 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /// A plain gRPC server.
-  private static final class TestFront implements ClientFront {
+  private static final class TestListeners implements ClientListeners {
     private final ClientMemory memory = ClientMemory.ofHeap(0);
     private final InetSocketAddress address;
     private volatile @Nullable Server server;
     private volatile List<ServerServiceDefinition> services = List.of();
 
-    TestFront(InetSocketAddress address) {
+    TestListeners(InetSocketAddress address) {
       this.address = address;
     }
 
@@ -406,7 +406,7 @@ public final class LocalCluster implements AutoCloseable {
     @Override
     public void open(
         List<ServerServiceDefinition> services,
-        HttpPages v2,
+        HttpHandler v2,
         LocalStatus status,
         Predicate<HttpCall> isRoot) {
       this.services = List.copyOf(services);

@@ -196,7 +196,7 @@ final class GrayFailure {
     }
     boolean steady = lasts ? step.isAtLeast(reached) : step == reached || step == Step.HEALTHY;
     Invariant.check(steady, "nothing flaps", fault);
-    Invariant.check(step != Step.SEND_AWAY || !process.isLeader(), "no sick member leads", fault);
+    Invariant.check(step != Step.DRAIN || !process.isLeader(), "no sick member leads", fault);
     reached = step;
   }
 

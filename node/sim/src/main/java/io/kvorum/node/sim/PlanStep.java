@@ -44,7 +44,7 @@ record PlanStep(int number, int tick, Act act) {
 
   /// Proposes bytes that are not a valid command.
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  record Nonsense(int member, byte[] bytes) implements Act {}
+  record MalformedEntry(int member, byte[] bytes) implements Act {}
 
   /// A client requests a lease whose lifetime is checked. The lease gets the step's number.
   record GrantLease(int member, int seconds) implements Act {}

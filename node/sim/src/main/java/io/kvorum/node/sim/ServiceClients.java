@@ -50,7 +50,7 @@ final class ServiceClients {
     }
     for (int client = 0; client < connections.size(); client++) {
       SimulatedProcess member = connections.get(client).process();
-      if (member != null && member.verdict().step() == Step.SEND_AWAY) {
+      if (member != null && member.verdict().step() == Step.DRAIN) {
         reconnect(client);
       } else if (member != null && mode != Mode.IDLE && ticks % CALL_TICKS == client) {
         call(client, member, mode);

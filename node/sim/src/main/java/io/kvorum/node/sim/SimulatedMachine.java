@@ -28,7 +28,7 @@ final class SimulatedMachine {
   final Simulation simulation;
 
   /// The cluster's initial members; empty for a member that joins later.
-  final List<MemberRecord> founders;
+  final List<MemberRecord> initialMembers;
 
   final SimulatedDisk disk;
   final RandomGenerator random;
@@ -77,9 +77,9 @@ final class SimulatedMachine {
 
   private record LogByte(String file, int offset, byte value) {}
 
-  SimulatedMachine(MemberId id, List<MemberRecord> founders, Simulation simulation) {
+  SimulatedMachine(MemberId id, List<MemberRecord> initialMembers, Simulation simulation) {
     this.id = id;
-    this.founders = List.copyOf(founders);
+    this.initialMembers = List.copyOf(initialMembers);
     this.simulation = simulation;
     this.judgesHealth = simulation.plan.judgesHealth();
     this.disk =

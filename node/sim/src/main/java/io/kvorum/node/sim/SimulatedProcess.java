@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
 /// One run of a member's process, from start to crash. It drives the real replica, log and state
 /// machine as the server does, in three stages that the event queue interleaves.
 final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEvents {
-  private static final LogPosition FOUNDED = new LogPosition(1, 1);
+  private static final LogPosition BOOTSTRAPPED = new LogPosition(1, 1);
   private static final long CLUSTER_ID = 0xc1;
 
   /// The tick length of the fastest clock. An accurate clock has 100.
@@ -121,8 +121,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     this.ids = new RequestIds(machine.id.value() * 1_000_000_000L + number * 1_000_000L);
     this.tickUnits = random.nextInt(MIN_TICK_UNITS, MAX_TICK_UNITS + 1);
     KvStateMachine kv = machine.open(machine.store());
-    if (!machine.founders.isEmpty() && kv.appliedIndex() == 0) {
-      kv.apply(List.of(founding(machine.founders))).view().close();
+    if (!machine.initialMembers.isEmpty() && kv.appliedIndex() == 0) {
+      kv.apply(List.of(bootstrapMode(machine.initialMembers))).view().close();
       machine.store().flush();
     }
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
@@ -137,9 +137,9 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     replica = replica(new Restored(hardState, applied, cluster.membership()), cluster, log);
   }
 
-  private static Committed founding(List<MemberRecord> founders) {
+  private static Committed bootstrapMode(List<MemberRecord> initialMembers) {
     return new Committed.RecordsEntry(
-        FOUNDED.index(), FOUNDED.term(), Cluster.of(founders).records());
+        BOOTSTRAPPED.index(), BOOTSTRAPPED.term(), Cluster.of(initialMembers).records());
   }
 
   private Log openLog(LogPosition applied) {
@@ -345,7 +345,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     later(LEASE_TICKS * tickUnits, this::tickLessor);
     switch (lessor.tick(nanos())) {
       case Lessor.Tick.Idle _ -> {}
-      case Lessor.Tick.Unsure _ -> accept(new Request.Read(new LessorsOwn()));
+      case Lessor.Tick.Unsure _ -> accept(new Request.Read(new LessorCaller()));
       case Lessor.Tick.Due(long term, List<Command> commands) ->
           commands.forEach(command -> proposeForLessor(command, term));
     }
@@ -367,7 +367,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   }
 
   /// The lessor asks whether this member still leads.
-  private record LessorsOwn() implements Caller {}
+  private record LessorCaller() implements Caller {}
 
   /// A new connection is noticed at once, and a lost one at the second check. Its messages in
   /// flight have arrived by then.
@@ -573,7 +573,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
       case LeaseClients.Confirmation confirmation ->
           simulation.leases.answered(confirmation, answer);
       case LeaseClients.AwaitingCheckpoint asked -> simulation.leases.answered(asked, answer);
-      case LessorsOwn _ -> lessor.leadershipChecked();
+      case LessorCaller _ -> lessor.leadershipChecked();
       case Operator operator -> simulation.timeline.add(machine.id, operator.what(), answer);
       default -> throw new IllegalStateException("a stranger asked: " + caller);
     }

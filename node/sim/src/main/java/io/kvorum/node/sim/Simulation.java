@@ -133,12 +133,12 @@ public final class Simulation {
   // The cluster.
 
   private void found() {
-    List<MemberRecord> founders = new ArrayList<>();
+    List<MemberRecord> initialMembers = new ArrayList<>();
     for (int i = 1; i <= plan.faultProfile().members(); i++) {
-      founders.add(
+      initialMembers.add(
           new MemberRecord(new MemberId(i), urls(i), false, MemberRecord.Attributes.UNPUBLISHED));
     }
-    founders.forEach(founder -> machines.add(new SimulatedMachine(founder.id(), founders, this)));
+    initialMembers.forEach(initialMember -> machines.add(new SimulatedMachine(initialMember.id(), initialMembers, this)));
     machines.forEach(SimulatedMachine::start);
   }
 
@@ -269,7 +269,7 @@ public final class Simulation {
           through(member, process -> clients.compareAndSet(process, key, value));
       case PlanStep.Background background ->
           through(background.member(), process -> propose(process, background));
-      case PlanStep.Nonsense(int member, byte[] bytes) ->
+      case PlanStep.MalformedEntry(int member, byte[] bytes) ->
           through(
               member,
               process ->

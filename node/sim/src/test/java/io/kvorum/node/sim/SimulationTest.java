@@ -97,7 +97,7 @@ class SimulationTest {
             byte[] bytes = commands.next();
             if (CommandCodec.problem(bytes).isPresent()) {
               var nonsense =
-                  new PlanStep.Nonsense(random.nextInt(plan.faultProfile().members()), bytes);
+                  new PlanStep.MalformedEntry(random.nextInt(plan.faultProfile().members()), bytes);
               steps.add(new PlanStep(steps.size(), tick, nonsense));
             }
           }

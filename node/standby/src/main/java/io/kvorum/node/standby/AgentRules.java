@@ -42,7 +42,7 @@ final class AgentRules {
   private static final long FAST = 20;
   private static final long RETRY = 250;
   private static final long LEASES_EVERY = 5_000;
-  private static final long UPKEEP_EVERY = 30_000;
+  private static final long MAINTENANCE_EVERY = 30_000;
   private static final long COMPARE_EVERY = 600_000;
 
   private AgentRules() {}
@@ -111,13 +111,13 @@ final class AgentRules {
       case ACCOUNTS ->
           isSettled
               && !copy.isStaging
-              && (copy.hasAccounts ? isQuiet && since >= UPKEEP_EVERY : since >= FAST);
+              && (copy.hasAccounts ? isQuiet && since >= MAINTENANCE_EVERY : since >= FAST);
       // The first comparison of a large store outlasts many compactions, and the quota must not
       // fill.
       case COMPACT ->
           (isSettled || (copy.mayAppend && s.record().getCompleteUnixMillis() == 0))
               && isQuiet
-              && since >= UPKEEP_EVERY;
+              && since >= MAINTENANCE_EVERY;
       case READ, CONNECT, POLL, LIFT, WRITE, RAISE, WATCH, CHECK_SOURCE, RELEASE -> false;
     };
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterGauges {
 
   private final PrometheusRegistry registry;
-  private final Map<ResourceID, ClusterFigures> clusters;
+  private final Map<ResourceID, ClusterStats> clusters;
   private final InstantSource clock;
 
   /// Receives one series of a cluster. `labels` are the values after `namespace` and `name`.
@@ -29,7 +29,7 @@ final class ClusterGauges {
   }
 
   ClusterGauges(
-      PrometheusRegistry registry, Map<ResourceID, ClusterFigures> clusters, InstantSource clock) {
+      PrometheusRegistry registry, Map<ResourceID, ClusterStats> clusters, InstantSource clock) {
     this.registry = registry;
     this.clusters = clusters;
     this.clock = clock;
@@ -89,7 +89,7 @@ final class ClusterGauges {
   }
 
   private void gauge(
-      String name, String help, BiConsumer<ClusterFigures, Series> read, String... labelNames) {
+      String name, String help, BiConsumer<ClusterStats, Series> read, String... labelNames) {
     GaugeWithCallback.builder()
         .name(name)
         .help(help)
@@ -102,20 +102,20 @@ final class ClusterGauges {
         .register(registry);
   }
 
-  private static void voters(ClusterFigures cluster, Series series) {
+  private static void voters(ClusterStats cluster, Series series) {
     StoreClusterStatus status = cluster.status();
     series.add(cluster.wanted(), "desired");
     series.add(orZero(status.votingReplicas()), "listed");
     series.add(orZero(status.readyReplicas()), "ready");
   }
 
-  private static void conditions(ClusterFigures cluster, Series series) {
+  private static void conditions(ClusterStats cluster, Series series) {
     cluster
         .conditions()
         .forEach(each -> series.add(1, each.getType(), each.getStatus(), each.getReason()));
   }
 
-  private void change(ClusterFigures cluster, Series series) {
+  private void change(ClusterStats cluster, Series series) {
     StoreClusterStatus.Change change = cluster.status().change();
     if (change != null) {
       series.add(
@@ -124,7 +124,7 @@ final class ClusterGauges {
     }
   }
 
-  private static void expiries(ClusterFigures cluster, Series series) {
+  private static void expiries(ClusterStats cluster, Series series) {
     cluster
         .expiries()
         .forEach((plane, end) -> series.add((double) end.getEpochSecond(), plane.text()));

@@ -32,7 +32,7 @@ final class Conditions {
   private final @Nullable Long generation;
   private final StallDetector stalls;
   private final @Nullable Finding stall;
-  private final @Nullable Finding trouble;
+  private final @Nullable Finding memberProblem;
   private final @Nullable Finding notReady;
 
   Conditions(ClusterHealth cluster, @Nullable Long generation) {
@@ -43,7 +43,7 @@ final class Conditions {
     this.generation = generation;
     this.stalls = new StallDetector(cluster, members);
     this.stall = stalls.findStall().orElse(null);
-    this.trouble = members.troubles().findFirst().orElse(null);
+    this.memberProblem = members.problems().findFirst().orElse(null);
     this.notReady = notReady().orElse(null);
   }
 
@@ -66,7 +66,7 @@ final class Conditions {
         stall != null ? stall : asExpected("no action is required"));
     addAvailable(list);
     Finding degraded =
-        trouble == null && !cluster.hasQuorum() && settings.replicas() > 0 ? stall : trouble;
+        memberProblem == null && !cluster.hasQuorum() && settings.replicas() > 0 ? stall : memberProblem;
     list.add(
         ConditionType.DEGRADED,
         degraded != null,
@@ -88,7 +88,7 @@ final class Conditions {
     if (stall != null) {
       return Health.STALLED;
     }
-    if (trouble != null || cluster.alarm().isPresent()) {
+    if (memberProblem != null || cluster.alarm().isPresent()) {
       return Health.DEGRADED;
     }
     if (notReady != null) {
@@ -150,7 +150,7 @@ final class Conditions {
   }
 
   private Optional<String> firstProblem() {
-    return Optional.ofNullable(stall != null ? stall : trouble).map(Finding::message);
+    return Optional.ofNullable(stall != null ? stall : memberProblem).map(Finding::message);
   }
 
   private Optional<Finding> pendingRollout() {

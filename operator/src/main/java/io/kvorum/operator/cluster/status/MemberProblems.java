@@ -8,7 +8,7 @@ import io.kvorum.operator.model.ClusterRecord;
 import io.kvorum.operator.model.DataSafety;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
-import io.kvorum.operator.model.Outlook;
+import io.kvorum.operator.model.Remediation;
 import io.kvorum.operator.model.PodState;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.objects.ClusterSettings;
@@ -38,14 +38,14 @@ final class MemberProblems {
   }
 
   /// The members that a recovery has stopped have no trouble of their own.
-  Stream<Finding> troubles() {
+  Stream<Finding> problems() {
     RecoveryRecord recovery = cluster.clusterRecord().origin().recovery();
     return recovery != null && !recovery.copiesInPlace()
         ? Stream.empty()
-        : observed.members().stream().flatMap(member -> trouble(member).stream());
+        : observed.members().stream().flatMap(member -> problem(member).stream());
   }
 
-  private Optional<Finding> trouble(ObservedMember member) {
+  private Optional<Finding> problem(ObservedMember member) {
     if (member.isSuspended() && member.record().phase().votes()) {
       return Optional.of(finding(member));
     }
@@ -62,11 +62,11 @@ final class MemberProblems {
                   .formatted(member.name())));
     }
     return switch (member.record().phase()) {
-      case VOTER -> troubleOfVoter(member);
+      case VOTER -> problemOfVoter(member);
       case REMOVED -> Optional.empty();
       case UNREACHABLE ->
           member.seesLeader()
-              ? troubleOfVoter(member)
+              ? problemOfVoter(member)
               : Optional.of(finding(member)).filter(_ -> !isPlanned(member));
       case JOINING, LEARNER ->
           cannotStart(member) ? Optional.of(finding(member)) : Optional.empty();
@@ -75,14 +75,14 @@ final class MemberProblems {
 
   /// Uses the observed state, because StoreMembers are not updated without a quorum or while the
   /// cluster is paused.
-  private Optional<Finding> troubleOfVoter(ObservedMember member) {
+  private Optional<Finding> problemOfVoter(ObservedMember member) {
     if (member.isSick()
         || isCutOff(member)
         || (member.seesLeader() && cluster.situation().isCrashLooping(member))) {
       return Optional.of(finding(member));
     }
     if (member.answers()) {
-      return Optional.ofNullable(cluster.details(member).trouble())
+      return Optional.ofNullable(cluster.details(member).problem())
           .map(words ->
               new Finding(
                   Reason.CONTAINER_NOT_READY,
@@ -113,7 +113,7 @@ final class MemberProblems {
             && operation.target().equals(member.name());
     boolean onItsWay =
         renewed
-            ? cluster.details(member).trouble() == null
+            ? cluster.details(member).problem() == null
                 && observed
                     .now()
                     .isBefore(Objects.requireNonNull(operation).startedAt().plus(RESTART_LIMIT))
@@ -142,11 +142,11 @@ final class MemberProblems {
 
   private static boolean hasFailed(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod
-        && (pod.restarts() > 0 || pod.trouble() != PodState.Trouble.NONE);
+        && (pod.restarts() > 0 || pod.problem() != PodState.Problem.NONE);
   }
 
   private boolean isLate(ObservedMember member) {
-    return cluster.details(member).trouble() != null
+    return cluster.details(member).problem() != null
         || observed.now().minus(START_LIMIT).isAfter(cluster.details(member).since());
   }
 
@@ -156,19 +156,19 @@ final class MemberProblems {
     return observed.members().stream()
         .filter(_ -> cluster.clusterRecord().origin().recovery() == null)
         .flatMap(member ->
-            trouble(member)
+            problem(member)
                 .filter(found ->
                     found.reason() == Reason.CONTAINER_NOT_READY
                         || (isBlocked(member)
-                            && !cluster.situation().outlook(member).isHelpedByOperator()))
+                            && !cluster.situation().remediation(member).isHelpedByOperator()))
                 .stream())
         .findFirst();
   }
 
   private boolean isBlocked(ObservedMember member) {
     return !member.answers()
-        && cluster.details(member).trouble() != null
-        && cluster.situation().outlook(member).diagnosis().reason() == Reason.STARTING;
+        && cluster.details(member).problem() != null
+        && cluster.situation().remediation(member).diagnosis().reason() == Reason.STARTING;
   }
 
   private Finding finding(ObservedMember member) {
@@ -176,7 +176,7 @@ final class MemberProblems {
         member,
         isBlocked(member)
             ? Reason.CANNOT_START
-            : cluster.situation().outlook(member).diagnosis().reason());
+            : cluster.situation().remediation(member).diagnosis().reason());
   }
 
   /// The planner cannot tell a lack of nodes from a lack of volumes.
@@ -190,20 +190,20 @@ final class MemberProblems {
   String message(ObservedMember member) {
     if (cluster.details(member).unbound()) {
       return "%s: %s; check spec.storage and its StorageClass"
-          .formatted(member.name(), cluster.details(member).trouble());
+          .formatted(member.name(), cluster.details(member).problem());
     }
-    Outlook outlook = cluster.situation().outlook(member);
-    Reason reason = outlook.diagnosis().reason();
+    Remediation remediation = cluster.situation().remediation(member);
+    Reason reason = remediation.diagnosis().reason();
     String words =
         reason == Reason.NODE_CORDONED || reason == Reason.NODE_LOST
             ? null
-            : cluster.details(member).trouble();
+            : cluster.details(member).problem();
     return "%s%s: %s%s; %s"
         .formatted(
             member.name(),
             member.node().isEmpty() ? "" : " on " + member.node(),
-            isBlocked(member) ? "its Pod does not start" : outlook.diagnosis().why(),
+            isBlocked(member) ? "its Pod does not start" : remediation.diagnosis().why(),
             words == null ? "" : " (" + words + ")",
-            outlook.next());
+            remediation.next());
   }
 }

@@ -43,7 +43,7 @@ public final class OperatorMetrics implements Metrics {
       List.of(StepOutcome.Refused.class, StepOutcome.Conflict.class, StepOutcome.NotApplied.class);
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
-  private final Map<ResourceID, ClusterFigures> clusters = new ConcurrentHashMap<>();
+  private final Map<ResourceID, ClusterStats> clusters = new ConcurrentHashMap<>();
   private final Histogram reconciliations =
       Histogram.builder()
           .name("kvorum_operator_reconcile_duration_seconds")
@@ -139,13 +139,13 @@ public final class OperatorMetrics implements Metrics {
   }
 
   /// Records the result of one reconciliation.
-  public void reconciled(ResourceID id, ClusterFigures figures, Step step, StepOutcome outcome) {
-    ClusterFigures before = clusters.put(id, figures);
+  public void reconciled(ResourceID id, ClusterStats stats, Step step, StepOutcome outcome) {
+    ClusterStats before = clusters.put(id, stats);
     if (before == null) {
       countFromZero(id);
     }
-    StoreClusterStatus.Change change = figures.status().change();
-    if (before != null && change != null && figures.changes() != before.changes()) {
+    StoreClusterStatus.Change change = stats.status().change();
+    if (before != null && change != null && stats.changes() != before.changes()) {
       changes.labelValues(MetricLabels.values(id, change.type().text())).inc();
     }
     if (outcome instanceof StepOutcome.Applied) {
@@ -168,7 +168,7 @@ public final class OperatorMetrics implements Metrics {
 
   /// Records the status of a cluster whose reconciliation keeps failing.
   public void failed(ResourceID id, StoreClusterStatus status) {
-    clusters.computeIfPresent(id, (_, figures) -> figures.with(status));
+    clusters.computeIfPresent(id, (_, stats) -> stats.with(status));
   }
 
   /// Removes all series of a deleted cluster.

@@ -77,11 +77,11 @@ final class SpaceProblems {
   }
 
   Optional<Finding> noSpace() {
-    return outlook().map(Remedy::finding);
+    return remediation().map(Remedy::finding);
   }
 
   Optional<Finding> stall() {
-    return outlook().filter(Remedy::needsOwner).map(Remedy::finding);
+    return remediation().filter(Remedy::needsOwner).map(Remedy::finding);
   }
 
   Optional<Finding> quotaTooSmall() {
@@ -89,7 +89,7 @@ final class SpaceProblems {
         .map(why -> new Finding(Reason.QUOTA_TOO_SMALL, why));
   }
 
-  private Optional<Remedy> outlook() {
+  private Optional<Remedy> remediation() {
     if (!cluster.hasAlarm(StoreAlarm.Type.NOSPACE)) {
       return Optional.empty();
     }

@@ -7,7 +7,7 @@ import io.kvorum.operator.model.DesiredState;
 import io.kvorum.operator.model.MixedStores;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
-import io.kvorum.operator.model.Outlook;
+import io.kvorum.operator.model.Remediation;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RecoveryRecord;
 import io.kvorum.operator.model.Situation;
@@ -120,7 +120,7 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
     List<ObservedMember> voters =
         s.observed().members().stream().filter(m -> m.record().phase().votes()).toList();
     List<ObservedMember> lost =
-        voters.stream().filter(m -> s.outlook(m).diagnosis().dataIsLost()).toList();
+        voters.stream().filter(m -> s.remediation(m).diagnosis().dataIsLost()).toList();
     if (s.listKnown()
         || lost.isEmpty()
         || voters.size() - lost.size() >= Situation.quorum(voters.size())) {
@@ -145,15 +145,15 @@ public record Stall(Reason reason, String why, Optional<ObservedMember> member) 
   private static Optional<Stall> ofMembers(Situation s) {
     return s.observed().members().stream()
         .filter(m -> (!m.seesLeader() || m.isSick()) && m.record().phase() != MemberPhase.REMOVED)
-        .filter(m -> m.seed() || m.record().memberId() != null || s.isOnTrial(m))
+        .filter(m -> m.seed() || m.record().memberId() != null || s.isCanary(m))
         .filter(m -> Stream.ofNullable(s.listingOf(m)).noneMatch(s::isToBeReplaced))
-        .map(s::outlook)
-        .filter(Outlook::needsOwner)
-        .map(outlook ->
+        .map(s::remediation)
+        .filter(Remediation::needsOwner)
+        .map(remediation ->
             new Stall(
-                outlook.isLeftToOwner() ? Reason.MEMBER_DOWN : outlook.diagnosis().reason(),
-                outlook.diagnosis().why() + "; " + outlook.next(),
-                Optional.of(outlook.member())))
+                remediation.isLeftToOwner() ? Reason.MEMBER_DOWN : remediation.diagnosis().reason(),
+                remediation.diagnosis().why() + "; " + remediation.next(),
+                Optional.of(remediation.member())))
         .findFirst();
   }
 

@@ -53,7 +53,7 @@ final class StallDetector {
         .or(this::lastingCorruption)
         .or(space::stall)
         .or(this::lockedOut)
-        .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
+        .or(() -> Stall.of(settings.desired(), observed).map(this::problem))
         .or(members::blockedContainer)
         .or(this::longWithoutQuorum)
         .or(() ->
@@ -116,7 +116,7 @@ final class StallDetector {
   private Optional<Finding> missingVolume() {
     return observed.members().stream()
         .filter(member ->
-            cluster.situation().isUnheard()
+            cluster.situation().isNeverSeen()
                 && member.record().volumeUid() == null
                 && member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Absent _))
         .findFirst()
@@ -139,7 +139,7 @@ final class StallDetector {
             && (settings.runsEtcd() || cluster.healthyVoters() == cluster.voters());
     return blocks
         ? lastingCorruption()
-            .or(() -> Optional.of(corrupt(CorruptionRules.outlook(cluster.situation()))))
+            .or(() -> Optional.of(corrupt(CorruptionRules.remediation(cluster.situation()))))
         : Optional.empty();
   }
 
@@ -174,7 +174,7 @@ final class StallDetector {
                     .formatted(words)));
   }
 
-  private Finding trouble(Stall found) {
+  private Finding problem(Stall found) {
     return found
         .member()
         .map(member -> members.finding(member, found.reason()))
@@ -199,7 +199,7 @@ final class StallDetector {
                 .formatted(
                     PROGRESS_LIMIT.toMinutes(),
                     members
-                        .troubles()
+                        .problems()
                         .findFirst()
                         .map(Finding::message)
                         .orElse(cluster.activity()))));

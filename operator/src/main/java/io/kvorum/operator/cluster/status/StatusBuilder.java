@@ -14,7 +14,7 @@ import io.kvorum.operator.model.MemberDetails;
 import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.ObservedState;
-import io.kvorum.operator.model.Outlook;
+import io.kvorum.operator.model.Remediation;
 import io.kvorum.operator.model.Situation;
 import io.kvorum.operator.model.Spread;
 import io.kvorum.operator.model.Step;
@@ -202,9 +202,9 @@ public final class StatusBuilder {
   private MemberStatus member(ObservedMember member) {
     MemberDetails details = cluster.details(member);
     StoreMemberRecord.Outage down = member.record().outage();
-    Optional<Outlook> outlook =
+    Optional<Remediation> remediation =
         Optional.ofNullable(down)
-            .map(_ -> cluster.situation().outlook(member))
+            .map(_ -> cluster.situation().remediation(member))
             .filter(_ ->
                 !member.seesLeader()
                     || member.isSick()
@@ -214,7 +214,7 @@ public final class StatusBuilder {
         member.record().memberId(),
         leads(member) ? MemberStatus.Role.LEADER : role(member.record().phase()),
         member.seesLeader(),
-        outlook
+        remediation
             .map(each -> each.diagnosis().why())
             .orElse(
                 member.record().phase() == MemberPhase.REMOVED ? member.record().reason() : null),
@@ -223,7 +223,7 @@ public final class StatusBuilder {
         details.node(),
         details.databaseBytes() == 0 ? null : size(member.name(), details.databaseBytes()),
         down == null ? null : seconds(down.since()),
-        outlook.flatMap(Outlook::replacementTime).map(StatusBuilder::seconds).orElse(null));
+        remediation.flatMap(Remediation::replacementTime).map(StatusBuilder::seconds).orElse(null));
   }
 
   private static MemberStatus.Role role(MemberPhase phase) {

@@ -40,8 +40,8 @@ final class OperatorMetricsTest {
   private final OperatorMetrics metrics =
       new OperatorMetrics(InstantSource.fixed(Instant.ofEpochSecond(100)));
 
-  private static ClusterFigures figures(String status, boolean paused) {
-    return new ClusterFigures(
+  private static ClusterStats stats(String status, boolean paused) {
+    return new ClusterStats(
         Serialization.unmarshal(status, StoreClusterStatus.class),
         5,
         paused,
@@ -51,7 +51,7 @@ final class OperatorMetricsTest {
   }
 
   private void reconcile(String status, Step step, StepOutcome outcome) {
-    metrics.reconciled(DEMO, figures(status, false), step, outcome);
+    metrics.reconciled(DEMO, stats(status, false), step, outcome);
   }
 
   private List<String> page() throws IOException {
@@ -94,7 +94,7 @@ final class OperatorMetricsTest {
   void cluster_isInService_unlessItFormsSleepsOrIsPaused(String reason, boolean paused, int value)
       throws IOException {
     String status = "conditions: [{type: Available, status: 'False', reason: " + reason + "}]";
-    metrics.reconciled(DEMO, figures(status, paused), WAIT, NOTHING);
+    metrics.reconciled(DEMO, stats(status, paused), WAIT, NOTHING);
 
     assertThat(demo()).contains("kvorum_cluster_in_service{} " + value + ".0");
   }
@@ -120,7 +120,7 @@ final class OperatorMetricsTest {
   void failure_replacesTheHealth() throws IOException {
     reconcile(AT_REST, WAIT, NOTHING);
 
-    metrics.failed(DEMO, figures("health: Unknown", false).status());
+    metrics.failed(DEMO, stats("health: Unknown", false).status());
 
     assertThat(demo())
         .filteredOn(line -> line.contains("health"))
@@ -129,7 +129,7 @@ final class OperatorMetricsTest {
 
   @Test
   void deletedCluster_leavesNoSeries_andItsNamesakeKeepsAll() throws IOException {
-    metrics.reconciled(new ResourceID("demo", "bank"), figures(GROWING, false), WAIT, NOTHING);
+    metrics.reconciled(new ResourceID("demo", "bank"), stats(GROWING, false), WAIT, NOTHING);
     List<String> before = page();
     reconcile(GROWING, WAIT, NOTHING);
 

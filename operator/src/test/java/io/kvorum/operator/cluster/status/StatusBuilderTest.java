@@ -19,7 +19,7 @@ import io.kvorum.operator.model.MemberHealth;
 import io.kvorum.operator.model.MemberListEntry;
 import io.kvorum.operator.model.ObservedMember;
 import io.kvorum.operator.model.PodState;
-import io.kvorum.operator.model.PodState.Trouble;
+import io.kvorum.operator.model.PodState.Problem;
 import io.kvorum.operator.model.ReadResult;
 import io.kvorum.operator.model.RestoreRecord;
 import io.kvorum.operator.model.Step;
@@ -45,19 +45,19 @@ final class StatusBuilderTest {
 
   @Test
   void degraded_staysFalse_whileLearnerTakesItsTime() {
-    assertThat(degraded(0, Trouble.NONE)).isEqualTo("False AsExpected no member has a problem");
+    assertThat(degraded(0, Problem.NONE)).isEqualTo("False AsExpected no member has a problem");
   }
 
   @Test
   void degraded_names_learnerWhoseContainerEndsAgainAndAgain() {
-    assertThat(degraded(2, Trouble.NONE))
+    assertThat(degraded(2, Problem.NONE))
         .isEqualTo(
             "True Restarting demo-2 on n: its container has exited; see kubectl logs --previous demo-2 -n default");
   }
 
   @Test
   void degraded_names_learnerWithoutImage() {
-    assertThat(degraded(0, Trouble.IMAGE)).startsWith("True ImagePullFailed demo-2 on n: ");
+    assertThat(degraded(0, Problem.IMAGE)).startsWith("True ImagePullFailed demo-2 on n: ");
   }
 
   @Test
@@ -66,7 +66,7 @@ final class StatusBuilderTest {
     var list = new ArrayList<MemberListEntry>();
     for (int serial = 1; serial <= 3; serial++) {
       var up = new MemberHealth.Up("" + serial, "1", false);
-      members.add(member(serial, MemberPhase.VOTER, pod(0, Trouble.NONE), up));
+      members.add(member(serial, MemberPhase.VOTER, pod(0, Problem.NONE), up));
       list.add(new MemberListEntry("" + serial, "demo-" + serial, url(serial), false, up));
     }
 
@@ -82,9 +82,9 @@ final class StatusBuilderTest {
     String template = SETTINGS.desired().templates().of(SETTINGS.desired().peerScheme());
     List<PodState> pods =
         List.of(
-            pod(0, Trouble.NONE),
-            pod(1, Trouble.NONE, false, template),
-            pod(0, Trouble.NONE, false, template));
+            pod(0, Problem.NONE),
+            pod(1, Problem.NONE, false, template),
+            pod(0, Problem.NONE, false, template));
     var members = new ArrayList<ObservedMember>();
     var list = new ArrayList<MemberListEntry>();
     for (int serial = 1; serial <= 3; serial++) {
@@ -127,8 +127,8 @@ final class StatusBuilderTest {
 
   @Test
   void whatTurnsBad_isNewsOnce() {
-    StoreClusterStatus well = status(0, Trouble.NONE);
-    StoreClusterStatus bad = status(0, Trouble.IMAGE);
+    StoreClusterStatus well = status(0, Problem.NONE);
+    StoreClusterStatus bad = status(0, Problem.IMAGE);
     assertThat(StatusBuilder.news(well, bad))
         .containsExactly(
             ConditionList.finding(bad.conditions(), ConditionType.STALLED).orElseThrow());
@@ -139,7 +139,7 @@ final class StatusBuilderTest {
   @Test
   void storeThatAsksTheOperatorForAUser_isStalled() {
     var refused = new MemberHealth.Silent("INVALID_ARGUMENT: etcdserver: user name is empty");
-    var members = List.of(member(1, MemberPhase.VOTER, pod(0, Trouble.NONE), refused));
+    var members = List.of(member(1, MemberPhase.VOTER, pod(0, Problem.NONE), refused));
 
     assertThat(
             condition(
@@ -156,7 +156,7 @@ final class StatusBuilderTest {
   @Test
   void degraded_staysFalse_ifAClusterIsWokenWhileItsOldPodTerminates() {
     var silent = new MemberHealth.Silent("refused");
-    var members = List.of(member(1, MemberPhase.VOTER, pod(0, Trouble.NONE, true), silent));
+    var members = List.of(member(1, MemberPhase.VOTER, pod(0, Problem.NONE, true), silent));
     var old =
         new MemberDetails(
             null, null, 0, 0, 0, null, false, Instant.EPOCH.minusSeconds(600), Instant.MIN);
@@ -245,17 +245,17 @@ final class StatusBuilderTest {
     assertThat(condition(ConditionType.READY, status)).startsWith("False RestoreFailed");
   }
 
-  private static String degraded(int restarts, Trouble trouble) {
-    return condition(ConditionType.DEGRADED, status(restarts, trouble));
+  private static String degraded(int restarts, Problem problem) {
+    return condition(ConditionType.DEGRADED, status(restarts, problem));
   }
 
-  private static StoreClusterStatus status(int restarts, Trouble trouble) {
+  private static StoreClusterStatus status(int restarts, Problem problem) {
     var up = new MemberHealth.Up("1", "1", false);
     var silent = new MemberHealth.Silent("refused");
     var members =
         List.of(
-            member(1, MemberPhase.VOTER, pod(0, Trouble.NONE), up),
-            member(2, MemberPhase.LEARNER, pod(restarts, trouble), silent));
+            member(1, MemberPhase.VOTER, pod(0, Problem.NONE), up),
+            member(2, MemberPhase.LEARNER, pod(restarts, problem), silent));
     var list =
         List.of(
             new MemberListEntry("1", "demo-1", url(1), false, up),
@@ -284,7 +284,7 @@ final class StatusBuilderTest {
   }
 
   static ObservedMember voter(MemberHealth health) {
-    return member(1, MemberPhase.VOTER, pod(0, Trouble.NONE), health);
+    return member(1, MemberPhase.VOTER, pod(0, Problem.NONE), health);
   }
 
   private static ObservedMember member(
@@ -301,24 +301,24 @@ final class StatusBuilderTest {
         health);
   }
 
-  private static PodState pod(int restarts, Trouble trouble) {
-    return pod(restarts, trouble, false);
+  private static PodState pod(int restarts, Problem problem) {
+    return pod(restarts, problem, false);
   }
 
-  private static PodState pod(int restarts, Trouble trouble, boolean terminating) {
-    return pod(restarts, trouble, terminating, "t");
+  private static PodState pod(int restarts, Problem problem, boolean terminating) {
+    return pod(restarts, problem, terminating, "t");
   }
 
-  private static PodState pod(int restarts, Trouble trouble, boolean terminating, String template) {
+  private static PodState pod(int restarts, Problem problem, boolean terminating, String template) {
     return new PodState.Present(
         "u",
         terminating,
         PodState.Phase.RUNNING,
-        restarts == 0 && trouble == Trouble.NONE,
+        restarts == 0 && problem == Problem.NONE,
         template,
         PodState.Role.VOTER,
         PodState.NodeState.READY,
-        trouble,
+        problem,
         restarts,
         OptionalInt.empty(),
         Set.of(url(1), url(2), url(3)),

@@ -11,7 +11,7 @@ import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.ShutdownSignals;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.net.json.JsonTrees;
@@ -40,7 +40,7 @@ final class ArchiveRun implements AutoCloseable {
   /// What a command does.
   @FunctionalInterface
   interface Work {
-    ArchiveReport run(ArchiveRun run) throws CtlFailure, IOException;
+    ArchiveReport run(ArchiveRun run) throws ClientFailure, IOException;
   }
 
   private ArchiveRun(Invocation invocation) {
@@ -55,7 +55,7 @@ final class ArchiveRun implements AutoCloseable {
       } catch (ArchiveException e) {
         var failed = new OfflineProcess.Ending.Failed(e.reason().text(), e.text(), e.mayPass());
         writeResult(invocation, failed.result());
-        throw CtlFailure.error(e.text());
+        throw ClientFailure.error(e.text());
       }
       writeResult(invocation, report.json());
       for (String warning : report.warnings()) {
@@ -83,7 +83,7 @@ final class ArchiveRun implements AutoCloseable {
       throw ArchiveException.of(e);
     } catch (ArchiveException e) {
       throw e;
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       throw ArchiveFlags.invalid(e.text());
     } catch (IOException | RuntimeException e) {
       throw new ArchiveException(Reason.INTERNAL, e + " at " + origin(e), e);
@@ -100,14 +100,14 @@ final class ArchiveRun implements AutoCloseable {
     return e.getStackTrace().length == 0 ? "an unknown place" : e.getStackTrace()[0].toString();
   }
 
-  private static void writeResult(Invocation invocation, ObjectNode result) throws CtlFailure {
+  private static void writeResult(Invocation invocation, ObjectNode result) throws ClientFailure {
     String file = invocation.flags().text("result-file");
     try {
       if (!file.isEmpty()) {
         Files.writeString(Path.of(file), ArchiveReport.bounded(result));
       }
     } catch (IOException e) {
-      throw CtlFailure.error("cannot write --result-file: %s; it was %s".formatted(e, result));
+      throw ClientFailure.error("cannot write --result-file: %s; it was %s".formatted(e, result));
     }
   }
 
@@ -154,7 +154,7 @@ final class ArchiveRun implements AutoCloseable {
     print("Error: " + why);
     try {
       writeResult(invocation, new OfflineProcess.Ending.Failed("NoProgress", why, true).result());
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       print(e.text());
     }
     ShutdownSignals.exit(ExitStatus.ERROR);

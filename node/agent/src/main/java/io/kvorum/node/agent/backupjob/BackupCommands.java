@@ -69,9 +69,9 @@ public final class BackupCommands {
       List.of(
           BACKUP,
           VERIFY,
-          UpkeepCommands.LIST,
-          UpkeepCommands.DELETE,
-          UpkeepCommands.RELEASE,
+          CatalogCommands.LIST,
+          CatalogCommands.DELETE,
+          CatalogCommands.RELEASE,
           ArchiveRestore.RESTORE);
 
   private BackupCommands() {}

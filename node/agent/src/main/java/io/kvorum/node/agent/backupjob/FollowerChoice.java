@@ -8,9 +8,9 @@ import io.kvorum.node.backup.ArchiveException.Reason;
 import io.kvorum.node.backup.catalog.BackupManifest;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.cluster.CtlConfig;
+import io.kvorum.node.client.cluster.ClientConfig;
 import io.kvorum.node.client.cluster.MetricProbe;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -46,7 +46,7 @@ final class FollowerChoice {
   private static final Metadata.Key<String> START_MILLIS =
       Metadata.Key.of("kvorum-start-millis", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final CtlConfig settings;
+  private final ClientConfig settings;
   private final Duration timeout;
   private final List<ArchiveException> failures = new ArrayList<>();
 
@@ -60,7 +60,7 @@ final class FollowerChoice {
     }
   }
 
-  private FollowerChoice(CtlConfig settings) {
+  private FollowerChoice(ClientConfig settings) {
     this.settings = settings;
     this.timeout = settings.commandTimeout();
   }
@@ -68,14 +68,14 @@ final class FollowerChoice {
   /// Connects to the cluster. The caller closes the member.
   static RemoteMember choose(ArchiveRun run) throws IOException {
     Invocation invocation = run.invocation();
-    CtlConfig settings =
+    ClientConfig settings =
         invocation.flags().isSet("command-timeout")
             ? invocation.settings()
             : invocation.settings().withCommandTimeout(CALL_TIMEOUT);
     Client client;
     try {
       client = invocation.open(settings);
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       throw RemoteMember.failure("the store", e.type(), e.text());
     }
     List<Client> members = new ArrayList<>(client.each());
@@ -152,7 +152,7 @@ final class FollowerChoice {
       return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
     } catch (StatusRuntimeException e) {
       throw RemoteMember.failure(member, e.getStatus());
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       throw RemoteMember.failure(member.endpoint().text(), e.type(), e.text());
     }
   }

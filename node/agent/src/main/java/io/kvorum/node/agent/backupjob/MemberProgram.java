@@ -8,7 +8,7 @@ import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.backup.save.Replayer;
 import io.kvorum.node.cli.command.OfflineProcess;
 import io.kvorum.node.cli.flags.FlagSpec;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,7 +91,7 @@ record MemberProgram(ArchiveRun run) implements Replayer {
                 failed.message(),
                 failed.retry());
       };
-    } catch (CtlFailure | IOException e) {
+    } catch (ClientFailure | IOException e) {
       throw new ArchiveException(Reason.INTERNAL, String.valueOf(e.getMessage()), e);
     }
   }

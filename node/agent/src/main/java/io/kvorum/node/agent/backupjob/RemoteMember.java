@@ -14,7 +14,7 @@ import io.kvorum.node.backup.save.LiveStore;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
@@ -58,7 +58,7 @@ record RemoteMember(
     ResponseHeader header;
     try {
       header = client.read(KVGrpc.getRangeMethod(), request.build()).getHeader();
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       throw failure(client.endpoint().text(), e.type(), e.text());
     }
     requireSameCluster(header);
@@ -86,7 +86,7 @@ record RemoteMember(
           0,
           ProgressStream.begin(progress, "reading a snapshot"),
           snapshotHash::maybeBegin);
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       throw failure(client.endpoint().text(), e.type(), e.text());
     } catch (IOException e) {
       throw ArchiveException.of(file, e);

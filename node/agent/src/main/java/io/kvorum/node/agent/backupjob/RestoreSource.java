@@ -20,7 +20,7 @@ import io.kvorum.node.backup.restore.RestorePoint;
 import io.kvorum.node.backup.restore.Retrieval;
 import io.kvorum.node.backup.save.SurvivorCopy;
 import io.kvorum.node.cli.flags.FlagValues;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.etcdformat.BackupFile;
 import io.kvorum.node.etcdformat.SyncingOutput;
 import io.kvorum.node.net.json.JsonTrees;
@@ -399,7 +399,7 @@ sealed interface RestoreSource extends AutoCloseable {
                 : Reason.SOURCE_UNAVAILABLE,
             e.text(),
             e);
-      } catch (CtlFailure e) {
+      } catch (ClientFailure e) {
         throw new ArchiveException(Reason.SOURCE_REJECTED, e.text(), e);
       } catch (IOException e) {
         throw ArchiveException.of(file, e);

@@ -1,7 +1,7 @@
 package io.kvorum.node.agent.download;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.etcdformat.BackgroundHash;
 import io.kvorum.node.etcdformat.BackupFile;
@@ -29,7 +29,7 @@ final class BackupWriter implements AutoCloseable {
   private final byte[] tail = new byte[BackupFile.HASH_BYTES];
   private long bytes;
 
-  BackupWriter(Path file) throws CtlFailure, IOException {
+  BackupWriter(Path file) throws ClientFailure, IOException {
     this.file = file;
     part = file.resolveSibling(file.getFileName() + ".part");
     try {
@@ -41,7 +41,7 @@ final class BackupWriter implements AutoCloseable {
               Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
               PortableFiles.mode(part, "rw-------"));
     } catch (NoSuchFileException e) {
-      throw CtlFailure.of(
+      throw ClientFailure.of(
           ExitStatus.INTERRUPTED,
           "could not open %s (open %s: no such file or directory)".formatted(part, part));
     }
@@ -61,15 +61,15 @@ final class BackupWriter implements AutoCloseable {
     out.write(all, before, piece.size());
   }
 
-  void finish() throws CtlFailure, IOException {
+  void finish() throws ClientFailure, IOException {
     if (!BackupFile.endsWithHash(bytes)) {
-      throw CtlFailure.of(
+      throw ClientFailure.of(
           ExitStatus.INTERRUPTED, "sha256 checksum not found [bytes: %d]".formatted(bytes));
     }
     try {
       BackupFile.requireEqual(tail, hash.finish());
     } catch (DamagedBackupException e) {
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, String.valueOf(e.getMessage()));
+      throw ClientFailure.of(ExitStatus.INTERRUPTED, String.valueOf(e.getMessage()));
     }
     out.close();
     Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);

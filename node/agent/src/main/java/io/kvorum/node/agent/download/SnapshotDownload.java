@@ -4,7 +4,7 @@ import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.SnapshotRequest;
@@ -28,7 +28,7 @@ public final class SnapshotDownload {
   /// @return the member's storage version; empty before etcd 3.6
   public static String save(
       Channel channel, Path file, long timeoutNanos, IntConsumer percent, LongConsumer revision)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var stub = MaintenanceGrpc.newBlockingStub(channel).withWaitForReady();
     if (timeoutNanos > 0) {
       stub = stub.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
@@ -51,7 +51,7 @@ public final class SnapshotDownload {
       saving.finish();
       return version;
     } catch (StatusRuntimeException e) {
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, RpcErrors.text(e.getStatus()))
+      throw ClientFailure.of(ExitStatus.INTERRUPTED, RpcErrors.text(e.getStatus()))
           .withType(ErrorType.of(e.getStatus()));
     }
   }

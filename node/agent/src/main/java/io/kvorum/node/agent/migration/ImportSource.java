@@ -4,9 +4,9 @@ import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.SecondClusterFlags;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.Login;
-import io.kvorum.node.client.cluster.CtlChannels;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientChannels;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.net.limits.CpuLimit;
 import io.kvorum.node.proto.etcd.Member;
@@ -51,7 +51,7 @@ public final class ImportSource {
   private final List<ClientEndpoint> given;
   private final Invocation invocation;
   private final boolean hasTls;
-  private CtlChannels channels;
+  private ClientChannels channels;
   private Login login;
 
   /// Only those that were reached from here, by member ID.
@@ -66,22 +66,22 @@ public final class ImportSource {
   private final BiFunction<String, Integer, InetSocketAddress> resolver;
   private Future<?> lookup = CompletableFuture.completedFuture("");
 
-  public ImportSource(Invocation invocation) throws CtlFailure, IOException {
+  public ImportSource(Invocation invocation) throws ClientFailure, IOException {
     this(invocation, InetSocketAddress::new);
   }
 
   ImportSource(Invocation invocation, BiFunction<String, Integer, InetSocketAddress> resolver)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     this.resolver = resolver;
-    given = CtlConfig.endpoints(List.of(invocation.argument(0).split(",", -1)));
+    given = ClientConfig.endpoints(List.of(invocation.argument(0).split(",", -1)));
     this.invocation = invocation;
-    CtlConfig settings = readSettings();
+    ClientConfig settings = readSettings();
     hasTls = settings.tls().wanted() || given.getFirst().secure();
-    channels = new CtlChannels(settings);
+    channels = new ClientChannels(settings);
     login = invocation.login(settings);
   }
 
-  private CtlConfig readSettings() throws CtlFailure {
+  private ClientConfig readSettings() throws ClientFailure {
     return SecondClusterFlags.settings(invocation, "source-", given)
         .withLimits(RemoteStores.LIMITS);
   }
@@ -91,14 +91,14 @@ public final class ImportSource {
     // A restored etcd seems lost: it does not answer until its log reaches the old token's index.
     login = login.withoutToken();
     try {
-      CtlConfig settings = readSettings();
-      CtlChannels old = channels;
-      channels = new CtlChannels(settings);
+      ClientConfig settings = readSettings();
+      ClientChannels old = channels;
+      channels = new ClientChannels(settings);
       old.shutDown();
       if (!settings.credentials().password().isEmpty()) {
         login = new Login(settings.credentials().user(), settings.credentials().password());
       }
-    } catch (CtlFailure _) {
+    } catch (ClientFailure _) {
       // A file may be half written, and what was read before may still lift a fence.
     }
   }

@@ -8,7 +8,7 @@ import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.client.keys.RemoteStore;
@@ -113,7 +113,7 @@ public final class MigrateCommands {
 
   private MigrateCommands() {}
 
-  private static void follow(Invocation invocation) throws CtlFailure, IOException {
+  private static void follow(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "migrate follow needs the endpoints of the source");
     FlagValues flags = invocation.flags();
     String node =
@@ -134,7 +134,7 @@ public final class MigrateCommands {
       }
     }
     if (agent.standby().getRecord().getPhase() != Phase.OPEN) {
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "stopped; run it again to resume");
+      throw ClientFailure.of(ExitStatus.INTERRUPTED, "stopped; run it again to resume");
     }
     requireImport(agent.standby());
     if (flags.isSet("result-file")) {
@@ -148,20 +148,20 @@ public final class MigrateCommands {
     return stopped;
   }
 
-  private static StandbyState requireImport(StandbyState state) throws CtlFailure {
+  private static StandbyState requireImport(StandbyState state) throws ClientFailure {
     if (state.getRecord().getPhase() == Phase.OPEN && state.getVersion() == 0) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "the cluster at --endpoints is not a standby; create one with restore --from-store");
     }
     return state;
   }
 
-  private static StandbyState read(Client client) throws CtlFailure, IOException {
+  private static StandbyState read(Client client) throws ClientFailure, IOException {
     return requireImport(
         client.read(StandbyGrpc.getGetMethod(), GetStandbyRequest.getDefaultInstance()));
   }
 
-  private static void cutOver(Invocation invocation) throws CtlFailure, IOException {
+  private static void cutOver(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "migrate cut-over takes no arguments");
     FlagValues flags = invocation.flags();
     CutOverRequest request =
@@ -201,7 +201,7 @@ public final class MigrateCommands {
   /// Once the request may have begun, it outlasts failures: only the record tells how it ends.
   private static StandbyRecord coordinate(
       Client client, CutOverRequest request, boolean acceptsWeakFence, ConsoleOutput progress)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     AtomicBoolean stopped = stopSignal();
     CoordinatorRules.Seen seen = null;
     for (String said = ""; ; LockSupport.parkNanos(POLL.toNanos())) {
@@ -229,14 +229,14 @@ public final class MigrateCommands {
               client.read(
                   StandbyGrpc.getUpdateMethod(), CoordinatorRules.update(seen.state(), record));
         }
-      } catch (CtlFailure e) {
+      } catch (ClientFailure e) {
         if (seen == null) {
           throw e;
         }
         next = new Next.Wait("the standby does not answer, so the result is unknown: " + e.text());
       }
       if (next instanceof Next.Failed) {
-        throw CtlFailure.error(next.message());
+        throw ClientFailure.error(next.message());
       }
       if (!next.message().equals(said)) {
         said = next.message();
@@ -249,7 +249,7 @@ public final class MigrateCommands {
     }
   }
 
-  private static void status(Invocation invocation) throws CtlFailure, IOException {
+  private static void status(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "migrate status takes no arguments");
     try (Client client = invocation.open(invocation.settings())) {
       StandbyState state = read(client);
@@ -264,16 +264,16 @@ public final class MigrateCommands {
                       : "it has the source's writes before "
                           + Instant.ofEpochMilli(record.getCompleteUnixMillis())));
       if (record.getProblem() != Problem.NONE) {
-        throw CtlFailure.error(record.getProblem() + ": " + record.getMessage());
+        throw ClientFailure.error(record.getProblem() + ": " + record.getMessage());
       }
       long ageMillis = System.currentTimeMillis() - record.getCompleteUnixMillis();
       if (!Phases.takesWrites(record) && ageMillis > CoordinatorRules.MAX_SILENCE.toMillis()) {
-        throw CtlFailure.error("the standby may be far behind; check that migrate follow runs");
+        throw ClientFailure.error("the standby may be far behind; check that migrate follow runs");
       }
     }
   }
 
-  private static void fence(Invocation invocation) throws CtlFailure, IOException {
+  private static void fence(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "migrate fence takes no arguments");
     try (Client client = invocation.open(invocation.settings())) {
       if (client
@@ -282,7 +282,7 @@ public final class MigrateCommands {
           .stream()
           .map(AlarmMember::getMemberID)
           .anyMatch(id -> Phases.isFence(id) && id != Phases.fence(0))) {
-        throw CtlFailure.error(
+        throw ClientFailure.error(
             "a cut-over has fenced this cluster already, so its data may be outdated; use its successor");
       }
       var _ =

@@ -9,8 +9,8 @@ import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
-import io.kvorum.node.client.cluster.CtlChannels;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientChannels;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
@@ -42,18 +42,18 @@ final class RemoteStores implements Stores, Stores.Target {
   private final Path work;
   private final ConsoleOutput errors;
   private final List<ClientEndpoint> endpoints;
-  private final CtlChannels channels;
+  private final ClientChannels channels;
   private final Login login;
   private volatile Duration timeout = Duration.ZERO;
   private int attempts;
   private EndpointClient member;
 
-  RemoteStores(Invocation invocation) throws CtlFailure, IOException {
+  RemoteStores(Invocation invocation) throws ClientFailure, IOException {
     source = new ImportSource(invocation);
     work = Files.createDirectories(Path.of(invocation.flags().text("work-dir")));
     errors = invocation.console().errors();
     endpoints = invocation.settings().endpoints();
-    channels = new CtlChannels(invocation.settings().withLimits(LIMITS));
+    channels = new ClientChannels(invocation.settings().withLimits(LIMITS));
     login = invocation.login(invocation.settings());
     member = nextMember();
   }

@@ -11,7 +11,7 @@ import io.kvorum.node.client.CallFailure;
 import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
@@ -391,7 +391,7 @@ final class SourceConnection implements Stores.Source {
   void download(Path file, IntConsumer percent) throws StoreFailure, IOException {
     try {
       var _ = SnapshotDownload.save(client.stream(), file, 0, percent, _ -> {});
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       throw RemoteStores.failure(Side.SOURCE, e.type(), e.text());
     }
   }

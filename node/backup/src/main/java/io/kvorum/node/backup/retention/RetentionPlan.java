@@ -127,9 +127,9 @@ public record RetentionPlan(
       BackupChain chain, Set<BackupName> starts, BackupName oldestStart, Set<BackupName> kept) {
     boolean started = false;
     for (BackupName name : chain.backups()) {
-      boolean mendable = !sound.test(name) && name.isAfter(oldestStart);
-      started |= starts.contains(name) || (mendable && name.isFull());
-      if (mendable || (started && !name.isFull())) {
+      boolean repairable = !sound.test(name) && name.isAfter(oldestStart);
+      started |= starts.contains(name) || (repairable && name.isFull());
+      if (repairable || (started && !name.isFull())) {
         kept.add(name);
       }
     }

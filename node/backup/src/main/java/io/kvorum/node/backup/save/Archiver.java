@@ -52,7 +52,7 @@ public record Archiver(
     return run(
         request,
         finished -> finished.verification() != null,
-        writer -> new ChainProof(writer, replayer).run());
+        writer -> new ChainVerifier(writer, replayer).run());
   }
 
   private BackupOutcome run(
@@ -169,8 +169,8 @@ public record Archiver(
         || testSnapshot(file -> FullFile.read(file, newest).lineage() == Lineage.Verdict.MATCHES);
   }
 
-  StateProof continuity(Catalog catalog) {
-    return new StateProof(catalog, Optional.of(store), work, progress);
+  ContinuityCheck continuity(Catalog catalog) {
+    return new ContinuityCheck(catalog, Optional.of(store), work, progress);
   }
 
   boolean testSnapshot(Predicate<Path> test) {

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /// Finds most forks cheaply, by comparing a backup's last changes with a history. A match is no
-/// proof: that takes a witness or a [StateProof].
+/// proof: that takes a witness or a [ContinuityCheck].
 ///
 /// The cluster's ID does not tell. A store that is restored with the same token, forced into a new
 /// cluster, or wiped and formed again keeps its ID and uses the same revisions for other changes.

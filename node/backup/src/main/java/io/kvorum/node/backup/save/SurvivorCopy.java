@@ -37,7 +37,7 @@ public final class SurvivorCopy {
     }
     Optional<BackupManifest> newest = catalog.lastUpload().flatMap(catalog::manifestOrDraft);
     FullFile full = FullFile.read(file, Optional.empty());
-    var proof = new StateProof(catalog, Optional.empty(), work, progress);
+    var proof = new ContinuityCheck(catalog, Optional.empty(), work, progress);
     long chain =
         newest
             .filter(manifest -> proof.continues(file, manifest))

@@ -2,7 +2,7 @@ package io.kvorum.node.cli.command;
 
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ public final class CommandParser {
     return commands;
   }
 
-  public Request parse(List<String> words) throws CtlFailure {
+  public Request parse(List<String> words) throws ClientFailure {
     var settings = new ArrayList<Setting>();
     var plain = new ArrayList<String>();
     var rest = new ArrayDeque<>(words);
@@ -104,7 +104,7 @@ public final class CommandParser {
   }
 
   private Request request(List<Setting> settings, List<String> plain, List<String> behindDash)
-      throws CtlFailure {
+      throws ClientFailure {
     boolean help = settings.stream().anyMatch(setting -> setting.flag().equals(HELP));
     if (!plain.isEmpty() && plain.getFirst().equals("help")) {
       help = true;
@@ -124,7 +124,7 @@ public final class CommandParser {
       }
     }
     if (words < plain.size()) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "unknown command %s for \"%s\"; see '%s --help'"
               .formatted(
                   GoText.quote(FlagValues.bytes(plain.get(words))),
@@ -162,7 +162,7 @@ public final class CommandParser {
 
   private Request run(
       Subcommand command, List<Setting> settings, List<String> plain, List<String> behindDash)
-      throws CtlFailure {
+      throws ClientFailure {
     var allowed = new ArrayList<>(command.flags());
     allowed.addAll(globals);
     var flags = new FlagValues(allowed);
@@ -172,7 +172,7 @@ public final class CommandParser {
               .filter(candidate -> candidate.name().equals(setting.flag().name()))
               .findFirst()
               .orElseThrow(() ->
-                  CtlFailure.error(
+                  ClientFailure.error(
                       "unknown flag: --%s is not a flag of \"%s\""
                           .formatted(setting.flag().name(), command.path())));
       flags.set(flag, setting.value(), setting.shownAs());
@@ -183,12 +183,12 @@ public final class CommandParser {
     return new Request.Run(new ParsedCommand(command, flags, arguments, beforeDash));
   }
 
-  private Setting longFlag(String word, Deque<String> rest, List<String> plain) throws CtlFailure {
+  private Setting longFlag(String word, Deque<String> rest, List<String> plain) throws ClientFailure {
     int equals = word.indexOf('=');
     String name = equals < 0 ? word.substring(2) : word.substring(2, equals);
     FlagSpec flag = flag(name, plain);
     if (flag == null) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "unknown flag: --%s; see '%s --help'"
               .formatted(FlagValues.bytes(name).toStringUtf8(), PROGRAM));
     }
@@ -200,19 +200,19 @@ public final class CommandParser {
       return new Setting(flag, "true", shownAs);
     }
     if (rest.isEmpty()) {
-      throw CtlFailure.error("flag needs an argument: --" + name);
+      throw ClientFailure.error("flag needs an argument: --" + name);
     }
     return new Setting(flag, rest.removeFirst(), shownAs);
   }
 
   /// Parses shorthands such as `-i` or `-wjson`. A flag with a value consumes the rest of the word.
   private void shortFlags(String word, Deque<String> rest, List<Setting> settings)
-      throws CtlFailure {
+      throws ClientFailure {
     for (int at = 1; at < word.length(); at++) {
       char letter = word.charAt(at);
       FlagSpec flag = byLetter.get(letter);
       if (flag == null) {
-        throw CtlFailure.error(
+        throw ClientFailure.error(
             "unknown shorthand flag: '%c' in %s (write -- before arguments that begin with -)"
                 .formatted(letter, FlagValues.bytes(word).toStringUtf8()));
       }
@@ -224,7 +224,7 @@ public final class CommandParser {
       }
       if (flag.kind() != FlagSpec.Kind.SWITCH) {
         if (tail.isEmpty() && rest.isEmpty()) {
-          throw CtlFailure.error("flag needs an argument: '%c' in %s".formatted(letter, word));
+          throw ClientFailure.error("flag needs an argument: '%c' in %s".formatted(letter, word));
         }
         settings.add(new Setting(flag, tail.isEmpty() ? rest.removeFirst() : tail, shownAs));
         return;

@@ -1,7 +1,7 @@
 package io.kvorum.node.cli.command;
 
 import io.kvorum.node.cli.flags.FlagSpec;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import java.io.IOException;
 import java.util.List;
@@ -105,7 +105,7 @@ public final class CompletionCommand {
   }
 
   private static void run(Invocation invocation, Map<String, Set<String>> next)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     invocation.requireArguments(1, "completion needs one argument: " + SHELLS);
     String script =
         switch (invocation.argument(0)) {
@@ -114,7 +114,7 @@ public final class CompletionCommand {
           case "fish" -> FISH.render(next);
           case "powershell" -> POWERSHELL.render(next);
           case String shell ->
-              throw CtlFailure.badArguments(
+              throw ClientFailure.badArguments(
                   "no completion for " + GoText.quote(shell) + ": " + SHELLS);
         };
     invocation.console().output().text(script);

@@ -7,8 +7,8 @@ import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ChannelFactory.Limits;
 import io.kvorum.node.client.ChannelFactory.Timeouts;
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.net.limits.CpuLimit;
 import java.time.Duration;
@@ -37,11 +37,11 @@ public final class GlobalFlags {
           FlagSpec.toggle("hex", "print keys and values as hexadecimal escapes"),
           duration(
               "command-timeout",
-              CtlConfig.COMMAND_TIMEOUT,
+              ClientConfig.COMMAND_TIMEOUT,
               "timeout of a command, including connecting"),
-          duration("dial-timeout", CtlConfig.DIAL_TIMEOUT, "timeout of one connection attempt"),
-          duration("keepalive-time", CtlConfig.KEEPALIVE_TIME, "interval between keepalive pings"),
-          duration("keepalive-timeout", CtlConfig.KEEPALIVE_TIMEOUT, "timeout of a keepalive ping"),
+          duration("dial-timeout", ClientConfig.DIAL_TIMEOUT, "timeout of one connection attempt"),
+          duration("keepalive-time", ClientConfig.KEEPALIVE_TIME, "interval between keepalive pings"),
+          duration("keepalive-timeout", ClientConfig.KEEPALIVE_TIMEOUT, "timeout of a keepalive ping"),
           FlagSpec.number("max-request-bytes", "maximum request size; 0 means 2 MiB"),
           FlagSpec.number("max-recv-bytes", "maximum response size; 0 means 2 GiB"),
           FlagSpec.toggle("debug", "print the flags and the client's log to stderr"),
@@ -66,13 +66,13 @@ public final class GlobalFlags {
   }
 
   /// Reads the global flags, falling back to environment variables.
-  public static CtlConfig read(FlagValues flags, Console console)
-      throws CtlFailure, ConsoleOutput.Closed {
+  public static ClientConfig read(FlagValues flags, Console console)
+      throws ClientFailure, ConsoleOutput.Closed {
     addEnvironment(flags, console);
     if (flags.on("debug")) {
       describe(flags, console.errors());
     }
-    return new CtlConfig(
+    return new ClientConfig(
         endpoints(flags, console.errors()),
         timeout(flags, "command-timeout"),
         new Timeouts(
@@ -80,14 +80,14 @@ public final class GlobalFlags {
             flags.duration("keepalive-time"),
             timeout(flags, "keepalive-timeout")),
         limits(flags),
-        new CtlConfig.Tls(
+        new ClientConfig.Tls(
             flags.text("cert"),
             flags.text("key"),
             flags.text("cacert"),
             flags.on("insecure-skip-tls-verify"),
             !flags.on("insecure-transport"),
             SrvEndpoints.serverName(flags)),
-        new CtlConfig.Credentials(flags.text("user"), flags.text("password")));
+        new ClientConfig.Credentials(flags.text("user"), flags.text("password")));
   }
 
   /// A CPU limit stretches a default, but not what the user has asked for.
@@ -101,12 +101,12 @@ public final class GlobalFlags {
     long request = flags.number("max-request-bytes");
     long response = flags.number("max-recv-bytes");
     return new Limits(
-        Math.clamp(request <= 0 ? CtlConfig.REQUEST_BYTES : request, 1, Integer.MAX_VALUE),
+        Math.clamp(request <= 0 ? ClientConfig.REQUEST_BYTES : request, 1, Integer.MAX_VALUE),
         Math.clamp(response <= 0 ? Integer.MAX_VALUE : response, 1, Integer.MAX_VALUE));
   }
 
   private static void addEnvironment(FlagValues flags, Console console)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     var unknown = new TreeSet<String>();
     for (Map.Entry<String, String> entry : console.environment().entrySet()) {
       if (entry.getKey().startsWith(PREFIX) && !OTHER_VARIABLES.contains(entry.getKey())) {
@@ -121,7 +121,7 @@ public final class GlobalFlags {
         continue;
       }
       if (flags.isSet(flag.name())) {
-        throw CtlFailure.error(
+        throw ClientFailure.error(
             ("conflicting environment variable \"%s\" is shadowed by corresponding command-line "
                     + "flag (either unset environment variable or disable flag)")
                 .formatted(variable));
@@ -146,8 +146,8 @@ public final class GlobalFlags {
   }
 
   private static List<ClientEndpoint> endpoints(FlagValues flags, ConsoleOutput errors)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     List<String> found = SrvEndpoints.find(flags, errors);
-    return CtlConfig.endpoints(found.isEmpty() ? flags.list("endpoints") : found);
+    return ClientConfig.endpoints(found.isEmpty() ? flags.list("endpoints") : found);
   }
 }

@@ -13,8 +13,8 @@ import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.PasswordPrompt;
 import io.kvorum.node.client.Login;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,20 +22,20 @@ import org.jspecify.annotations.Nullable;
 /// The context of one running command: flags, arguments, console and a lazily opened client.
 public final class Invocation implements AutoCloseable {
 
-  private final CtlConfig settings;
+  private final ClientConfig settings;
   private final ParsedCommand line;
   private final Console console;
   private final OutputFormat format;
   private @Nullable Client client;
 
-  public Invocation(CtlConfig settings, ParsedCommand line, Console console) {
+  public Invocation(ClientConfig settings, ParsedCommand line, Console console) {
     this.settings = settings;
     this.line = line;
     this.console = console;
     this.format = OutputFormat.of(writeOut(), line.flags().on("hex"), console.output());
   }
 
-  public CtlConfig settings() {
+  public ClientConfig settings() {
     return settings;
   }
 
@@ -57,9 +57,9 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// Fails with `message` unless there are exactly `count` arguments.
-  public void requireArguments(int count, String message) throws CtlFailure {
+  public void requireArguments(int count, String message) throws ClientFailure {
     if (arguments().size() != count) {
-      throw CtlFailure.badArguments(message);
+      throw ClientFailure.badArguments(message);
     }
   }
 
@@ -68,7 +68,7 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// The client, which is opened on first use.
-  public Client client() throws CtlFailure, ConsoleOutput.Closed {
+  public Client client() throws ClientFailure, ConsoleOutput.Closed {
     if (client == null) {
       client = open(settings);
     }
@@ -76,13 +76,13 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// Opens a client that the caller closes.
-  public Client open(CtlConfig config) throws CtlFailure, ConsoleOutput.Closed {
+  public Client open(ClientConfig config) throws ClientFailure, ConsoleOutput.Closed {
     return Client.open(config, login(config), this::warn);
   }
 
   /// Prompts for the password if there is none.
-  public Login login(CtlConfig config) throws CtlFailure, ConsoleOutput.Closed {
-    CtlConfig.Credentials given = config.credentials();
+  public Login login(ClientConfig config) throws ClientFailure, ConsoleOutput.Closed {
+    ClientConfig.Credentials given = config.credentials();
     return given.lacksPassword()
         ? new Login(given.user(), PasswordPrompt.password(console))
         : given.login();
@@ -97,26 +97,26 @@ public final class Invocation implements AutoCloseable {
   }
 
   /// See [Client#read].
-  public <Q, R> R read(MethodDescriptor<Q, R> method, Q request) throws CtlFailure, IOException {
+  public <Q, R> R read(MethodDescriptor<Q, R> method, Q request) throws ClientFailure, IOException {
     return client().read(method, request);
   }
 
   /// See [Client#write].
-  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request) throws CtlFailure, IOException {
+  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request) throws ClientFailure, IOException {
     return client().write(method, request);
   }
 
   /// Prints a result in the chosen format.
-  public void print(Printout result) throws CtlFailure, ConsoleOutput.Closed {
+  public void print(Printout result) throws ClientFailure, ConsoleOutput.Closed {
     format.print(result);
   }
 
   /// Prints a response in the chosen format. The simple format prints `lines` instead.
-  public void print(Message response, List<String> lines) throws CtlFailure, ConsoleOutput.Closed {
+  public void print(Message response, List<String> lines) throws ClientFailure, ConsoleOutput.Closed {
     format.print(new Printout.Text(response, lines));
   }
 
-  public void print(Message response, String line) throws CtlFailure, ConsoleOutput.Closed {
+  public void print(Message response, String line) throws ClientFailure, ConsoleOutput.Closed {
     print(response, List.of(line));
   }
 

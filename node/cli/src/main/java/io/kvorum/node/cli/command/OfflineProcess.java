@@ -6,7 +6,7 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.terminal.ChildProcess;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -71,10 +71,10 @@ public final class OfflineProcess {
     ObjectNode result();
 
     /// Returns the success, or ends ctl's command with the message.
-    default Done orFail() throws CtlFailure {
+    default Done orFail() throws ClientFailure {
       return switch (this) {
         case Done done -> done;
-        case Failed failed -> throw CtlFailure.error(failed.message());
+        case Failed failed -> throw ClientFailure.error(failed.message());
       };
     }
   }
@@ -85,7 +85,7 @@ public final class OfflineProcess {
   ///
   /// @param words the command's name, its file and more flags, as `--flag=value`
   public static Ending run(Invocation invocation, List<FlagSpec> flags, String... words)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var all = new ArrayList<>(List.of(words));
     for (FlagSpec flag : flags) {
       if (invocation.flags().isSet(flag.name())) {
@@ -100,7 +100,7 @@ public final class OfflineProcess {
   }
 
   /// Runs a command. Its progress goes to the console's standard error.
-  public static Ending run(Console console, List<String> words) throws CtlFailure, IOException {
+  public static Ending run(Console console, List<String> words) throws ClientFailure, IOException {
     var command = new ArrayList<>(member(words.getFirst()));
     command.addAll(words);
     command.add("--result-file=-");
@@ -112,7 +112,7 @@ public final class OfflineProcess {
       int exitCode = ChildProcess.run(command, Map.of(), captured);
       return read(words.getFirst(), exitCode, output.toString(StandardCharsets.UTF_8));
     } catch (ChildProcess.CannotStart e) {
-      throw CtlFailure.error("cannot start the server program: " + e.getMessage());
+      throw ClientFailure.error("cannot start the server program: " + e.getMessage());
     }
   }
 
@@ -137,10 +137,10 @@ public final class OfflineProcess {
   }
 
   /// The command that starts the server. An image has a JVM argument file instead of the launcher.
-  private static List<String> member(String name) throws CtlFailure {
+  private static List<String> member(String name) throws ClientFailure {
     String root = System.getProperty("kvorum.root", "");
     if (root.isEmpty()) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "cannot find the server program: run `kvorum node %s` with the same flags"
               .formatted(name));
     }

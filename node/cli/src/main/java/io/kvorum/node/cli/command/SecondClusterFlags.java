@@ -3,8 +3,8 @@ package io.kvorum.node.cli.command;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,31 +32,31 @@ public final class SecondClusterFlags {
         FlagSpec.text(prefix + "password-file", "", "file with that password"));
   }
 
-  public static CtlConfig settings(
-      Invocation invocation, String prefix, List<ClientEndpoint> endpoints) throws CtlFailure {
+  public static ClientConfig settings(
+      Invocation invocation, String prefix, List<ClientEndpoint> endpoints) throws ClientFailure {
     FlagValues flags = invocation.flags();
     return invocation
         .settings()
         .forCluster(
             endpoints,
-            new CtlConfig.Tls(
+            new ClientConfig.Tls(
                 flags.text(prefix + "cert"),
                 flags.text(prefix + "key"),
                 flags.text(prefix + "cacert"),
                 flags.on(prefix + "insecure-skip-tls-verify"),
                 !flags.on(prefix + "insecure-transport"),
                 ""),
-            new CtlConfig.Credentials(flags.text(prefix + "user"), password(flags, prefix)));
+            new ClientConfig.Credentials(flags.text(prefix + "user"), password(flags, prefix)));
   }
 
-  private static String password(FlagValues flags, String prefix) throws CtlFailure {
+  private static String password(FlagValues flags, String prefix) throws ClientFailure {
     String file = flags.text(prefix + "password-file");
     try {
       return file.isEmpty()
           ? flags.text(prefix + "password")
           : Files.readString(Path.of(file)).replaceFirst("\n$", "");
     } catch (IOException e) {
-      throw CtlFailure.badArguments("cannot read --%spassword-file: %s".formatted(prefix, e));
+      throw ClientFailure.badArguments("cannot read --%spassword-file: %s".formatted(prefix, e));
     }
   }
 }

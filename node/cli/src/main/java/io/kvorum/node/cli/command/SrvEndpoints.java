@@ -3,7 +3,7 @@ package io.kvorum.node.cli.command;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.dns.ClientSrvRecords;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ public final class SrvEndpoints {
 
   /// The endpoint URLs in the order to try them. Empty without `--discovery-srv`.
   public static List<String> find(FlagValues flags, ConsoleOutput errors)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     String domain = flags.text("discovery-srv");
     if (domain.isEmpty()) {
       return List.of();
@@ -42,10 +42,10 @@ public final class SrvEndpoints {
   }
 
   private static List<ClientSrvRecords.Service> listed(String domain, String suffix)
-      throws CtlFailure {
+      throws ClientFailure {
     return switch (ClientSrvRecords.find(domain, suffix, new SplittableRandom())) {
       case ClientSrvRecords.Listed(List<ClientSrvRecords.Service> endpoints) -> endpoints;
-      case ClientSrvRecords.None(String reason) -> throw CtlFailure.error(reason);
+      case ClientSrvRecords.None(String reason) -> throw ClientFailure.error(reason);
     };
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.node.cli.command;
 
 import io.kvorum.node.cli.flags.FlagSpec;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ public record Subcommand(
   /// The implementation of a command. A failure ends it with a message and an exit code.
   @FunctionalInterface
   public interface Action {
-    void run(Invocation invocation) throws CtlFailure, IOException;
+    void run(Invocation invocation) throws ClientFailure, IOException;
   }
 
   /// Commands that the help lists under one heading.

@@ -1,7 +1,7 @@
 package io.kvorum.node.cli.flags;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.net.time.GoDuration;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +29,7 @@ public final class FlagValues {
   }
 
   /// Sets a flag. A repeated list flag appends.
-  public void set(FlagSpec flag, String raw, String shownAs) throws CtlFailure {
+  public void set(FlagSpec flag, String raw, String shownAs) throws ClientFailure {
     check(flag, raw, shownAs);
     if (flag.kind() == FlagSpec.Kind.LIST && set.containsKey(flag.name())) {
       set.merge(flag.name(), raw, (before, more) -> before + "," + more);
@@ -38,10 +38,10 @@ public final class FlagValues {
     }
   }
 
-  private static void check(FlagSpec flag, String raw, String shownAs) throws CtlFailure {
-    Function<String, CtlFailure> expected =
+  private static void check(FlagSpec flag, String raw, String shownAs) throws ClientFailure {
+    Function<String, ClientFailure> expected =
         what ->
-            CtlFailure.error(
+            ClientFailure.error(
                 "invalid argument %s for %s: expected %s"
                     .formatted(GoText.quote(bytes(raw)), shownAs, what));
     switch (flag.kind()) {
@@ -84,10 +84,10 @@ public final class FlagValues {
   }
 
   /// A positive number that fits an int.
-  public int positive(String name) throws CtlFailure {
+  public int positive(String name) throws ClientFailure {
     long number = number(name);
     if (number < 1 || number > Integer.MAX_VALUE) {
-      throw CtlFailure.badArguments("--" + name + " must be a positive number, not " + number);
+      throw ClientFailure.badArguments("--" + name + " must be a positive number, not " + number);
     }
     return (int) number;
   }

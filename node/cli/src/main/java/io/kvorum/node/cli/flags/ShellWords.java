@@ -1,6 +1,6 @@
 package io.kvorum.node.cli.flags;
 
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -10,7 +10,7 @@ public final class ShellWords {
 
   private ShellWords() {}
 
-  public static List<String> split(String line) throws CtlFailure {
+  public static List<String> split(String line) throws ClientFailure {
     var words = new ArrayList<String>();
     int at = 0;
     while (at < line.length()) {
@@ -20,7 +20,7 @@ public final class ShellWords {
       } else if (c == '\'') {
         int end = line.indexOf('\'', at + 1);
         if (end < 0) {
-          throw CtlFailure.invalidInput(
+          throw ClientFailure.invalidInput(
               "no closing ' in: " + FlagValues.bytes(line).toStringUtf8());
         }
         words.add(line.substring(at + 1, end));
@@ -28,7 +28,7 @@ public final class ShellWords {
       } else if (c == '"') {
         QuotedString quoted = QuotedString.read(line, at);
         if (quoted == null) {
-          throw CtlFailure.invalidInput(
+          throw ClientFailure.invalidInput(
               "malformed quoted string in: " + FlagValues.bytes(line).toStringUtf8());
         }
         words.add(quoted.text());

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AlarmMember;
@@ -56,7 +56,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
           AuthUserListResponse.class);
 
   @Override
-  public void print(Printout result) throws CtlFailure, ConsoleOutput.Closed {
+  public void print(Printout result) throws ClientFailure, ConsoleOutput.Closed {
     switch (result) {
       case Printout.Response single when UNSUPPORTED.contains(single.response().getClass()) ->
           throw OutputFormat.unsupported("fields");

@@ -1,13 +1,13 @@
 package io.kvorum.node.cli.format;
 
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 
 /// A value of `--write-out`.
 public sealed interface OutputFormat
     permits SimpleFormat, JsonFormat, FieldsFormat, TableFormat, ProtobufFormat {
 
-  void print(Printout result) throws CtlFailure, ConsoleOutput.Closed;
+  void print(Printout result) throws ClientFailure, ConsoleOutput.Closed;
 
   static OutputFormat of(String name, boolean hex, ConsoleOutput output) {
     return switch (name) {
@@ -21,14 +21,14 @@ public sealed interface OutputFormat
   }
 
   /// Fails if the name is not a known format.
-  static void check(String name) throws CtlFailure {
+  static void check(String name) throws ClientFailure {
     switch (name) {
       case "simple", "json", "fields", "table", "protobuf" -> {}
-      default -> throw CtlFailure.badFeature("unsupported output format");
+      default -> throw ClientFailure.badFeature("unsupported output format");
     }
   }
 
-  static CtlFailure unsupported(String name) {
-    return CtlFailure.badFeature(name + " not supported as output format");
+  static ClientFailure unsupported(String name) {
+    return ClientFailure.badFeature(name + " not supported as output format");
   }
 }

@@ -1,7 +1,7 @@
 package io.kvorum.node.cli.format;
 
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -13,7 +13,7 @@ record TableFormat(ConsoleOutput output) implements OutputFormat {
   private static final int CELL_WIDTH_MAX = 30;
 
   @Override
-  public void print(Printout result) throws CtlFailure, ConsoleOutput.Closed {
+  public void print(Printout result) throws ClientFailure, ConsoleOutput.Closed {
     if (!(result instanceof Printout.Tabular table)) {
       throw OutputFormat.unsupported("table");
     }

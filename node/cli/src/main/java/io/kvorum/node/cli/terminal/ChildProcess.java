@@ -1,6 +1,6 @@
 package io.kvorum.node.cli.terminal;
 
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -25,7 +25,7 @@ public final class ChildProcess {
 
   /// Runs the command with additional environment variables and returns its exit code.
   public static int run(List<String> command, Map<String, String> environment, Console console)
-      throws CannotStart, CtlFailure, IOException {
+      throws CannotStart, ClientFailure, IOException {
     var builder = new ProcessBuilder(command);
     restoreLocale(builder.environment());
     builder.environment().putAll(environment);
@@ -46,7 +46,7 @@ public final class ChildProcess {
       errors.join();
       return exitCode;
     } catch (InterruptedException e) {
-      throw CtlFailure.interrupted();
+      throw ClientFailure.interrupted();
     } finally {
       process.destroy();
     }

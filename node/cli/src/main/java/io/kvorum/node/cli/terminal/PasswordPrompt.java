@@ -1,6 +1,6 @@
 package io.kvorum.node.cli.terminal;
 
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,14 +10,14 @@ public final class PasswordPrompt {
 
   private PasswordPrompt() {}
 
-  public static String password(Console console) throws CtlFailure, ConsoleOutput.Closed {
+  public static String password(Console console) throws ClientFailure, ConsoleOutput.Closed {
     return secret(console, "Password: ");
   }
 
   /// Prints the question and reads one line.
   @SuppressWarnings("SystemConsoleNull") // it is null when the streams are no terminal
   public static String secret(Console console, String question)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     console.output().text(question);
     console.output().flush();
     java.io.Console terminal = System.console();
@@ -34,7 +34,7 @@ public final class PasswordPrompt {
           ? ""
           : new String(line.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     } catch (IOException e) {
-      throw CtlFailure.of(ExitStatus.IO, "cannot read the password: " + e.getMessage());
+      throw ClientFailure.of(ExitStatus.IO, "cannot read the password: " + e.getMessage());
     }
   }
 }

@@ -10,7 +10,7 @@ import io.kvorum.node.client.EndpointClient;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.Login;
 import io.kvorum.node.client.RpcErrors;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,19 +34,19 @@ public final class Client implements AutoCloseable {
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  private final CtlConfig settings;
+  private final ClientConfig settings;
   private final Consumer<String> warnings;
   private final List<EndpointClient> connections;
   private final Login login;
-  private final CtlChannels transport;
+  private final ClientChannels transport;
 
   /// The index of the connection for the next call. The clients of `as` and `within` share it.
   private AtomicInteger current = new AtomicInteger();
 
   private Client(
-      CtlConfig settings,
+      ClientConfig settings,
       Consumer<String> warnings,
-      CtlChannels transport,
+      ClientChannels transport,
       List<EndpointClient> connections,
       Login login) {
     this.transport = transport;
@@ -59,9 +59,9 @@ public final class Client implements AutoCloseable {
   /// Creates a client and authenticates if a user is set. Connections open on first use.
   ///
   /// @param warnings gets the last error of each endpoint when a call times out
-  public static Client open(CtlConfig settings, Login login, Consumer<String> warnings)
-      throws CtlFailure {
-    var transport = new CtlChannels(settings);
+  public static Client open(ClientConfig settings, Login login, Consumer<String> warnings)
+      throws ClientFailure {
+    var transport = new ClientChannels(settings);
     try {
       Client client =
           new Client(settings, warnings, transport, List.of(), login).of(settings.endpoints());
@@ -69,7 +69,7 @@ public final class Client implements AutoCloseable {
         client.logInIfEnabled();
       }
       return client;
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       transport.shutDown();
       throw e;
     }
@@ -88,7 +88,7 @@ public final class Client implements AutoCloseable {
   }
 
   /// Logs a user in, and returns a client for them that shares this one's connections.
-  public Client as(String user, String password) throws CtlFailure {
+  public Client as(String user, String password) throws ClientFailure {
     Client client = as(new Login(user, password));
     client.logIn();
     return client;
@@ -144,12 +144,12 @@ public final class Client implements AutoCloseable {
   }
 
   /// Makes a unary call that is safe to repeat.
-  public <Q, R> R read(MethodDescriptor<Q, R> method, Q request) throws CtlFailure {
+  public <Q, R> R read(MethodDescriptor<Q, R> method, Q request) throws ClientFailure {
     return failOver((member, deadline) -> member.callOrFailFast(method, request, deadline), true);
   }
 
   /// Makes a unary call that is retried only if it was never sent.
-  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request) throws CtlFailure {
+  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request) throws ClientFailure {
     return failOver((member, deadline) -> member.callOrFailFast(method, request, deadline), false);
   }
 
@@ -157,7 +157,7 @@ public final class Client implements AutoCloseable {
     R at(EndpointClient member, Deadline deadline) throws CallFailure;
   }
 
-  private <R> R failOver(Attempt<R> attempt, boolean repeatable) throws CtlFailure {
+  private <R> R failOver(Attempt<R> attempt, boolean repeatable) throws ClientFailure {
     var deadline = Deadline.after(settings.commandTimeout().toNanos(), TimeUnit.NANOSECONDS);
     var failures = new LinkedHashMap<String, String>();
     int answered = 0;
@@ -172,7 +172,7 @@ public final class Client implements AutoCloseable {
         }
         if (e.status().getCode() != Status.Code.UNAVAILABLE
             || (e.wasSent() && (!repeatable || ++answered >= ANSWERED_ATTEMPTS_MAX))) {
-          throw CtlFailure.error(RpcErrors.text(e.status())).withType(e.type());
+          throw ClientFailure.error(RpcErrors.text(e.status())).withType(e.type());
         }
         failures.put(member.endpoint().text(), RpcErrors.connectionText(e.status()));
         next();
@@ -191,11 +191,11 @@ public final class Client implements AutoCloseable {
     connections.get(current.get()).reconnect();
   }
 
-  private CtlFailure deadlineExceeded(Map<String, String> failures) {
+  private ClientFailure deadlineExceeded(Map<String, String> failures) {
     for (Map.Entry<String, String> failure : failures.entrySet()) {
       warnings.accept("endpoint " + failure.getKey() + ": " + failure.getValue());
     }
-    return CtlFailure.error("context deadline exceeded").withType(ErrorType.TIMED_OUT);
+    return ClientFailure.error("context deadline exceeded").withType(ErrorType.TIMED_OUT);
   }
 
   /// The current endpoint's channel without a deadline, for streams.
@@ -205,7 +205,7 @@ public final class Client implements AutoCloseable {
 
   /// Gets a new token if that may cure a stream's error, and returns whether it has. Only a new
   /// stream carries it.
-  public boolean maybeLogInAgain(ErrorType error) throws CtlFailure {
+  public boolean maybeLogInAgain(ErrorType error) throws ClientFailure {
     boolean mayCure = login.mayCure(error);
     if (mayCure) {
       logIn();
@@ -213,18 +213,18 @@ public final class Client implements AutoCloseable {
     return mayCure;
   }
 
-  private void logInIfEnabled() throws CtlFailure {
+  private void logInIfEnabled() throws ClientFailure {
     try {
       logIn();
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       if (e.type() != ErrorType.AUTH_NOT_ENABLED) {
         close();
-        throw CtlFailure.of(ExitStatus.BAD_CONNECTION, e.text()).withType(e.type());
+        throw ClientFailure.of(ExitStatus.BAD_CONNECTION, e.text()).withType(e.type());
       }
     }
   }
 
-  private void logIn() throws CtlFailure {
+  private void logIn() throws ClientFailure {
     var _ =
         failOver(
             (member, deadline) -> {

@@ -1,7 +1,7 @@
 package io.kvorum.node.client.cluster;
 
 import io.kvorum.node.client.ClientEndpoint;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.dns.Hosts;
 import java.io.IOException;
 import java.net.URI;
@@ -10,17 +10,17 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 
 /// Reads one value from a member's `/metrics` page.
-public record MetricProbe(CtlConfig settings, String metric) {
+public record MetricProbe(ClientConfig settings, String metric) {
 
   /// Returns 0 if the metric is unavailable.
-  public double read(ClientEndpoint endpoint) throws CtlFailure {
+  public double read(ClientEndpoint endpoint) throws ClientFailure {
     boolean secure = endpoint.secure() || settings.tls().wanted();
     HttpClient.Builder builder =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(settings.timeouts().dial());
     if (secure) {
-      builder.sslContext(CtlChannels.context(settings.tls()));
+      builder.sslContext(ClientChannels.context(settings.tls()));
     }
     URI address = URI.create((secure ? "https://" : "http://") + endpoint.authority() + "/metrics");
     try (HttpClient client = builder.build()) {
@@ -39,7 +39,7 @@ public record MetricProbe(CtlConfig settings, String metric) {
     } catch (IOException | NumberFormatException unreadable) {
       return 0;
     } catch (InterruptedException e) {
-      throw CtlFailure.interrupted();
+      throw ClientFailure.interrupted();
     }
   }
 }

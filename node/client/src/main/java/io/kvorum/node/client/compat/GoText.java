@@ -81,20 +81,20 @@ public final class GoText {
   }
 
   /// Parses a signed 64-bit number. `onError` gets the message of Go's `strconv`.
-  public static long integer(String text, int radix, Function<String, CtlFailure> onError)
-      throws CtlFailure {
+  public static long integer(String text, int radix, Function<String, ClientFailure> onError)
+      throws ClientFailure {
     return parse(text, radix, true, onError);
   }
 
   /// Parses an unsigned 64-bit number. `onError` gets the message of Go's `strconv`.
-  public static long unsigned(String text, int radix, Function<String, CtlFailure> onError)
-      throws CtlFailure {
+  public static long unsigned(String text, int radix, Function<String, ClientFailure> onError)
+      throws ClientFailure {
     return parse(text, radix, false, onError);
   }
 
   private static long parse(
-      String text, int radix, boolean signed, Function<String, CtlFailure> onError)
-      throws CtlFailure {
+      String text, int radix, boolean signed, Function<String, ClientFailure> onError)
+      throws ClientFailure {
     String problem = "invalid syntax";
     if (text.matches((signed ? "[+-]?" : "") + (radix == 16 ? "[0-9a-fA-F]+" : "[0-9]+"))) {
       var value = new BigInteger(text, radix);

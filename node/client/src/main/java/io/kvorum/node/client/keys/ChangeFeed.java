@@ -7,7 +7,7 @@ import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.FlowControlledWatch.Delivery;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
@@ -62,10 +62,10 @@ public final class ChangeFeed implements AutoCloseable {
     ///
     /// @param reason the member's text; it gives none for a compaction
     record Gap(String reason) implements Update {
-      public CtlFailure failure() {
+      public ClientFailure failure() {
         return reason.isEmpty()
-            ? CtlFailure.error(RpcErrors.COMPACTED).withType(ErrorType.COMPACTED)
-            : CtlFailure.error("the watch was canceled: " + reason)
+            ? ClientFailure.error(RpcErrors.COMPACTED).withType(ErrorType.COMPACTED)
+            : ClientFailure.error("the watch was canceled: " + reason)
                 .withType(ErrorType.ofReason(reason));
       }
     }
@@ -98,7 +98,7 @@ public final class ChangeFeed implements AutoCloseable {
   }
 
   /// Waits for the next update, up to a timeout.
-  public Update next(Duration timeout) throws CtlFailure, IOException {
+  public Update next(Duration timeout) throws ClientFailure, IOException {
     long end = System.nanoTime() + timeout.toNanos();
     while (updates.isEmpty()
         || (aheadBytes < MAX_AHEAD_BYTES && signals.peek() instanceof Delivery.Received)) {
@@ -141,15 +141,15 @@ public final class ChangeFeed implements AutoCloseable {
     }
   }
 
-  private @Nullable Delivery poll(long nanos) throws CtlFailure {
+  private @Nullable Delivery poll(long nanos) throws ClientFailure {
     try {
       return signals.poll(Math.max(0, nanos), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
-      throw CtlFailure.interrupted();
+      throw ClientFailure.interrupted();
     }
   }
 
-  private void take(WatchResponse response) throws CtlFailure, IOException {
+  private void take(WatchResponse response) throws ClientFailure, IOException {
     if (response.getCompactRevision() != 0) {
       close();
       updates.add(new Update.Gap(response.getCancelReason()));
@@ -163,13 +163,13 @@ public final class ChangeFeed implements AutoCloseable {
     }
   }
 
-  private void takeCancel(String reason) throws CtlFailure, IOException {
+  private void takeCancel(String reason) throws ClientFailure, IOException {
     ErrorType type = ErrorType.ofReason(reason);
     if (type == ErrorType.STALE_TOKEN || type == ErrorType.NO_USER) {
       // The call gets a new token, which the next stream carries, or it fails.
       var _ = store.revision();
     } else if (type != ErrorType.UNAVAILABLE) {
-      throw CtlFailure.error("the watch was canceled: " + reason);
+      throw ClientFailure.error("the watch was canceled: " + reason);
     }
     close();
     reopen(Status.UNAVAILABLE.withDescription(reason));
@@ -193,7 +193,7 @@ public final class ChangeFeed implements AutoCloseable {
     return same.getLast().getKv().getModRevision();
   }
 
-  private void reopen(Status status) throws CtlFailure {
+  private void reopen(Status status) throws ClientFailure {
     long now = System.nanoTime();
     if (brokenSince == 0) {
       brokenSince = now;
@@ -204,7 +204,7 @@ public final class ChangeFeed implements AutoCloseable {
           default -> false;
         };
     if (!retriable || now - brokenSince > SILENCE_MAX.toNanos()) {
-      throw CtlFailure.error("cannot watch the source: " + RpcErrors.text(status))
+      throw ClientFailure.error("cannot watch the source: " + RpcErrors.text(status))
           .withType(ErrorType.of(status));
     }
     LockSupport.parkNanos(RECONNECT_PAUSE.toNanos());

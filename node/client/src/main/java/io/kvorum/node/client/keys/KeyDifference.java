@@ -1,7 +1,7 @@
 package io.kvorum.node.client.keys;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeyMergeJoin.Pair;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
@@ -20,7 +20,7 @@ public record KeyDifference(ByteString key, @Nullable KeyValue before, @Nullable
   }
 
   /// Returns the next difference in a join of old and new keys, or null at its end.
-  public static @Nullable KeyDifference next(KeyMergeJoin join) throws CtlFailure, IOException {
+  public static @Nullable KeyDifference next(KeyMergeJoin join) throws ClientFailure, IOException {
     for (Pair pair = join.next(); pair != null; pair = join.next()) {
       KeyDifference found = of(pair);
       if (!found.isNone()) {

@@ -1,7 +1,7 @@
 package io.kvorum.node.client.keys;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.util.Comparator;
@@ -31,7 +31,7 @@ public final class KeyMergeJoin {
   }
 
   /// The next key's pair, or null when both sides are exhausted.
-  public @Nullable Pair next() throws CtlFailure, IOException {
+  public @Nullable Pair next() throws ClientFailure, IOException {
     KeyValue left = source.peek();
     KeyValue right = target.peek();
     if (left != null && (right == null || ORDER.compare(left.getKey(), right.getKey()) < 0)) {

@@ -1,6 +1,6 @@
 package io.kvorum.node.client.keys;
 
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
@@ -37,9 +37,9 @@ public final class KeyPager implements SortedKeys {
 
   /// Fetches a page if it must.
   ///
-  /// @throws CtlFailure of the type `COMPACTED` if the revision has been compacted
+  /// @throws ClientFailure of the type `COMPACTED` if the revision has been compacted
   @Override
-  public @Nullable KeyValue peek() throws CtlFailure, IOException {
+  public @Nullable KeyValue peek() throws ClientFailure, IOException {
     if (fetched.isEmpty() && more) {
       fetch();
     }
@@ -47,13 +47,13 @@ public final class KeyPager implements SortedKeys {
   }
 
   @Override
-  public @Nullable KeyValue next() throws CtlFailure, IOException {
+  public @Nullable KeyValue next() throws ClientFailure, IOException {
     KeyValue next = peek();
     fetched.poll();
     return next;
   }
 
-  private void fetch() throws CtlFailure, IOException {
+  private void fetch() throws ClientFailure, IOException {
     RangeResponse page =
         store.range(
             left.range().setRevision(revision).setLimit(limit).setKeysOnly(keysOnly).build());

@@ -1,6 +1,6 @@
 package io.kvorum.node.client.keys;
 
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +21,8 @@ public interface SortedKeys {
       };
 
   /// Returns the next pair without consuming it, or null at the end.
-  @Nullable KeyValue peek() throws CtlFailure, IOException;
+  @Nullable KeyValue peek() throws ClientFailure, IOException;
 
   /// Takes the next pair; null at the end.
-  @Nullable KeyValue next() throws CtlFailure, IOException;
+  @Nullable KeyValue next() throws ClientFailure, IOException;
 }

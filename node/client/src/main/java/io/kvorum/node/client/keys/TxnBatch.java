@@ -1,7 +1,7 @@
 package io.kvorum.node.client.keys;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
@@ -21,7 +21,7 @@ public final class TxnBatch {
   /// Receives each full transaction.
   @FunctionalInterface
   public interface Sink {
-    void send(TxnRequest request) throws CtlFailure, IOException;
+    void send(TxnRequest request) throws ClientFailure, IOException;
   }
 
   private final Limits limits;
@@ -35,7 +35,7 @@ public final class TxnBatch {
   }
 
   /// Adds an operation. Sends the batch first if the operation does not fit.
-  public void add(RequestOp operation) throws CtlFailure, IOException {
+  public void add(RequestOp operation) throws ClientFailure, IOException {
     if (operations.size() >= limits.operations()
         || bytes + operation.getSerializedSize() > limits.bytes()) {
       flush();
@@ -44,7 +44,7 @@ public final class TxnBatch {
     bytes += operation.getSerializedSize();
   }
 
-  public void flush() throws CtlFailure, IOException {
+  public void flush() throws ClientFailure, IOException {
     if (!operations.isEmpty()) {
       sink.send(TxnRequest.newBuilder().addAllSuccess(operations).build());
       operations.clear();

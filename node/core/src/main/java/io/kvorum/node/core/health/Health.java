@@ -78,8 +78,8 @@ public final class Health {
   private final long session;
   private final long tickMillis;
   private final long periodMillis;
-  private final Vitals vitals = new Vitals();
-  private final Ladder ladder = new Ladder();
+  private final HealthSampler sampler = new HealthSampler();
+  private final Escalation escalation = new Escalation();
 
   /// The other voters.
   private final Map<MemberId, Link> links = new TreeMap<>();
@@ -97,7 +97,7 @@ public final class Health {
   private long reportedMillis = NEVER;
   private long doubtedMillis = NEVER;
   private long witnessedMillis = NEVER;
-  private long peerFellSickMillis = NEVER;
+  private long peerDegradedMillis = NEVER;
   private long inheritedMillis;
   private long excusePeriods = FIRST_EXCUSE_PERIODS;
   private long probedAtSyncs = -1;
@@ -144,7 +144,7 @@ public final class Health {
     }
     Report before = link.reportSince(NEVER);
     if (report.sick() && before != null && !before.sick()) {
-      peerFellSickMillis = arrivalMillis;
+      peerDegradedMillis = arrivalMillis;
     }
     link.receive(report, arrivalMillis);
   }
@@ -159,24 +159,24 @@ public final class Health {
   public Outcome tick(Readings readings, Situation situation) {
     nowMillis = readings.nowMillis();
     follow(situation);
-    vitals.add(readings, situation.firstUnapplied());
+    sampler.add(readings, situation.firstUnapplied());
     boolean isVoter = situation.membership().isVoter(self);
     boolean judged = isVoter && situation.started() && links.size() >= quorum;
-    boolean endsPeriod = nowMillis - vitals.start().nowMillis() >= periodMillis;
+    boolean endsPeriod = nowMillis - sampler.start().nowMillis() >= periodMillis;
     boolean probes = endsPeriod && judged && maybeProbe(readings);
     if (endsPeriod) {
       endPeriod(readings);
     }
     boolean wantsWitness = judged && isCutOff() && !isVouchedFor() && missesMajority();
-    ladder.setWantsWitness(nowMillis, wantsWitness);
+    escalation.setWantsWitness(nowMillis, wantsWitness);
     judge(judged, readings.lateMillis());
-    ladder.countStandstill(tickMillis, situation.progressed());
+    escalation.countStandstill(tickMillis, situation.progressed());
     return new Outcome(
-        ladder.verdict(STANDSTILL_PERIODS * periodMillis),
+        escalation.verdict(STANDSTILL_PERIODS * periodMillis),
         sickMembers(),
         isVoter && (endsPeriod || isAlertReportDue()) ? report(readings, judged) : Map.of(),
         probes,
-        ladder.standstillMillis() >= periodMillis);
+        escalation.standstillMillis() >= periodMillis);
   }
 
   // ---- Measuring
@@ -202,12 +202,12 @@ public final class Health {
   /// Without writes, the last sync would count forever. So idle members sync while their disks seem
   /// to differ. A probe that hangs is not repeated.
   private boolean maybeProbe(Readings readings) {
-    if (readings.syncs() != vitals.start().syncs() || readings.syncs() == probedAtSyncs) {
+    if (readings.syncs() != sampler.start().syncs() || readings.syncs() == probedAtSyncs) {
       return false;
     }
     long own = readings.syncMillis();
     boolean probes =
-        ladder.evidence().filter(found -> found.symptom() == Symptom.SLOW_DISK).isPresent()
+        escalation.evidence().filter(found -> found.symptom() == Symptom.SLOW_DISK).isPresent()
             || count(FRESH_PERIODS, peer -> differ(own, peer.syncMillis())) > 0;
     if (probes) {
       probedAtSyncs = readings.syncs();
@@ -220,7 +220,7 @@ public final class Health {
   }
 
   private void endPeriod(Readings readings) {
-    vitals.endPeriod(readings);
+    sampler.endPeriod(readings);
     for (Link link : links.values()) {
       if (link.endPeriod(nowMillis, periodMillis) >= FLOOR_MILLIS) {
         doubtedMillis = nowMillis;
@@ -230,7 +230,7 @@ public final class Health {
       if (own(symptom, Window::upperQuartile) < FLOOR_MILLIS) {
         raised.remove(symptom);
         inherited.remove(symptom);
-      } else if (raised.add(symptom) && peerFellSickMillis >= ago(LOAD_MOVES_PERIODS)) {
+      } else if (raised.add(symptom) && peerDegradedMillis >= ago(LOAD_MOVES_PERIODS)) {
         inherited.add(symptom);
         inheritedMillis = nowMillis;
       }
@@ -245,9 +245,9 @@ public final class Health {
   private long own(Symptom symptom, ToLongFunction<Window> statistic) {
     return switch (symptom) {
       case PARTITIONED -> cutOffMillis();
-      case STARVED_CPU -> statistic.applyAsLong(vitals.lateness);
-      case SLOW_DISK -> statistic.applyAsLong(vitals.syncs);
-      case STALLED_APPLY -> statistic.applyAsLong(vitals.applyStalls);
+      case STARVED_CPU -> statistic.applyAsLong(sampler.lateness);
+      case SLOW_DISK -> statistic.applyAsLong(sampler.syncs);
+      case STALLED_APPLY -> statistic.applyAsLong(sampler.applyStalls);
       case LOSSY_LINK -> {
         Link link = links.get(leader);
         yield link == null ? delayToQuorum(statistic) : statistic.applyAsLong(link.delays());
@@ -293,20 +293,20 @@ public final class Health {
   // ---- Judging
 
   private void judge(boolean judged, long lateMillis) {
-    Optional<Evidence> evidence = ladder.evidence();
+    Optional<Evidence> evidence = escalation.evidence();
     if (evidence.isEmpty()) {
       if (isCutOff()) {
-        ladder.paused(lateMillis);
+        escalation.paused(lateMillis);
       } else {
         witnessedMillis = NEVER;
       }
-      ladder.maybeEnter(nowMillis, judged ? finding() : Optional.empty());
+      escalation.maybeEnter(nowMillis, judged ? finding() : Optional.empty());
     } else if (judged && othersStillServe(evidence.get())) {
-      ladder.move(nowMillis, finding(), lingers(evidence.get().symptom()));
+      escalation.move(nowMillis, finding(), lingers(evidence.get().symptom()));
     } else if (judged && finding().isPresent()) {
-      ladder.move(nowMillis, finding(), false);
+      escalation.move(nowMillis, finding(), false);
     } else {
-      ladder.leave(nowMillis);
+      escalation.leave(nowMillis);
     }
   }
 
@@ -346,9 +346,9 @@ public final class Health {
   private boolean isExcused(Symptom symptom, long own) {
     Report leaders = leadersReport();
     return (inherited.contains(symptom) && own < STALL_MILLIS)
-        || (symptom != Symptom.STARVED_CPU && own < LATENESS_RATIO * vitals.lateness.median())
+        || (symptom != Symptom.STARVED_CPU && own < LATENESS_RATIO * sampler.lateness.median())
         || (symptom == Symptom.LOSSY_LINK
-            && vitals.bytesPerSecond.upperQuartile() >= BUSY_BYTES_PER_SECOND)
+            && sampler.bytesPerSecond.upperQuartile() >= BUSY_BYTES_PER_SECOND)
         || (symptom == Symptom.LOSSY_LINK
             && !leader.equals(self)
             && (leaders == null || !isBetter(leaders, symptom, own, STEP_RATIO)));
@@ -359,7 +359,7 @@ public final class Health {
     return servesWithOthers(peer, ELECTION_PERIODS)
         && isBetter(peer, symptom, own, STEP_RATIO)
         && (symptom != Symptom.STARVED_CPU
-            || STEP_RATIO * vitals.millicores.median()
+            || STEP_RATIO * sampler.millicores.median()
                 < Math.min(peer.peakMillicores(), CORE_MILLICORES));
   }
 
@@ -428,7 +428,7 @@ public final class Health {
 
   private Map<MemberId, Report> report(Readings readings, boolean judged) {
     reportedMillis = nowMillis;
-    boolean sick = ladder.evidence().isPresent();
+    boolean sick = escalation.evidence().isPresent();
     int healthy = (sick ? 0 : 1) + count(FRESH_PERIODS, peer -> !peer.sick());
     var reports = new TreeMap<MemberId, Report>();
     links.forEach((peer, link) -> {
@@ -442,7 +442,7 @@ public final class Health {
               judged ? others : 0,
               delaysFor(peer),
               readings.syncMillis(),
-              vitals.peakMillicores(),
+              sampler.peakMillicores(),
               link.echo(nowMillis)));
     });
     return reports;
@@ -454,15 +454,15 @@ public final class Health {
     long toLeader = peer.equals(leader) ? 0 : own(Symptom.LOSSY_LINK, Window::upperQuartile);
     return new Delays(
         cutOffMillis(),
-        vitals.lateness.upperQuartile(),
-        vitals.syncs.upperQuartile(),
-        vitals.applyStalls.upperQuartile(),
+        sampler.lateness.upperQuartile(),
+        sampler.syncs.upperQuartile(),
+        sampler.applyStalls.upperQuartile(),
         Math.max(toLeader, delayToQuorum(Window::upperQuartile)));
   }
 
   private List<MemberId> sickMembers() {
     var sick = new ArrayList<MemberId>();
-    ladder.evidence().ifPresent(_ -> sick.add(self));
+    escalation.evidence().ifPresent(_ -> sick.add(self));
     links.forEach((peer, link) -> {
       Report report = link.reportSince(ago(FRESH_PERIODS));
       if (report != null && report.sick()) {

@@ -6,7 +6,7 @@ import java.util.Optional;
 ///
 /// @param evidence what was measured when the step was taken. Present unless the step is `HEALTHY`
 /// @param wantsWitness whether the member is cut off, and cannot tell if the others still serve
-/// @param round how often the clients have been due to be sent away; 0 before `SEND_AWAY`
+/// @param round how often the clients have been due to be sent away; 0 before `DRAIN`
 /// @param mayEndCalls whether a failed read is its own fault: it is cut off, or stands still
 /// @param stuck whether it has sent its clients away for a minute without any progress. Those that
 ///   stay can neither see that they have got a lock nor release it, so it renews no leases
@@ -27,16 +27,16 @@ public record Verdict(
   /// How long a witness's word counts.
   public static final long WITNESS_MILLIS = 10_000;
 
-  /// The steps of the ladder. Each includes those before it. A member may skip `HAND_OVER`, and
-  /// returns from any step straight to `HEALTHY`.
+  /// The steps of the ladder. Each includes those before it. A member may skip
+  /// `TRANSFER_LEADERSHIP`, and returns from any step straight to `HEALTHY`.
   public enum Step {
     HEALTHY,
     /// The member gives up its leadership, and leaves elections to the others.
-    HAND_OVER,
+    TRANSFER_LEADERSHIP,
     /// The member fails its readiness check.
     UNREADY,
     /// The member asks its clients to connect again.
-    SEND_AWAY;
+    DRAIN;
 
     public boolean isAtLeast(Step other) {
       return compareTo(other) >= 0;

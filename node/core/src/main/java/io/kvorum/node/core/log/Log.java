@@ -100,8 +100,8 @@ public final class Log implements LogView, AutoCloseable {
       LogPosition start,
       Runnable requestMaintenance) {
     if (isIn(files)) {
-      throw new RefusedLogException(
-          RefusedLogException.Reason.NOT_OURS, "there is already a log in " + files.path());
+      throw new IncompatibleLogException(
+          IncompatibleLogException.Reason.NOT_OURS, "there is already a log in " + files.path());
     }
     return new Log(files, options, identity, salt, start, requestMaintenance);
   }
@@ -109,7 +109,7 @@ public final class Log implements LogView, AutoCloseable {
   /// Opens the log of this member and syncs the recovered content.
   ///
   /// @throws DamagedLogException if durable data is missing or altered; nothing has been changed
-  /// @throws RefusedLogException if the log is another member's or a newer program's
+  /// @throws IncompatibleLogException if the log is another member's or a newer program's
   public static Log open(
       SegmentFiles files, LogOptions options, LogIdentity identity, Runnable requestMaintenance) {
     return new Log(

@@ -19,7 +19,7 @@ public final class ReadOnlyLog implements AutoCloseable {
   ///
   /// @param growing whether a member is writing it; the log then ends where the scan found it
   /// @throws DamagedLogException if durable data is missing or altered
-  /// @throws RefusedLogException if the log is another member's or a newer program's
+  /// @throws IncompatibleLogException if the log is another member's or a newer program's
   public ReadOnlyLog(SegmentFiles files, LogIdentity identity, boolean growing) {
     path = files.path();
     recovery = new Recovery(files, LogOptions.DEFAULT, identity, growing);

@@ -154,8 +154,8 @@ final class Recovery {
       case SegmentHeader.Reading.Unreadable() ->
           throw new DamagedLogException(file.path(), 0, "the segment's header is unreadable");
       case SegmentHeader.Reading.Newer(int version) ->
-          throw new RefusedLogException(
-              RefusedLogException.Reason.NEWER_FORMAT,
+          throw new IncompatibleLogException(
+              IncompatibleLogException.Reason.NEWER_FORMAT,
               "the log %s has format version %d, but this version supports formats up to %d: run a newer version"
                   .formatted(file.path(), version, SegmentHeader.FORMAT_VERSION));
       case SegmentHeader.Reading.Valid(SegmentHeader header, int crc) -> {
@@ -167,8 +167,8 @@ final class Recovery {
 
   private void checkBelongs(SegmentHeader header, long number, SegmentFile file) {
     if (!header.identity().equals(identity)) {
-      throw new RefusedLogException(
-          RefusedLogException.Reason.NOT_OURS,
+      throw new IncompatibleLogException(
+          IncompatibleLogException.Reason.NOT_OURS,
           "the log %s belongs to %s, but was opened by %s"
               .formatted(file.path(), header.identity(), identity));
     }

@@ -37,10 +37,10 @@ public record Cluster(
   }
 
   /// A new cluster of these members.
-  public static Cluster of(Collection<MemberRecord> founders) {
+  public static Cluster of(Collection<MemberRecord> initialMembers) {
     var members = new TreeMap<MemberId, MemberRecord>();
-    for (MemberRecord founder : founders) {
-      members.put(founder.id(), founder);
+    for (MemberRecord initialMember : initialMembers) {
+      members.put(initialMember.id(), initialMember);
     }
     return new Cluster(members, new TreeSet<>(), "");
   }

@@ -47,7 +47,7 @@ final class HealthTest {
 
   @Test
   void slowDisk_isNamedWithItsNumbers() {
-    sicken(third);
+    degrade(third);
     assertThat(third.verdict.evidence().map(Evidence::describe))
         .contains("a sync of its log takes 300 ms, against 2 ms on its peers");
   }
@@ -70,7 +70,7 @@ final class HealthTest {
 
   @Test
   void sickMember_servesAgainWhenAPeerDies() {
-    sicken(third);
+    degrade(third);
     running.remove(second);
     assertThat(secondsUntil(third, Step.HEALTHY)).isLessThanOrEqualTo(5);
     assertStaysHealthy(third);
@@ -78,7 +78,7 @@ final class HealthTest {
 
   @Test
   void sickMember_servesAgainWhenAPeerIsAsSlow() {
-    sicken(third);
+    degrade(third);
     second.syncMillis = 300;
     assertThat(secondsUntil(third, Step.HEALTHY)).isLessThanOrEqualTo(5);
     assertStaysHealthy(third);
@@ -87,28 +87,28 @@ final class HealthTest {
 
   @Test
   void slowdownThatFollowsTheClients_movesThemOnce() {
-    sicken(third);
+    degrade(third);
     third.syncMillis = 2;
     second.syncMillis = 300;
     assertStaysHealthy(second);
     second.syncMillis = 5_000;
-    assertThat(secondsUntil(second, Step.SEND_AWAY)).as("a stall has no excuse").isLessThan(30);
+    assertThat(secondsUntil(second, Step.DRAIN)).as("a stall has no excuse").isLessThan(30);
   }
 
   @Test
   void slowdownSoonAfterAPeers_isExcusedForLongerEachTime() {
-    sicken(third);
+    degrade(third);
     third.syncMillis = 2;
     second.syncMillis = 300;
-    assertThat(secondsUntil(second, Step.SEND_AWAY)).isBetween(300, 330);
+    assertThat(secondsUntil(second, Step.DRAIN)).isBetween(300, 330);
     second.syncMillis = 2;
     secondsUntil(second, Step.HEALTHY);
     assertStaysHealthy(second);
 
-    sicken(third);
+    degrade(third);
     third.syncMillis = 2;
     second.syncMillis = 300;
-    assertThat(secondsUntil(second, Step.SEND_AWAY)).isEqualTo(1_000);
+    assertThat(secondsUntil(second, Step.DRAIN)).isEqualTo(1_000);
   }
 
   @Test
@@ -118,13 +118,13 @@ final class HealthTest {
     assertStaysHealthy(third);
     leader.millicores = 1_000;
     second.millicores = 1_000;
-    assertThat(secondsUntil(third, Step.SEND_AWAY)).isLessThan(30);
+    assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(30);
     assertThat(third.verdict.evidence().map(Evidence::symptom)).contains(Symptom.STARVED_CPU);
   }
 
   @Test
   void clients_areSentAwayAgainForAMinute() {
-    sicken(third);
+    degrade(third);
     var seconds = new ArrayList<Integer>();
     for (int passed = 1; passed < 300; passed++) {
       int round = third.verdict.round();
@@ -144,14 +144,14 @@ final class HealthTest {
     assertStaysHealthy(third);
 
     third.bytesPerTick = 10_000;
-    assertThat(secondsUntil(third, Step.SEND_AWAY)).isLessThan(30);
+    assertThat(secondsUntil(third, Step.DRAIN)).isLessThan(30);
   }
 
   @Test
   void relapses_lengthenTheRecovery() {
     var seconds = new ArrayList<Integer>();
     for (int i = 0; i < 5; i++) {
-      sicken(third);
+      degrade(third);
       third.syncMillis = 2;
       seconds.add(secondsUntil(third, Step.HEALTHY));
     }
@@ -166,7 +166,7 @@ final class HealthTest {
     assertStaysHealthy(third);
     assertThat(third.verdict.wantsWitness()).isTrue();
     third.health.witnessed();
-    assertThat(secondsUntil(third, Step.SEND_AWAY)).as("its probes have waited").isEqualTo(3);
+    assertThat(secondsUntil(third, Step.DRAIN)).as("its probes have waited").isEqualTo(3);
     assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(7);
   }
 
@@ -197,7 +197,7 @@ final class HealthTest {
     second.millicores = 1_000;
     third.lateMillis = 90;
     third.syncMillis = 5_000;
-    secondsUntil(third, Step.SEND_AWAY);
+    secondsUntil(third, Step.DRAIN);
     second.lateMillis = 90;
     assertThat(secondsUntil(third, Step.HEALTHY)).isEqualTo(1_000);
   }
@@ -224,19 +224,19 @@ final class HealthTest {
 
   @Test
   void endOfAGapOnALossyLink_isNoRecovery() {
-    var ladder = new Ladder();
+    var escalation = new Escalation();
     var lossy = Optional.of(new Evidence(Symptom.LOSSY_LINK, 235, 25));
-    ladder.maybeEnter(3_000, lossy);
-    ladder.move(6_000, lossy, true);
-    ladder.move(10_000, lossy, true);
-    ladder.move(17_000, Optional.of(new Evidence(Symptom.PARTITIONED, 7_000, 0)), false);
-    ladder.move(22_000, Optional.empty(), false);
-    assertThat(ladder.verdict(0).step()).isEqualTo(Step.SEND_AWAY);
+    escalation.maybeEnter(3_000, lossy);
+    escalation.move(6_000, lossy, true);
+    escalation.move(10_000, lossy, true);
+    escalation.move(17_000, Optional.of(new Evidence(Symptom.PARTITIONED, 7_000, 0)), false);
+    escalation.move(22_000, Optional.empty(), false);
+    assertThat(escalation.verdict(0).step()).isEqualTo(Step.DRAIN);
   }
 
   @Test
   void sickMember_isStuckAfterAMinuteOfTicksWithoutProgress() {
-    sicken(third);
+    degrade(third);
     Seeds.forEach(
         20,
         random -> {
@@ -253,18 +253,18 @@ final class HealthTest {
 
   @Test
   void pauses_doNotMakeASickMemberStuck() {
-    sicken(third);
+    degrade(third);
     for (int i = 0; i < 120; i++) {
       now += 1_000;
       running.forEach(this::tick);
     }
-    assertThat(third.verdict.step()).isEqualTo(Step.SEND_AWAY);
+    assertThat(third.verdict.step()).isEqualTo(Step.DRAIN);
     assertThat(third.verdict.stuck()).isFalse();
   }
 
   @Test
   void stuckMember_renewsAgainWhenAPeerIsAsSlow() {
-    sicken(third);
+    degrade(third);
     assertStaysHealthy(second);
     assertThat(third.verdict.stuck()).isTrue();
     second.syncMillis = 300;
@@ -275,7 +275,7 @@ final class HealthTest {
   @Test
   void slowMember_endsNoCallsWhenTheQuorumIsLost() {
     third.progresses = true;
-    sicken(third);
+    degrade(third);
     third.progresses = false;
     running.retainAll(List.of(third));
     for (int i = 0; i < 900; i++) {
@@ -287,16 +287,16 @@ final class HealthTest {
 
   @Test
   void stuckMember_renewsAgainWhenTheQuorumIsLost() {
-    sicken(third);
+    degrade(third);
     assertStaysHealthy(second);
     running.retainAll(List.of(third));
     assertThat(secondsUntil(third, Step.HEALTHY)).isLessThan(12);
     assertThat(third.verdict.stuck()).isFalse();
   }
 
-  private void sicken(Member member) {
+  private void degrade(Member member) {
     member.syncMillis = 300;
-    assertThat(secondsUntil(member, Step.SEND_AWAY)).isLessThan(20);
+    assertThat(secondsUntil(member, Step.DRAIN)).isLessThan(20);
   }
 
   private void assertStaysHealthy(Member member) {

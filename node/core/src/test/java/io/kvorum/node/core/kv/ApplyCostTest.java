@@ -80,7 +80,7 @@ final class ApplyCostTest {
     apply(Command.Put.of(KEY, KEY));
 
     assertThat(apply(swap).outcomes().getFirst()).isInstanceOf(Outcome.PutDone.class);
-    assertThat(apply(swap).outcomes().getFirst()).isInstanceOf(Outcome.AnswerLeftOut.class);
+    assertThat(apply(swap).outcomes().getFirst()).isInstanceOf(Outcome.AnswerOmitted.class);
   }
 
   @Test

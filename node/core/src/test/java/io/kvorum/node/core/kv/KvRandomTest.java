@@ -119,12 +119,12 @@ final class KvRandomTest {
 
   private static Outcome readAgain(
       ReadView view, Map.Entry<Operation, Outcome.OperationSuccess> write) {
-    return new PastWrite(view, Outcome.AnswerLeftOut.of(write.getValue()), ResponseBudget.ENDLESS)
+    return new PastWrite(view, Outcome.AnswerOmitted.of(write.getValue()), ResponseBudget.ENDLESS)
         .read(write.getKey());
   }
 
   private static void compareWithTheSlowOne(KvStore store, RandomGenerator random) {
-    var slow = new SlowKv();
+    var slow = new ReferenceKv();
     KvStateMachine kv = KvStateMachine.open(store, bounds(random));
     var commands = new RandomCommands(random);
     var compaction = new Compaction(store);
@@ -188,7 +188,7 @@ final class KvRandomTest {
             1 + random.nextInt(300), random.nextInt(5_000), 1 << 20, random.nextInt(4));
   }
 
-  private static void events(ReadView view, SlowKv slow, RandomGenerator random) {
+  private static void events(ReadView view, ReferenceKv slow, RandomGenerator random) {
     long from = random.nextLong(Math.max(0, slow.compactRevision()), slow.revision() + 1);
     var bounds = new EventQuery.Bounds(1 + random.nextInt(5), 1 << 20, 1 + random.nextInt(20));
     List<Event> seen = new ArrayList<>();
@@ -218,7 +218,7 @@ final class KvRandomTest {
   /// What a watch from the compact revision on may still rely on: at the revision itself, the puts
   /// that are gone by the end of it may be missing; what lived before the first readable revision
   /// is not shown.
-  private static List<Event> visible(List<Event> events, SlowKv slow) {
+  private static List<Event> visible(List<Event> events, ReferenceKv slow) {
     return events.stream()
         .filter(event -> event.revision() > slow.compactRevision())
         .map(event ->
@@ -533,7 +533,7 @@ final class KvRandomTest {
 
   private static List<Committed> log(RandomGenerator random) {
     var commands = new RandomCommands(random);
-    var slow = new SlowKv();
+    var slow = new ReferenceKv();
     List<Committed> log = new ArrayList<>();
     for (int i = 1; i <= COMMANDS; i++) {
       Command command = commands.next(slow.revision());

@@ -72,14 +72,14 @@ public final class KvScript implements Golden.Interpreter {
   private static final int MAX_TXN_OPERATIONS = 8;
 
   /// The store under test, and what a crash makes of it.
-  public interface Home {
+  public interface StoreProvider {
     KvStore open();
 
     /// Closes the store and gives back what a power loss would have left.
     KvStore crash(KvStore store);
   }
 
-  private final Home home;
+  private final StoreProvider home;
   private KvStore store;
   private KvStateMachine kv;
   private ReadView view;
@@ -87,7 +87,7 @@ public final class KvScript implements Golden.Interpreter {
   private String as = "nobody";
   private final List<byte[]> log = new ArrayList<>();
 
-  public KvScript(Home home) {
+  public KvScript(StoreProvider home) {
     this.home = home;
     store = home.open();
     kv = KvStateMachine.open(store);

@@ -13,6 +13,6 @@ final class KvScriptTest {
   List<DynamicTest> scripts() {
     return Golden.scripts(
         ProjectRoot.find().resolve("node/core/src/test/resources/kv"),
-        () -> new KvScript(new MemoryHome()));
+        () -> new KvScript(new MemoryStoreProvider()));
   }
 }

@@ -32,7 +32,7 @@ final class LogFuzzTest extends FuzzTarget {
         FuzzedParser.ofBytes(
                 LogFuzzTest::open,
                 DamagedLogException.class,
-                RefusedLogException.class,
+                IncompatibleLogException.class,
                 Invariant.Violation.class)
             .seeds(written(1), written(4), written(16)));
   }

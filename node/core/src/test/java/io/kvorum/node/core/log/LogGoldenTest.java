@@ -47,7 +47,7 @@ class LogGoldenTest {
     String run(Golden.Case command) {
       try {
         return perform(command.name(), command.args());
-      } catch (DamagedLogException | RefusedLogException | DiskFailedException e) {
+      } catch (DamagedLogException | IncompatibleLogException | DiskFailedException e) {
         return e.getClass().getSimpleName() + ": " + e.getMessage();
       }
     }

@@ -16,17 +16,17 @@ class PaperTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId SECOND = new MemberId(2);
   private static final MemberId THIRD = new MemberId(3);
-  private static final LogPosition FOUNDED = new LogPosition(1, 1);
+  private static final LogPosition BOOTSTRAPPED = new LogPosition(1, 1);
   private static final int ELECTION_TICKS = 10;
 
-  private final MemoryLog disk = new MemoryLog(FOUNDED);
+  private final MemoryLog disk = new MemoryLog(BOOTSTRAPPED);
   private Raft raft = start();
 
   private Raft start() {
     Membership membership = Membership.of(List.of(SELF, SECOND, THIRD), List.of());
     return new Raft(
         RaftConfig.standard(SELF, ELECTION_TICKS, 1),
-        new Restored(disk.hardState(), FOUNDED, membership),
+        new Restored(disk.hardState(), BOOTSTRAPPED, membership),
         disk,
         new SplittableRandom(1));
   }
@@ -64,7 +64,7 @@ class PaperTest {
   private void becomeLeaderOfTerm2() {
     raft.campaign();
     run();
-    step(SECOND, new Message.PreVoteReply(2, true, FOUNDED));
+    step(SECOND, new Message.PreVoteReply(2, true, BOOTSTRAPPED));
     step(SECOND, new Message.VoteReply(2, true));
     assertThat(raft.isLeader()).isTrue();
   }
@@ -77,12 +77,12 @@ class PaperTest {
 
   @Test
   void onlyVoter_leadsOnceItHasReplayedItsLog_withoutATick() {
-    step(SECOND, append(2, FOUNDED, 2, entry(2, 2)));
+    step(SECOND, append(2, BOOTSTRAPPED, 2, entry(2, 2)));
     var committed = new HardState(2, MemberId.NONE, 2);
     raft =
         new Raft(
             RaftConfig.standard(SELF, ELECTION_TICKS, 1),
-            new Restored(committed, FOUNDED, Membership.of(List.of(SELF), List.of())),
+            new Restored(committed, BOOTSTRAPPED, Membership.of(List.of(SELF), List.of())),
             disk,
             new SplittableRandom(1));
     raft.campaign();
@@ -93,8 +93,8 @@ class PaperTest {
 
   @Test
   void requestWithStaleTerm_isRejected() {
-    step(SECOND, append(5, FOUNDED, 1));
-    assertThat(step(THIRD, append(4, FOUNDED, 1, entry(4, 2))))
+    step(SECOND, append(5, BOOTSTRAPPED, 1));
+    assertThat(step(THIRD, append(4, BOOTSTRAPPED, 1, entry(4, 2))))
         .containsExactly(new Message.HigherTerm(5));
     assertThat(log()).isEmpty();
   }
@@ -102,7 +102,7 @@ class PaperTest {
   /// Its log was cut at a start because its last record had been damaged.
   @Test
   void memberThatLostWhatItAcknowledged_isStoppedByTheLeaderThatCountsOnIt() {
-    step(SECOND, append(2, FOUNDED, 1, entry(2, 2)));
+    step(SECOND, append(2, BOOTSTRAPPED, 1, entry(2, 2)));
     assertThat(step(SECOND, new Message.Heartbeat(2, 2, 1)))
         .containsExactly(new Message.HeartbeatReply(2, 1));
     assertThatThrownBy(() -> step(SECOND, new Message.Heartbeat(2, 3, 2)))
@@ -114,26 +114,26 @@ class PaperTest {
 
   @Test
   void vote_isGivenOncePerTerm_firstComeFirstServed() {
-    assertThat(step(SECOND, new Message.VoteRequest(3, FOUNDED, false)))
+    assertThat(step(SECOND, new Message.VoteRequest(3, BOOTSTRAPPED, false)))
         .containsExactly(new Message.VoteReply(3, true));
-    assertThat(step(THIRD, new Message.VoteRequest(3, FOUNDED, false)))
+    assertThat(step(THIRD, new Message.VoteRequest(3, BOOTSTRAPPED, false)))
         .containsExactly(new Message.VoteReply(3, false));
-    assertThat(step(SECOND, new Message.VoteRequest(3, FOUNDED, false)))
+    assertThat(step(SECOND, new Message.VoteRequest(3, BOOTSTRAPPED, false)))
         .containsExactly(new Message.VoteReply(3, true));
   }
 
   @Test
   void vote_outlivesACrash() {
-    step(SECOND, new Message.VoteRequest(3, FOUNDED, false));
+    step(SECOND, new Message.VoteRequest(3, BOOTSTRAPPED, false));
     disk.crash(0);
     raft = start();
-    assertThat(step(THIRD, new Message.VoteRequest(3, FOUNDED, false)))
+    assertThat(step(THIRD, new Message.VoteRequest(3, BOOTSTRAPPED, false)))
         .contains(new Message.VoteReply(3, false));
   }
 
   @Test
   void vote_isDeniedToALogThatEndsInALowerTermEvenIfLonger() {
-    step(SECOND, append(4, FOUNDED, 1, entry(4, 2)));
+    step(SECOND, append(4, BOOTSTRAPPED, 1, entry(4, 2)));
     raft = start();
     assertThat(step(THIRD, new Message.VoteRequest(6, new LogPosition(3, 9), false)))
         .contains(new Message.VoteReply(6, false));
@@ -143,49 +143,49 @@ class PaperTest {
 
   @Test
   void voteRequest_isIgnoredWithinTheMinimumElectionTimeoutOfHearingALeader() {
-    step(SECOND, append(2, FOUNDED, 1));
-    assertThat(step(THIRD, new Message.VoteRequest(9, FOUNDED, false))).isEmpty();
+    step(SECOND, append(2, BOOTSTRAPPED, 1));
+    assertThat(step(THIRD, new Message.VoteRequest(9, BOOTSTRAPPED, false))).isEmpty();
     assertThat(raft.status().leadership().term()).isEqualTo(2);
-    assertThat(step(THIRD, new Message.VoteRequest(9, FOUNDED, true)))
+    assertThat(step(THIRD, new Message.VoteRequest(9, BOOTSTRAPPED, true)))
         .containsExactly(new Message.VoteReply(9, true));
   }
 
   @Test
   void voteRequest_isIgnoredByALeaderThatHearsAMajority() {
     becomeLeaderOfTerm2();
-    assertThat(step(THIRD, new Message.VoteRequest(9, FOUNDED, false))).isEmpty();
+    assertThat(step(THIRD, new Message.VoteRequest(9, BOOTSTRAPPED, false))).isEmpty();
     assertThat(raft.isLeader()).isTrue();
   }
 
   @Test
   void conflictingEntry_isDeletedWithAllThatFollowIt() {
-    step(SECOND, append(2, FOUNDED, 1, entry(2, 2), entry(2, 3), entry(2, 4)));
+    step(SECOND, append(2, BOOTSTRAPPED, 1, entry(2, 2), entry(2, 3), entry(2, 4)));
     step(THIRD, append(3, new LogPosition(2, 2), 1, entry(3, 3)));
     assertThat(log()).containsExactly(new LogPosition(2, 2), new LogPosition(3, 3));
   }
 
   @Test
   void oldAppend_truncatesNothing() {
-    step(SECOND, append(2, FOUNDED, 1, entry(2, 2), entry(2, 3)));
-    assertThat(step(SECOND, append(2, FOUNDED, 1, entry(2, 2))))
+    step(SECOND, append(2, BOOTSTRAPPED, 1, entry(2, 2), entry(2, 3)));
+    assertThat(step(SECOND, append(2, BOOTSTRAPPED, 1, entry(2, 2))))
         .containsExactly(new Message.AppendAccepted(2, 2));
     assertThat(log()).containsExactly(new LogPosition(2, 2), new LogPosition(2, 3));
   }
 
   @Test
   void commitIndex_followsTheLeaderOnlyAsFarAsTheLogIsKnownToMatch() {
-    step(SECOND, append(2, FOUNDED, 1, entry(2, 2), entry(2, 3)));
-    step(THIRD, append(3, FOUNDED, 3, entry(2, 2)));
+    step(SECOND, append(2, BOOTSTRAPPED, 1, entry(2, 2), entry(2, 3)));
+    step(THIRD, append(3, BOOTSTRAPPED, 3, entry(2, 2)));
     assertThat(raft.status().commit()).isEqualTo(2);
   }
 
   @Test
   void leader_commitsEarlierTermsOnlyAlongWithItsOwn() {
-    step(SECOND, append(2, FOUNDED, 1, entry(2, 2)));
+    step(SECOND, append(2, BOOTSTRAPPED, 1, entry(2, 2)));
     raft = start();
     raft.campaign();
     run();
-    step(SECOND, new Message.PreVoteReply(3, true, FOUNDED));
+    step(SECOND, new Message.PreVoteReply(3, true, BOOTSTRAPPED));
     step(SECOND, new Message.VoteReply(3, true));
     step(SECOND, new Message.AppendAccepted(3, 2));
     assertThat(raft.status().commit()).isEqualTo(1);
@@ -204,21 +204,21 @@ class PaperTest {
   @Test
   void secondLeaderOfATerm_isABugThatStopsTheMember() {
     becomeLeaderOfTerm2();
-    assertThatThrownBy(() -> raft.step(THIRD, append(2, FOUNDED, 1)))
+    assertThatThrownBy(() -> raft.step(THIRD, append(2, BOOTSTRAPPED, 1)))
         .isInstanceOf(Invariant.Violation.class);
   }
 
   @Test
   void committedEntry_isNeverOverwritten() {
-    step(SECOND, append(2, FOUNDED, 2, entry(2, 2)));
-    assertThat(step(THIRD, append(3, FOUNDED, 1, entry(3, 2))))
+    step(SECOND, append(2, BOOTSTRAPPED, 2, entry(2, 2)));
+    assertThat(step(THIRD, append(3, BOOTSTRAPPED, 1, entry(3, 2))))
         .containsExactly(new Message.AppendAccepted(3, 2));
     assertThat(log()).containsExactly(new LogPosition(2, 2));
   }
 
   @Test
   void snapshotOfWhatIsCommitted_isNotInstalled() {
-    step(SECOND, append(2, FOUNDED, 3, entry(2, 2), entry(2, 3)));
+    step(SECOND, append(2, BOOTSTRAPPED, 3, entry(2, 2), entry(2, 3)));
     Snapshot old = new Snapshot(new LogPosition(2, 2), raft.status().membership());
     assertThat(step(SECOND, new Message.InstallSnapshot(2, old)))
         .containsExactly(new Message.AppendAccepted(2, 3));
@@ -227,7 +227,7 @@ class PaperTest {
 
   @Test
   void snapshotWithinTheLog_keepsWhatFollowsIt() {
-    step(SECOND, append(2, FOUNDED, 1, entry(2, 2), entry(2, 3)));
+    step(SECOND, append(2, BOOTSTRAPPED, 1, entry(2, 2), entry(2, 3)));
     Snapshot inside = new Snapshot(new LogPosition(2, 2), raft.status().membership());
     step(SECOND, new Message.InstallSnapshot(2, inside));
     assertThat(raft.status().commit()).isEqualTo(2);
@@ -236,7 +236,7 @@ class PaperTest {
 
   @Test
   void stateAheadOfTheHardState_bringsItsTermAndNoVote() {
-    step(SECOND, new Message.VoteRequest(3, FOUNDED, false));
+    step(SECOND, new Message.VoteRequest(3, BOOTSTRAPPED, false));
     LogPosition installed = new LogPosition(4, 20);
     disk.restart(installed);
     raft =
@@ -251,11 +251,11 @@ class PaperTest {
 
   @Test
   void nothingThatPromisesDurability_goesBeforeTheSync() {
-    raft.step(SECOND, new Message.VoteRequest(3, FOUNDED, false));
+    raft.step(SECOND, new Message.VoteRequest(3, BOOTSTRAPPED, false));
     Ready vote = raft.ready();
     assertThat(vote.messagesNow()).isEmpty();
     assertThat(vote.messagesAfterSync()).hasSize(1);
-    raft.step(SECOND, append(3, FOUNDED, 1, entry(3, 2)));
+    raft.step(SECOND, append(3, BOOTSTRAPPED, 1, entry(3, 2)));
     Ready appended = raft.ready();
     assertThat(appended.messagesNow()).isEmpty();
     assertThat(appended.messagesAfterSync()).hasSize(1);
@@ -263,7 +263,7 @@ class PaperTest {
 
   @Test
   void lateReadIndexReply_answersNoOtherRequest() {
-    step(SECOND, append(2, FOUNDED, 1));
+    step(SECOND, append(2, BOOTSTRAPPED, 1));
     assertThat(raft.readIndex(7)).isEqualTo(new ReadIndexOutcome.Accepted());
     raft.step(SECOND, new Message.ReadIndexReply(2, 6, 1));
     raft.step(SECOND, new Message.ReadIndexReply(1, 7, 1));

@@ -13,17 +13,17 @@ class ReleasedEntriesTest {
   private static final MemberId SELF = new MemberId(1);
   private static final MemberId QUICK = new MemberId(2);
   private static final MemberId SLOW = new MemberId(3);
-  private static final LogPosition FOUNDED = new LogPosition(1, 1);
+  private static final LogPosition BOOTSTRAPPED = new LogPosition(1, 1);
   private static final int ENTRIES = 10;
 
-  private final MemoryLog disk = new MemoryLog(FOUNDED);
+  private final MemoryLog disk = new MemoryLog(BOOTSTRAPPED);
   private int reads;
   private Raft raft = start(List.of(SELF));
 
   private Raft start(List<MemberId> voters) {
     return new Raft(
         RaftConfig.standard(SELF, 10, 1),
-        new Restored(disk.hardState(), FOUNDED, Membership.of(voters, List.of())),
+        new Restored(disk.hardState(), BOOTSTRAPPED, Membership.of(voters, List.of())),
         new Watched(),
         new SplittableRandom(1));
   }
@@ -97,7 +97,7 @@ class ReleasedEntriesTest {
     raft = start(List.of(SELF, QUICK, SLOW));
     raft.campaign();
     run();
-    step(QUICK, new Message.PreVoteReply(2, true, FOUNDED));
+    step(QUICK, new Message.PreVoteReply(2, true, BOOTSTRAPPED));
     step(QUICK, new Message.VoteReply(2, true));
     propose();
     long last = raft.log.lastIndex();

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// a leader.
 final class RestartDuringChangeTest {
 
-  private static final LogPosition FOUNDED = new LogPosition(1, 1);
+  private static final LogPosition BOOTSTRAPPED = new LogPosition(1, 1);
   private static final long TERM = 2;
   private static final long CHANGE_INDEX = 2;
   private static final int ELECTION_TICKS = 10;
@@ -38,7 +38,7 @@ final class RestartDuringChangeTest {
     }
   }
 
-  private record Letter(MemberId from, Envelope envelope) {}
+  private record SentMessage(MemberId from, Envelope envelope) {}
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
@@ -96,7 +96,7 @@ final class RestartDuringChangeTest {
 
   private static boolean electsLeader(
       Membership before, MembershipChange change, List<Disk> disks) {
-    var letters = new ArrayDeque<Letter>();
+    var sentMessages = new ArrayDeque<SentMessage>();
     var members = new ArrayList<Member>();
     for (Disk disk : disks) {
       members.add(new Member(new MemberId(members.size() + 1L), before, change, disk));
@@ -104,12 +104,12 @@ final class RestartDuringChangeTest {
     for (int tick = 0; tick < 30 * ELECTION_TICKS; tick++) {
       for (Member member : members) {
         member.raft.tick();
-        letters.addAll(member.drain());
+        sentMessages.addAll(member.drain());
       }
-      for (Letter letter = letters.poll(); letter != null; letter = letters.poll()) {
-        Member to = members.get((int) letter.envelope().to().value() - 1);
-        to.raft.step(letter.from(), letter.envelope().message());
-        letters.addAll(to.drain());
+      for (SentMessage sentMessage = sentMessages.poll(); sentMessage != null; sentMessage = sentMessages.poll()) {
+        Member to = members.get((int) sentMessage.envelope().to().value() - 1);
+        to.raft.step(sentMessage.from(), sentMessage.envelope().message());
+        sentMessages.addAll(to.drain());
       }
       if (members.stream().anyMatch(member -> member.raft.leadsSteadily())) {
         return true;
@@ -120,7 +120,7 @@ final class RestartDuringChangeTest {
 
   private static final class Member {
     private final MemberId id;
-    private final MemoryLog log = new MemoryLog(FOUNDED);
+    private final MemoryLog log = new MemoryLog(BOOTSTRAPPED);
     private Raft raft;
 
     /// Fills the disk as a leader of the term would have, and restarts from it.
@@ -131,9 +131,9 @@ final class RestartDuringChangeTest {
               new Entry(TERM, CHANGE_INDEX, EntryType.MEMBERSHIP, change.encode()),
               Entry.empty(TERM, CHANGE_INDEX + 1));
       raft = start(before);
-      var append = new Message.Append(TERM, FOUNDED, entries.subList(0, disk.entries), disk.commit);
+      var append = new Message.Append(TERM, BOOTSTRAPPED, entries.subList(0, disk.entries), disk.commit);
       raft.step(new MemberId(id.value() == 1 ? 2 : 1), append);
-      List<Letter> _ = drain();
+      List<SentMessage> _ = drain();
       raft = start(before);
       assertThat(raft.status().commit()).isEqualTo(disk.commit);
     }
@@ -141,21 +141,21 @@ final class RestartDuringChangeTest {
     private Raft start(Membership membership) {
       return new Raft(
           RaftConfig.standard(id, ELECTION_TICKS, 1),
-          new Restored(log.hardState(), FOUNDED, membership),
+          new Restored(log.hardState(), BOOTSTRAPPED, membership),
           log,
           new SplittableRandom(id.value()));
     }
 
     /// Syncs and applies everything, and returns what is sent.
-    List<Letter> drain() {
-      var sent = new ArrayList<Letter>();
+    List<SentMessage> drain() {
+      var sent = new ArrayList<SentMessage>();
       while (raft.hasReady()) {
         Ready ready = raft.ready();
         log.write(ready);
         log.sync(ready.number());
         raft.synced(ready.number());
-        ready.messagesNow().forEach(envelope -> sent.add(new Letter(id, envelope)));
-        ready.messagesAfterSync().forEach(envelope -> sent.add(new Letter(id, envelope)));
+        ready.messagesNow().forEach(envelope -> sent.add(new SentMessage(id, envelope)));
+        ready.messagesAfterSync().forEach(envelope -> sent.add(new SentMessage(id, envelope)));
         for (Entry entry : ready.committed()) {
           if (entry.type() == EntryType.MEMBERSHIP) {
             Membership _ = raft.applyMembership(MembershipChange.decode(entry.data()));

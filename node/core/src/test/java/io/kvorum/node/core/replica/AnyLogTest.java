@@ -36,7 +36,7 @@ final class AnyLogTest {
 
   private static final int ENTRIES = 300;
   private static final long TERM = 1;
-  private static final int FOUNDERS = 3;
+  private static final int INITIAL_MEMBERS = 3;
 
   @Test
   void anyEntry_getsTheSameAnswer_onEveryMember() {
@@ -75,7 +75,7 @@ final class AnyLogTest {
 
   static List<Entry> log(RandomGenerator random) {
     var log = new ArrayList<Entry>();
-    for (long id = 1; id <= FOUNDERS; id++) {
+    for (long id = 1; id <= INITIAL_MEMBERS; id++) {
       var attributes =
           new Command.MemberAttributes(
               id, "m" + id, List.of(), "3.6.0", KvStateMachine.MAX_FEATURE_LEVEL);
@@ -137,8 +137,8 @@ final class AnyLogTest {
     Member(ApplyBounds bounds) {
       this.bounds = bounds;
       kv = KvStateMachine.open(store, bounds);
-      List<MemberRecord> founders =
-          LongStream.rangeClosed(1, FOUNDERS)
+      List<MemberRecord> initialMembers =
+          LongStream.rangeClosed(1, INITIAL_MEMBERS)
               .mapToObj(id ->
                   new MemberRecord(
                       new MemberId(id),
@@ -146,7 +146,7 @@ final class AnyLogTest {
                       false,
                       MemberRecord.Attributes.UNPUBLISHED))
               .toList();
-      kv.apply(List.of(new Committed.RecordsEntry(1, TERM, Cluster.of(founders).records())))
+      kv.apply(List.of(new Committed.RecordsEntry(1, TERM, Cluster.of(initialMembers).records())))
           .view()
           .close();
       store.flush();

@@ -7,12 +7,12 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.format.OutputFormat;
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeyDifference;
 import io.kvorum.node.client.keys.KeyMergeJoin;
 import io.kvorum.node.client.keys.KeyPager;
 import io.kvorum.node.client.keys.KeySpan;
-import io.kvorum.node.client.keys.PutBack;
+import io.kvorum.node.client.keys.Revert;
 import io.kvorum.node.client.keys.RemoteStore;
 import io.kvorum.node.client.keys.SortedKeys;
 import io.kvorum.node.etcdformat.BackupContents;
@@ -55,7 +55,7 @@ public final class DiffCommand {
   private final RemoteStore store;
   private final long to;
 
-  private DiffCommand(Invocation invocation) throws CtlFailure, IOException {
+  private DiffCommand(Invocation invocation) throws ClientFailure, IOException {
     this.invocation = invocation;
     flags = invocation.flags();
     prefix = FlagValues.bytes(flags.raw("prefix"));
@@ -64,12 +64,12 @@ public final class DiffCommand {
     to = flags.number("to") == 0 ? latest : flags.number("to");
     long highest = flags.isSet("from-file") ? to : Math.max(to, flags.number("from"));
     if (highest > latest) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "revision %d is in the future: the store is at revision %d".formatted(highest, latest));
     }
   }
 
-  private static void run(Invocation invocation) throws CtlFailure, IOException {
+  private static void run(Invocation invocation) throws ClientFailure, IOException {
     checkFlags(invocation);
     var command = new DiffCommand(invocation);
     long from = invocation.flags().number("from");
@@ -80,37 +80,37 @@ public final class DiffCommand {
     }
   }
 
-  private static void checkFlags(Invocation invocation) throws CtlFailure {
+  private static void checkFlags(Invocation invocation) throws ClientFailure {
     invocation.requireArguments(0, "diff takes no arguments: use --prefix");
     FlagValues flags = invocation.flags();
     long from = flags.number("from");
     long to = flags.number("to");
     boolean fromFile = flags.isSet("from-file");
     if (from < (fromFile ? 0 : 1) || to < 0) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "diff needs --from REVISION or --from-file; revisions begin at 1");
     }
     if (!fromFile && to > 0 && to < from) {
-      throw CtlFailure.badArguments("--to %d is before --from %d".formatted(to, from));
+      throw ClientFailure.badArguments("--to %d is before --from %d".formatted(to, from));
     }
     if (flags.on("revert") && !flags.isSet("prefix")) {
-      throw CtlFailure.badArguments("--revert needs --prefix; --prefix='' means all keys");
+      throw ClientFailure.badArguments("--revert needs --prefix; --prefix='' means all keys");
     }
     if (flags.on("delete-added") && !flags.on("revert")) {
-      throw CtlFailure.badArguments("--delete-added needs --revert");
+      throw ClientFailure.badArguments("--delete-added needs --revert");
     }
     if (!invocation.plain() && !invocation.writeOut().equals("json")) {
       throw OutputFormat.unsupported(invocation.writeOut());
     }
   }
 
-  private void compareWithFile(Path path, long asked) throws CtlFailure, IOException {
+  private void compareWithFile(Path path, long asked) throws ClientFailure, IOException {
     if (!Files.isRegularFile(path)) {
-      throw CtlFailure.error("--from-file %s: no such file".formatted(path));
+      throw ClientFailure.error("--from-file %s: no such file".formatted(path));
     }
     try (BackupFile file = BackupFile.open(path)) {
       if (!file.hasHash()) {
-        throw CtlFailure.error(path + " does not end with its hash: it is truncated, or no backup");
+        throw ClientFailure.error(path + " does not end with its hash: it is truncated, or no backup");
       }
       file.requireHash();
       BoltFile database = BoltFile.open(file);
@@ -119,24 +119,24 @@ public final class DiffCommand {
       var history = new BackupHash(database);
       long from = asked == 0 ? history.revision() : asked;
       if (from < history.compactRevision() || from > history.revision()) {
-        throw CtlFailure.error(
+        throw ClientFailure.error(
             "%s holds revisions %d to %d, but not %d"
                 .formatted(path, Math.max(1, history.compactRevision()), history.revision(), from));
       }
       compare(new BackupKeys(contents, prefix, from, MAX_FILE_PAGE_BYTES), from);
     } catch (DamagedBackupException | DamagedBoltException e) {
-      throw CtlFailure.error(path + ": " + e.getMessage());
+      throw ClientFailure.error(path + ": " + e.getMessage());
     }
   }
 
-  private void compare(SortedKeys old, long from) throws CtlFailure, IOException {
+  private void compare(SortedKeys old, long from) throws ClientFailure, IOException {
     try {
       report(new KeyMergeJoin(old, new KeyPager(store, to)), from);
-    } catch (CtlFailure failure) {
+    } catch (ClientFailure failure) {
       if (failure.type() != ErrorType.COMPACTED) {
         throw failure;
       }
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           flags.isSet("from-file")
               ? "revision %d has been compacted: use a later --to, or none".formatted(to)
               : "revision %d has been compacted: use a later --from, or a backup with --from-file"
@@ -144,22 +144,22 @@ public final class DiffCommand {
     }
   }
 
-  private void report(KeyMergeJoin join, long from) throws CtlFailure, IOException {
+  private void report(KeyMergeJoin join, long from) throws ClientFailure, IOException {
     // Read before the report begins, so that a refused revision prints nothing but its error.
     KeyDifference next = KeyDifference.next(join);
     var report = new DiffReport(invocation.console().output(), !invocation.plain(), from, to);
-    var putBack = new PutBack(store, flags.on("delete-added"), report::add);
+    var revert = new Revert(store, flags.on("delete-added"), report::add);
     for (; next != null; next = KeyDifference.next(join)) {
       if (flags.on("revert")) {
-        putBack.add(next);
+        revert.add(next);
       } else {
-        report.add(next, PutBack.Fate.SHOWN);
+        report.add(next, Revert.Disposition.SHOWN);
       }
     }
-    putBack.flush();
+    revert.flush();
     report.finish(flags.on("revert"));
     if (report.skipped() > 0) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "not all keys were put back: %d skipped, each with its reason"
               .formatted(report.skipped()));
     }

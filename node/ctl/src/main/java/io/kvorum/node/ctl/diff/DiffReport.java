@@ -5,7 +5,7 @@ import io.kvorum.node.cli.format.GoJsonWriter;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.client.keys.KeyDifference;
-import io.kvorum.node.client.keys.PutBack.Fate;
+import io.kvorum.node.client.keys.Revert.Disposition;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.util.Arrays;
@@ -21,8 +21,8 @@ final class DiffReport {
 
   /// How the report names what `--revert` has done with a key.
   private record Label(String json, String text) {
-    static Label of(Fate fate) {
-      return switch (fate) {
+    static Label of(Disposition disposition) {
+      return switch (disposition) {
         case SHOWN -> new Label("", "");
         case REVERTED -> new Label("reverted", "undone");
         case KEPT -> new Label("kept", "kept");
@@ -51,9 +51,9 @@ final class DiffReport {
     }
   }
 
-  void add(KeyDifference difference, Fate fate) throws IOException {
+  void add(KeyDifference difference, Disposition disposition) throws IOException {
     counts.merge(difference.kind(), 1L, Long::sum);
-    counts.merge(fate, 1L, Long::sum);
+    counts.merge(disposition, 1L, Long::sum);
     String kind = difference.kind().name().toLowerCase(Locale.ROOT);
     if (json == null) {
       output.line(
@@ -62,33 +62,33 @@ final class DiffReport {
                   kind,
                   GoText.quote(difference.key()),
                   contents(difference.before(), difference.after()),
-                  fate == Fate.SHOWN ? "" : ": " + Label.of(fate).text()));
+                  disposition == Disposition.SHOWN ? "" : ": " + Label.of(disposition).text()));
       return;
     }
     json.item().begin().name("type").text(kind).name("key").bytes(difference.key());
     write(json, "before", difference.before());
     write(json, "after", difference.after());
-    if (fate != Fate.SHOWN) {
-      json.name("outcome").text(Label.of(fate).json());
+    if (disposition != Disposition.SHOWN) {
+      json.name("outcome").text(Label.of(disposition).json());
     }
     json.end();
   }
 
-  void finish(boolean putBack) throws IOException {
+  void finish(boolean revert) throws IOException {
     long added = count(KeyDifference.Kind.ADDED);
     long changed = count(KeyDifference.Kind.CHANGED);
     long deleted = count(KeyDifference.Kind.DELETED);
     if (json == null) {
       String undone =
-          "; %d undone, %d kept, %d skipped".formatted(undone(), count(Fate.KEPT), skipped());
+          "; %d undone, %d kept, %d skipped".formatted(undone(), count(Disposition.KEPT), skipped());
       output.line(
           "%d added, %d changed, %d deleted from revision %d to %d%s"
-              .formatted(added, changed, deleted, from, to, putBack ? undone : ""));
+              .formatted(added, changed, deleted, from, to, revert ? undone : ""));
       return;
     }
     json.endList().name("added").number(added).name("changed").number(changed);
     json.name("deleted").number(deleted);
-    if (putBack) {
+    if (revert) {
       json.name("reverted").number(undone()).name("skipped").number(skipped());
     }
     json.end();
@@ -96,11 +96,11 @@ final class DiffReport {
   }
 
   private long undone() {
-    return count(Fate.REVERTED);
+    return count(Disposition.REVERTED);
   }
 
   long skipped() {
-    return count(Fate.CHANGED_AGAIN) + count(Fate.LEASE_ENDED) + count(Fate.TOO_LARGE);
+    return count(Disposition.CHANGED_AGAIN) + count(Disposition.LEASE_ENDED) + count(Disposition.TOO_LARGE);
   }
 
   private long count(Enum<?> what) {

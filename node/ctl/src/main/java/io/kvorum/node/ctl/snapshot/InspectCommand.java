@@ -4,7 +4,7 @@ import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.OfflineProcess;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ final class InspectCommand {
 
   private InspectCommand() {}
 
-  private static void run(Invocation invocation) throws CtlFailure, IOException {
+  private static void run(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "inspect takes no arguments: use --data-dir");
     OfflineProcess.Ending ending = OfflineProcess.run(invocation, PASSED_ON, "inspect");
     if (invocation.flags().isSet("result-file")) {

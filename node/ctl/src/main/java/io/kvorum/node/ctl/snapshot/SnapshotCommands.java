@@ -7,7 +7,7 @@ import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.etcdformat.BackupContents;
 import io.kvorum.node.etcdformat.BackupFile;
@@ -61,11 +61,11 @@ public final class SnapshotCommands {
 
   private SnapshotCommands() {}
 
-  private static void save(Invocation invocation) throws CtlFailure, IOException {
+  private static void save(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "snapshot save expects one argument <filename>");
     Client client = invocation.client();
     if (client.endpoints().size() != 1) {
-      throw CtlFailure.of(
+      throw ClientFailure.of(
           ExitStatus.INTERRUPTED,
           "snapshot must be requested to one selected node, not multiple "
               + client.describeEndpoints());
@@ -85,12 +85,12 @@ public final class SnapshotCommands {
     }
   }
 
-  private static void status(Invocation invocation) throws CtlFailure, IOException {
+  private static void status(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "snapshot status requires exactly one argument");
     read(invocation, SnapshotCommands::summary);
   }
 
-  private static void hash(Invocation invocation) throws CtlFailure, IOException {
+  private static void hash(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "hashkv requires exactly one argument");
     long revision = invocation.flags().number("rev");
     read(invocation, file -> hashUpTo(file, revision));
@@ -99,15 +99,15 @@ public final class SnapshotCommands {
   /// Computes a result from a snapshot file.
   @FunctionalInterface
   private interface Inspection {
-    Printout of(BoltFile file) throws CtlFailure;
+    Printout of(BoltFile file) throws ClientFailure;
   }
 
   private static void read(Invocation invocation, Inspection inspection)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     String name = invocation.argument(0);
     Path path = Path.of(name);
     if (!Files.exists(path)) {
-      throw CtlFailure.error("stat " + name + ": no such file or directory");
+      throw ClientFailure.error("stat " + name + ": no such file or directory");
     }
     try (BackupFile file = BackupFile.open(path)) {
       if (file.hasHash()) {
@@ -115,20 +115,20 @@ public final class SnapshotCommands {
       }
       invocation.print(inspection.of(BoltFile.open(file)));
     } catch (DamagedBackupException e) {
-      throw CtlFailure.error(String.valueOf(e.getMessage()));
+      throw ClientFailure.error(String.valueOf(e.getMessage()));
     } catch (DamagedBoltException e) {
-      throw CtlFailure.error(name + ": " + e.getMessage());
+      throw ClientFailure.error(name + ": " + e.getMessage());
     }
   }
 
   /// Hashes a database up to a revision; 0 is the newest.
-  private static Printout hashUpTo(BoltFile file, long revision) throws CtlFailure {
+  private static Printout hashUpTo(BoltFile file, long revision) throws ClientFailure {
     var backup = new BackupHash(file);
     if (revision > backup.revision()) {
-      throw CtlFailure.error("mvcc: required revision is a future revision");
+      throw ClientFailure.error("mvcc: required revision is a future revision");
     }
     if (revision > 0 && revision < backup.compactRevision()) {
-      throw CtlFailure.error("mvcc: required revision has been compacted");
+      throw ClientFailure.error("mvcc: required revision has been compacted");
     }
     long upTo = revision == 0 ? backup.revision() : revision;
     return new Printout.BackupHash(backup.hash(upTo), upTo, backup.compactRevision());
@@ -140,7 +140,7 @@ public final class SnapshotCommands {
         summary.hash(), summary.revision(), summary.keys(), summary.sizeBytes(), summary.version());
   }
 
-  private static void restore(Invocation invocation) throws CtlFailure, IOException {
+  private static void restore(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "snapshot restore requires exactly one argument");
     OfflineProcess.run(
             invocation, OfflineProcess.RESTORE_FLAGS, "restore-snapshot", invocation.argument(0))

@@ -2,7 +2,7 @@ package io.kvorum.node.ctl.v2;
 
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -44,17 +44,17 @@ final class V2BackupCommand {
 
   private V2BackupCommand() {}
 
-  private static void run(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void run(V2Invocation invocation) throws ClientFailure, IOException {
     FlagValues flags = invocation.flags();
     if (flags.text("data-dir").isEmpty() || flags.text("backup-dir").isEmpty()) {
-      throw CtlFailure.error("--data-dir and --backup-dir are required");
+      throw ClientFailure.error("--data-dir and --backup-dir are required");
     }
     Path member = Path.of(flags.text("data-dir")).resolve(MEMBER);
     Path copy = Path.of(flags.text("backup-dir")).resolve(MEMBER);
     Path log = elsewhere(flags.text("wal-dir"), member.resolve(LOG));
     Path logCopy = elsewhere(flags.text("backup-wal-dir"), copy.resolve(LOG));
     if (!Files.exists(member.resolve("IDENTITY"))) {
-      throw CtlFailure.error("no member data found in " + flags.text("data-dir"));
+      throw ClientFailure.error("no member data found in " + flags.text("data-dir"));
     }
     refuseUsed(copy);
     refuseUsed(logCopy);
@@ -63,7 +63,7 @@ final class V2BackupCommand {
                 member.resolve(LOCK), StandardOpenOption.READ, StandardOpenOption.WRITE);
         FileLock lock = channel.tryLock()) {
       if (lock == null) {
-        throw CtlFailure.error(
+        throw ClientFailure.error(
             "the member in "
                 + flags.text("data-dir")
                 + " is running; stop it first, or use `snapshot save` of API v3");
@@ -86,11 +86,11 @@ final class V2BackupCommand {
     return named.isEmpty() ? usual : Path.of(named);
   }
 
-  private static void refuseUsed(Path folder) throws CtlFailure, IOException {
+  private static void refuseUsed(Path folder) throws ClientFailure, IOException {
     if (Files.isDirectory(folder)) {
       try (Stream<Path> files = Files.list(folder)) {
         if (files.findAny().isPresent()) {
-          throw CtlFailure.error(folder + " is not empty");
+          throw ClientFailure.error(folder + " is not empty");
         }
       }
     }
@@ -125,10 +125,10 @@ final class V2BackupCommand {
           }
 
           @Override
-          public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException trouble)
+          public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException problem)
               throws IOException {
-            if (trouble != null) {
-              throw trouble;
+            if (problem != null) {
+              throw problem;
             }
             sync(to.resolve(from.relativize(folder)));
             return FileVisitResult.CONTINUE;

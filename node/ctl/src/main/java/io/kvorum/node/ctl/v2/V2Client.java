@@ -3,8 +3,8 @@ package io.kvorum.node.ctl.v2;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.cluster.CtlChannels;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientChannels;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.net.json.JsonTrees;
@@ -65,7 +65,7 @@ final class V2Client implements AutoCloseable {
   private final long deadlineNanos;
   private List<String> endpoints;
 
-  private V2Client(V2CtlConfig settings, Console console) throws CtlFailure {
+  private V2Client(V2CtlConfig settings, Console console) throws ClientFailure {
     this.settings = settings;
     this.console = console;
     this.endpoints = settings.endpoints();
@@ -75,19 +75,19 @@ final class V2Client implements AutoCloseable {
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(settings.timeout());
     if (settings.tls().wanted()) {
-      builder.sslContext(CtlChannels.context(settings.tls()));
+      builder.sslContext(ClientChannels.context(settings.tls()));
     }
     this.http = builder.build();
   }
 
   /// A client for exactly the configured endpoints.
-  static V2Client unsynchronized(V2CtlConfig settings, Console console) throws CtlFailure {
+  static V2Client unsynchronized(V2CtlConfig settings, Console console) throws ClientFailure {
     return new V2Client(settings, console);
   }
 
   /// A client for the cluster's advertised client URLs, unless `--no-sync` is set.
   static V2Client open(V2CtlConfig settings, Console console)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     var client = new V2Client(settings, console);
     if (settings.sync()) {
       client.synchronize();
@@ -95,14 +95,14 @@ final class V2Client implements AutoCloseable {
     return client;
   }
 
-  private void synchronize() throws CtlFailure, ConsoleOutput.Closed {
+  private void synchronize() throws ClientFailure, ConsoleOutput.Closed {
     debug("start to sync cluster using endpoints(" + String.join(",", endpoints) + ")");
     var published = new ArrayList<String>();
     for (V2Member member : members()) {
       member.clientUrls().forEach(url -> published.add(V2CtlConfig.url(url)));
     }
     if (published.isEmpty()) {
-      throw CtlFailure.of(
+      throw ClientFailure.of(
           ExitStatus.BAD_FEATURE,
           "the cluster advertises no client URLs; pass --no-sync to use only --endpoints");
     }
@@ -117,18 +117,18 @@ final class V2Client implements AutoCloseable {
   }
 
   /// Lists the members.
-  List<V2Member> members() throws CtlFailure, ConsoleOutput.Closed {
+  List<V2Member> members() throws ClientFailure, ConsoleOutput.Closed {
     HttpResponse<String> response = send(Request.get("/v2/members"), true);
     return JsonTrees.objects(json(response), "members").stream().map(V2Member::of).toList();
   }
 
   /// Sends a key request within the total timeout.
-  V2KeyResponse key(Request request) throws CtlFailure, ConsoleOutput.Closed {
+  V2KeyResponse key(Request request) throws ClientFailure, ConsoleOutput.Closed {
     return event(send(request, true));
   }
 
   /// Waits for a change without a timeout. An empty response repeats the request.
-  V2KeyResponse await(Request request) throws CtlFailure, ConsoleOutput.Closed {
+  V2KeyResponse await(Request request) throws ClientFailure, ConsoleOutput.Closed {
     while (true) {
       HttpResponse<String> response = send(request, false);
       if (response.statusCode() != 200 || !response.body().isEmpty()) {
@@ -137,16 +137,16 @@ final class V2Client implements AutoCloseable {
     }
   }
 
-  private V2KeyResponse event(HttpResponse<String> response) throws CtlFailure {
+  private V2KeyResponse event(HttpResponse<String> response) throws ClientFailure {
     ObjectNode json = json(response);
     if (response.statusCode() / 100 == 2) {
       return V2KeyResponse.of(json, response.headers().firstValueAsLong("X-Etcd-Index").orElse(0));
     }
-    throw CtlFailure.of(ExitStatus.BAD_FEATURE, refusal(response));
+    throw ClientFailure.of(ExitStatus.BAD_FEATURE, refusal(response));
   }
 
   /// The server's error: `100: Key not found (/a) [7]`, or its message.
-  static String refusal(HttpResponse<String> response) throws CtlFailure {
+  static String refusal(HttpResponse<String> response) throws ClientFailure {
     ObjectNode json = json(response);
     if (json.has("errorCode")) {
       return "%d: %s (%s) [%d]"
@@ -161,11 +161,11 @@ final class V2Client implements AutoCloseable {
         : "unexpected status code " + response.statusCode();
   }
 
-  private static ObjectNode json(HttpResponse<String> response) throws CtlFailure {
+  private static ObjectNode json(HttpResponse<String> response) throws ClientFailure {
     try {
       return JsonTrees.parseObject(response.body());
     } catch (IllegalArgumentException e) {
-      throw CtlFailure.of(
+      throw ClientFailure.of(
           ExitStatus.BAD_FEATURE,
           "%s returned %d without JSON: API v2 is not enabled (start the member with --enable-v2)"
               .formatted(response.uri(), response.statusCode()));
@@ -174,7 +174,7 @@ final class V2Client implements AutoCloseable {
 
   /// Sends a request with failover. If `bounded`, the total timeout applies.
   HttpResponse<String> send(Request request, boolean bounded)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     var failures = new ArrayList<String>();
     for (String endpoint : endpoints) {
       try {
@@ -187,7 +187,7 @@ final class V2Client implements AutoCloseable {
       } catch (HttpConnectTimeoutException | ConnectException e) {
         failures.add(endpoint + ": no connection" + why(e));
       } catch (HttpTimeoutException e) {
-        throw CtlFailure.of(
+        throw ClientFailure.of(
             ExitStatus.BAD_CONNECTION, endpoint + " did not respond: context deadline exceeded");
       } catch (IOException e) {
         failures.add(endpoint + ": " + e.getMessage());
@@ -195,10 +195,10 @@ final class V2Client implements AutoCloseable {
           break;
         }
       } catch (InterruptedException e) {
-        throw CtlFailure.interrupted();
+        throw ClientFailure.interrupted();
       }
     }
-    throw CtlFailure.of(
+    throw ClientFailure.of(
         ExitStatus.BAD_CONNECTION,
         "client: etcd cluster is unavailable or misconfigured; " + String.join("; ", failures));
   }

@@ -5,7 +5,7 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.ctl.v3.MaintenanceCommands;
 import java.io.IOException;
@@ -56,7 +56,7 @@ public final class V2Ctl {
         run(command(path), rest, globals, console);
       }
       return ExitStatus.OK;
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       console.output().flush();
       if (!e.text().isEmpty()) {
         console.errors().line("Error:  " + e.text());
@@ -72,7 +72,7 @@ public final class V2Ctl {
 
   private static void run(
       V2Subcommand command, Deque<String> rest, FlagValues globals, Console console)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     FlagValues flags = flags(command.flags(), rest);
     if (flags.on(HELP.name())) {
       console.output().text(help(command));
@@ -105,17 +105,17 @@ public final class V2Ctl {
         .anyMatch(command -> command.path().equals(path) || command.path().startsWith(path + " "));
   }
 
-  private static V2Subcommand command(String path) throws CtlFailure {
+  private static V2Subcommand command(String path) throws ClientFailure {
     for (V2Subcommand command : COMMANDS) {
       if (command.path().equals(path)) {
         return command;
       }
     }
     if (USERS.contains(path)) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "API v2 shares the users and roles of API v3: use ETCDCTL_API=3 " + path);
     }
-    throw CtlFailure.of(
+    throw ClientFailure.of(
         ExitStatus.INVALID_INPUT,
         leads(path)
             ? path + " needs one of " + below(path)
@@ -131,7 +131,7 @@ public final class V2Ctl {
   }
 
   /// Consumes flags up to the first word that is not one.
-  private static FlagValues flags(List<FlagSpec> known, Deque<String> rest) throws CtlFailure {
+  private static FlagValues flags(List<FlagSpec> known, Deque<String> rest) throws ClientFailure {
     var all = new ArrayList<>(known);
     all.add(HELP);
     all.add(VERSION);
@@ -146,14 +146,14 @@ public final class V2Ctl {
       String name = equals < 0 ? bare : bare.substring(0, equals);
       FlagSpec flag = named(all, name);
       if (flag == null) {
-        throw CtlFailure.error("flag provided but not defined: -" + name);
+        throw ClientFailure.error("flag provided but not defined: -" + name);
       }
       if (equals >= 0) {
         flags.set(flag, bare.substring(equals + 1), "flag -" + name);
       } else if (flag.kind() == FlagSpec.Kind.SWITCH) {
         flags.set(flag, "true", "flag -" + name);
       } else if (rest.isEmpty()) {
-        throw CtlFailure.error("flag needs an argument: -" + name);
+        throw ClientFailure.error("flag needs an argument: -" + name);
       } else {
         flags.set(flag, rest.removeFirst(), "flag -" + name);
       }

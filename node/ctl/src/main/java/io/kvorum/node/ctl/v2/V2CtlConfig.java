@@ -6,8 +6,8 @@ import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.PasswordPrompt;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.time.Duration;
 import java.util.List;
 
@@ -19,8 +19,8 @@ record V2CtlConfig(
     String output,
     Duration timeout,
     Duration totalTimeout,
-    CtlConfig.Tls tls,
-    CtlConfig.Credentials credentials) {
+    ClientConfig.Tls tls,
+    ClientConfig.Credentials credentials) {
 
   private static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
   private static final List<String> FORMATS = List.of("simple", "extended", "json");
@@ -55,7 +55,7 @@ record V2CtlConfig(
     endpoints = List.copyOf(endpoints);
   }
 
-  static V2CtlConfig of(FlagValues flags, Console console) throws CtlFailure, ConsoleOutput.Closed {
+  static V2CtlConfig of(FlagValues flags, Console console) throws ClientFailure, ConsoleOutput.Closed {
     for (FlagSpec flag : FLAGS) {
       String variable = flag.variable();
       String value = console.environment().getOrDefault(variable, "");
@@ -71,7 +71,7 @@ record V2CtlConfig(
         format(flags.text("output")),
         flags.duration("timeout"),
         flags.duration("total-timeout"),
-        new CtlConfig.Tls(
+        new ClientConfig.Tls(
             flags.text("cert-file"),
             flags.text("key-file"),
             flags.text("ca-file"),
@@ -81,14 +81,14 @@ record V2CtlConfig(
         credentials(flags.text("username"), console));
   }
 
-  private static String format(String name) throws CtlFailure {
+  private static String format(String name) throws ClientFailure {
     if (!FORMATS.contains(name)) {
-      throw CtlFailure.error("Unsupported output format: " + name);
+      throw ClientFailure.error("Unsupported output format: " + name);
     }
     return name;
   }
 
-  private static List<String> endpoints(FlagValues flags) throws CtlFailure {
+  private static List<String> endpoints(FlagValues flags) throws ClientFailure {
     for (String flag : ENDPOINT_FLAGS) {
       List<String> named = flags.list(flag);
       if (!named.isEmpty()) {
@@ -99,10 +99,10 @@ record V2CtlConfig(
   }
 
   /// Validates the endpoints and converts them to base URLs. The default scheme is http.
-  private static List<String> checked(List<String> endpoints) throws CtlFailure {
+  private static List<String> checked(List<String> endpoints) throws ClientFailure {
     for (String endpoint : endpoints) {
-      if (CtlConfig.endpoint(endpoint).isUnix()) {
-        throw CtlFailure.badArguments(
+      if (ClientConfig.endpoint(endpoint).isUnix()) {
+        throw ClientFailure.badArguments(
             "%s: the API v2 client does not support unix sockets; use http://host:port"
                 .formatted(endpoint));
       }
@@ -116,13 +116,13 @@ record V2CtlConfig(
     return url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
   }
 
-  private static CtlConfig.Credentials credentials(String user, Console console)
-      throws CtlFailure, ConsoleOutput.Closed {
+  private static ClientConfig.Credentials credentials(String user, Console console)
+      throws ClientFailure, ConsoleOutput.Closed {
     int colon = user.indexOf(':');
     if (user.isEmpty() || colon >= 0) {
-      return new CtlConfig.Credentials(
+      return new ClientConfig.Credentials(
           colon < 0 ? "" : user.substring(0, colon), user.substring(colon + 1));
     }
-    return new CtlConfig.Credentials(user, PasswordPrompt.password(console));
+    return new ClientConfig.Credentials(user, PasswordPrompt.password(console));
   }
 }

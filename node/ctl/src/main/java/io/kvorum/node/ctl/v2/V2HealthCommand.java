@@ -2,7 +2,7 @@ package io.kvorum.node.ctl.v2;
 
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.net.json.JsonTrees;
 import java.io.IOException;
@@ -26,14 +26,14 @@ final class V2HealthCommand {
 
   private V2HealthCommand() {}
 
-  private static void run(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void run(V2Invocation invocation) throws ClientFailure, IOException {
     ConsoleOutput output = invocation.console().output();
     boolean forever = invocation.flags().on("forever");
     do {
       try (var client = V2Client.unsynchronized(invocation.settings(), invocation.console())) {
         boolean healthy = check(client, output);
         if (!forever && !healthy) {
-          throw CtlFailure.of(UNHEALTHY, "");
+          throw ClientFailure.of(UNHEALTHY, "");
         }
       }
       if (forever) {
@@ -45,13 +45,13 @@ final class V2HealthCommand {
   }
 
   private static boolean check(V2Client client, ConsoleOutput output)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     List<V2Member> members;
     try {
       members = client.members();
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       output.line("cluster may be unhealthy: failed to list members");
-      throw CtlFailure.of(ExitStatus.BAD_FEATURE, e.text());
+      throw ClientFailure.of(ExitStatus.BAD_FEATURE, e.text());
     }
     int healthy = 0;
     for (V2Member member : members) {
@@ -63,7 +63,7 @@ final class V2HealthCommand {
   }
 
   private static boolean isHealthy(V2Member member, V2Client client, ConsoleOutput output)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     if (member.clientUrls().isEmpty()) {
       output.line("member " + member.id() + " is unreachable: no available published client urls");
       return false;
@@ -84,7 +84,7 @@ final class V2HealthCommand {
             "failed to check the health of member %s on %s: %s"
                 .formatted(member.id(), url, e.getMessage()));
       } catch (InterruptedException e) {
-        throw CtlFailure.interrupted();
+        throw ClientFailure.interrupted();
       }
     }
     output.line(

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -18,21 +18,21 @@ record V2Invocation(
   }
 
   /// The first argument, which names a key.
-  String key() throws CtlFailure {
+  String key() throws ClientFailure {
     if (arguments.isEmpty()) {
-      throw CtlFailure.error("key required");
+      throw ClientFailure.error("key required");
     }
     return arguments.getFirst();
   }
 
   /// The second argument, or else all of standard input.
-  String value() throws CtlFailure, IOException {
+  String value() throws ClientFailure, IOException {
     if (arguments.size() > 1) {
       return arguments.get(1);
     }
     String read = new String(console.input().readAllBytes(), StandardCharsets.ISO_8859_1);
     if (read.isEmpty()) {
-      throw CtlFailure.error("value required");
+      throw ClientFailure.error("value required");
     }
     return read;
   }
@@ -42,7 +42,7 @@ record V2Invocation(
     return ByteString.copyFrom(arguments.get(index), StandardCharsets.ISO_8859_1).toStringUtf8();
   }
 
-  V2Client client() throws CtlFailure, ConsoleOutput.Closed {
+  V2Client client() throws ClientFailure, ConsoleOutput.Closed {
     return V2Client.open(settings, console);
   }
 

@@ -3,7 +3,7 @@ package io.kvorum.node.ctl.v2;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.ctl.v2.V2Client.Request;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -72,19 +72,19 @@ final class V2KeyCommands {
   private V2KeyCommands() {}
 
   private static V2KeyResponse send(V2Invocation invocation, Request request)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     try (V2Client client = invocation.client()) {
       return client.key(request);
     }
   }
 
-  private static void get(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void get(V2Invocation invocation) throws ClientFailure, IOException {
     var query = reading(invocation.flags(), false);
     V2KeyResponse event = send(invocation, Request.key("GET", invocation.key(), query));
 
     if (event.node().dir()) {
       invocation.console().errors().line(event.node().key() + ": is a directory");
-      throw CtlFailure.error("");
+      throw ClientFailure.error("");
     }
     invocation.print(event);
   }
@@ -97,7 +97,7 @@ final class V2KeyCommands {
     return query;
   }
 
-  private static void set(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void set(V2Invocation invocation) throws ClientFailure, IOException {
     var _ = invocation.key(); // A missing key is reported before the value is read.
     String value = invocation.value();
     var query = comparing(invocation.flags(), "swap-with-value", "swap-with-index");
@@ -117,7 +117,7 @@ final class V2KeyCommands {
 
   private static V2KeyResponse write(
       V2Invocation invocation, String method, Map<String, String> query, @Nullable String value)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     FlagValues flags = invocation.flags();
     var form = new LinkedHashMap<String, String>();
     if (value != null) {
@@ -130,7 +130,7 @@ final class V2KeyCommands {
         invocation, new Request(method, V2Client.keyPath(invocation.key()), query, form, ""));
   }
 
-  private static void make(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void make(V2Invocation invocation) throws ClientFailure, IOException {
     var _ = invocation.key(); // A missing key is reported before the value is read.
     String value = invocation.value();
     if (invocation.flags().on("in-order")) {
@@ -141,12 +141,12 @@ final class V2KeyCommands {
   }
 
   private static void put(V2Invocation invocation, String value, String exists)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     invocation.print(write(invocation, "PUT", Map.of("prevExist", exists), value));
   }
 
   private static void directory(V2Invocation invocation, @Nullable String exists)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var query = new LinkedHashMap<String, String>();
     query.put("dir", "true");
     if (exists != null) {
@@ -158,7 +158,7 @@ final class V2KeyCommands {
     }
   }
 
-  private static void remove(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void remove(V2Invocation invocation) throws ClientFailure, IOException {
     var query = comparing(invocation.flags(), "with-value", "with-index");
     for (String flag : List.of("dir", "recursive")) {
       if (invocation.flags().on(flag)) {
@@ -169,14 +169,14 @@ final class V2KeyCommands {
   }
 
   private static void remove(V2Invocation invocation, Map<String, String> query)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     V2KeyResponse event = send(invocation, Request.key("DELETE", invocation.key(), query));
     if (!event.node().dir() || !invocation.plain()) {
       invocation.print(event);
     }
   }
 
-  private static void list(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void list(V2Invocation invocation) throws ClientFailure, IOException {
     String key = invocation.arguments().isEmpty() ? "/" : invocation.key();
     V2KeyResponse event =
         send(

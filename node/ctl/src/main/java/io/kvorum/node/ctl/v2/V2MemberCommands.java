@@ -2,7 +2,7 @@ package io.kvorum.node.ctl.v2;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.v2.V2Client.Request;
 import io.kvorum.node.ctl.v3.MemberCommands;
@@ -30,7 +30,7 @@ final class V2MemberCommands {
 
   private V2MemberCommands() {}
 
-  private static void list(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void list(V2Invocation invocation) throws ClientFailure, IOException {
     ConsoleOutput output = invocation.console().output();
     try (V2Client client = invocation.client()) {
       List<V2Member> members = client.members();
@@ -51,17 +51,17 @@ final class V2MemberCommands {
     }
   }
 
-  private static String leader(V2Client client) throws CtlFailure, ConsoleOutput.Closed {
+  private static String leader(V2Client client) throws ClientFailure, ConsoleOutput.Closed {
     HttpResponse<String> response = client.send(Request.get("/v2/members/leader"), true);
     if (response.statusCode() != 200) {
-      throw CtlFailure.error("Failed to get leader: " + V2Client.refusal(response));
+      throw ClientFailure.error("Failed to get leader: " + V2Client.refusal(response));
     }
     return V2Member.of(JsonTrees.parseObject(response.body())).id();
   }
 
-  private static void add(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void add(V2Invocation invocation) throws ClientFailure, IOException {
     if (invocation.arguments().size() != 2) {
-      throw CtlFailure.error("Provide a name and a single member peerURL");
+      throw ClientFailure.error("Provide a name and a single member peerURL");
     }
     String name = invocation.text(0);
     try (V2Client client = invocation.client()) {
@@ -84,31 +84,31 @@ final class V2MemberCommands {
     }
   }
 
-  private static void remove(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void remove(V2Invocation invocation) throws ClientFailure, IOException {
     if (invocation.arguments().size() != 1) {
-      throw CtlFailure.error("Provide a single member ID");
+      throw ClientFailure.error("Provide a single member ID");
     }
     String id = invocation.text(0);
     try (V2Client client = invocation.client()) {
       List<V2Member> members = client.members();
       for (V2Member member : members) {
         if (member.name().equals(id)) {
-          throw CtlFailure.error(
+          throw ClientFailure.error(
               "a member is named %s; members are removed by their ID: etcdctl member remove %s"
                   .formatted(id, member.id()));
         }
       }
       if (members.stream().noneMatch(member -> member.id().equals(id))) {
-        throw CtlFailure.error("Couldn't find a member in the cluster with an ID of " + id + ".");
+        throw ClientFailure.error("Couldn't find a member in the cluster with an ID of " + id + ".");
       }
       done(client.send(Request.json("DELETE", "/v2/members/" + id, ""), true));
       invocation.console().output().line("Removed member " + id + " from cluster");
     }
   }
 
-  private static void update(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void update(V2Invocation invocation) throws ClientFailure, IOException {
     if (invocation.arguments().size() != 2) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "Provide an ID and a list of comma separated peerURL (0xabcd"
               + " http://example.com,http://example1.com)");
     }
@@ -126,9 +126,9 @@ final class V2MemberCommands {
     return JsonTrees.write(body);
   }
 
-  private static HttpResponse<String> done(HttpResponse<String> response) throws CtlFailure {
+  private static HttpResponse<String> done(HttpResponse<String> response) throws ClientFailure {
     if (response.statusCode() / 100 != 2) {
-      throw CtlFailure.error(V2Client.refusal(response));
+      throw ClientFailure.error(V2Client.refusal(response));
     }
     return response;
   }

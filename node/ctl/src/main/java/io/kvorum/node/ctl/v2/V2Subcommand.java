@@ -2,7 +2,7 @@ package io.kvorum.node.ctl.v2;
 
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import java.io.IOException;
 import java.util.List;
 
@@ -24,6 +24,6 @@ record V2Subcommand(
   /// The implementation of a command. A failure ends it with a message and an exit code.
   @FunctionalInterface
   interface Action {
-    void run(V2Invocation invocation) throws CtlFailure, IOException;
+    void run(V2Invocation invocation) throws ClientFailure, IOException;
   }
 }

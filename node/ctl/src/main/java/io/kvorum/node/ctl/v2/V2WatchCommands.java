@@ -5,7 +5,7 @@ import io.kvorum.node.cli.terminal.ChildProcess;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.ShutdownSignals;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.ctl.v2.V2Client.Request;
@@ -44,11 +44,11 @@ final class V2WatchCommands {
   /// Handles a change. Returning false ends the watch.
   @FunctionalInterface
   private interface Change {
-    boolean of(V2KeyResponse event) throws CtlFailure, IOException;
+    boolean of(V2KeyResponse event) throws ClientFailure, IOException;
   }
 
   private static void follow(V2Invocation invocation, String key, Change change)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     boolean recursive = invocation.flags().on("recursive");
     long after = invocation.flags().number("after-index");
     // Ctrl-C is the normal way to end a watch, so exit with success.
@@ -76,7 +76,7 @@ final class V2WatchCommands {
     return query;
   }
 
-  private static void watch(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void watch(V2Invocation invocation) throws ClientFailure, IOException {
     ConsoleOutput output = invocation.console().output();
     follow(
         invocation,
@@ -93,14 +93,14 @@ final class V2WatchCommands {
         });
   }
 
-  private static void execute(V2Invocation invocation) throws CtlFailure, IOException {
+  private static void execute(V2Invocation invocation) throws ClientFailure, IOException {
     List<String> arguments = invocation.arguments();
     if (arguments.size() < 2) {
-      throw CtlFailure.error("key and command to exec required");
+      throw ClientFailure.error("key and command to exec required");
     }
     int first = arguments.get(1).equals("--") ? 2 : 1;
     if (arguments.size() == first) {
-      throw CtlFailure.error("key and command to exec required");
+      throw ClientFailure.error("key and command to exec required");
     }
     var command = IntStream.range(first, arguments.size()).mapToObj(invocation::text).toList();
     follow(
@@ -118,7 +118,7 @@ final class V2WatchCommands {
 
   /// A command that fails does not end the watch; one that cannot be started does.
   private static void run(List<String> command, V2KeyResponse event, Console console)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var environment =
         Map.of(
             "ETCD_WATCH_ACTION",
@@ -135,7 +135,7 @@ final class V2WatchCommands {
         console.errors().line(command.getFirst() + " exited with code " + exitCode);
       }
     } catch (ChildProcess.CannotStart e) {
-      throw CtlFailure.error("exec: " + GoText.quote(command.getFirst()) + ": cannot be started");
+      throw ClientFailure.error("exec: " + GoText.quote(command.getFirst()) + ": cannot be started");
     }
   }
 }

@@ -9,7 +9,7 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.PasswordPrompt;
 import io.kvorum.node.client.ErrorType;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.auth.UserAddOptions;
@@ -101,26 +101,26 @@ public final class AuthCommands {
   /// Makes a call and prints its response. The simple format prints `confirmation` instead.
   private static <Q, R extends Message> void confirm(
       Invocation invocation, String confirmation, MethodDescriptor<Q, R> method, Q request)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     invocation.print(invocation.write(method, request), confirmation);
   }
 
   // ---- auth
 
   /// Like etcdctl, grants the role root to the user root if that is missing.
-  private static void enable(Invocation invocation) throws CtlFailure, IOException {
+  private static void enable(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "auth enable command does not accept any arguments");
     var request = AuthEnableRequest.getDefaultInstance();
     try {
       invocation.write(AuthGrpc.getAuthEnableMethod(), request);
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       if (e.type() != ErrorType.ROOT_ROLE_MISSING) {
         throw e;
       }
       try {
         invocation.write(
             AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(ROOT).build());
-      } catch (CtlFailure exists) {
+      } catch (ClientFailure exists) {
         if (exists.type() != ErrorType.ROLE_EXISTS) {
           throw exists;
         }
@@ -133,13 +133,13 @@ public final class AuthCommands {
     invocation.println("Authentication Enabled");
   }
 
-  private static void disable(Invocation invocation) throws CtlFailure, IOException {
+  private static void disable(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "auth disable command does not accept any arguments");
     invocation.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
     invocation.println("Authentication Disabled");
   }
 
-  private static void status(Invocation invocation) throws CtlFailure, IOException {
+  private static void status(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "auth status command does not accept any arguments");
     AuthStatusResponse status =
         invocation.write(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
@@ -152,7 +152,7 @@ public final class AuthCommands {
 
   // ---- user
 
-  private static void addUser(Invocation invocation) throws CtlFailure, IOException {
+  private static void addUser(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "user add command requires user name as its argument");
     String name = invocation.argument(0);
     var request = AuthUserAddRequest.newBuilder();
@@ -168,7 +168,7 @@ public final class AuthCommands {
         request.setPassword(name.substring(colon + 1));
         name = name.substring(0, colon);
         if (name.isEmpty()) {
-          throw CtlFailure.badArguments("empty user name is not allowed");
+          throw ClientFailure.badArguments("empty user name is not allowed");
         }
       } else {
         request.setPassword(newPassword(invocation, name));
@@ -179,31 +179,31 @@ public final class AuthCommands {
   }
 
   private static String newPassword(Invocation invocation, String name)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     if (!invocation.flags().on("interactive")) {
       return PasswordPrompt.secret(invocation.console(), "");
     }
     String password = PasswordPrompt.secret(invocation.console(), "Password of " + name + ": ");
     if (password.isEmpty()) {
-      throw CtlFailure.badArguments("empty password");
+      throw ClientFailure.badArguments("empty password");
     }
     String again =
         PasswordPrompt.secret(
             invocation.console(), "Type password of " + name + " again for confirmation: ");
     if (!password.equals(again)) {
-      throw CtlFailure.badArguments("given passwords are different");
+      throw ClientFailure.badArguments("given passwords are different");
     }
     return password;
   }
 
-  private static void deleteUser(Invocation invocation) throws CtlFailure, IOException {
+  private static void deleteUser(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "user delete command requires user name as its argument");
     String name = invocation.argument(0);
     var request = AuthUserDeleteRequest.newBuilder().setName(name).build();
     confirm(invocation, "User " + name + " deleted", AuthGrpc.getUserDeleteMethod(), request);
   }
 
-  private static void getUser(Invocation invocation) throws CtlFailure, IOException {
+  private static void getUser(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "user get command requires user name as its argument");
     String name = invocation.argument(0);
     var request = AuthUserGetRequest.newBuilder().setName(name).build();
@@ -221,14 +221,14 @@ public final class AuthCommands {
         user, List.of("User: " + name, "Roles:" + (roles.isEmpty() ? "" : " " + roles)));
   }
 
-  private static void listUsers(Invocation invocation) throws CtlFailure, IOException {
+  private static void listUsers(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "user list command requires no arguments");
     AuthUserListResponse users =
         invocation.write(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
     invocation.print(users, users.getUsersList());
   }
 
-  private static void changePassword(Invocation invocation) throws CtlFailure, IOException {
+  private static void changePassword(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "user passwd command requires user name as its argument");
     String name = invocation.argument(0);
     var request =
@@ -239,7 +239,7 @@ public final class AuthCommands {
     confirm(invocation, "Password updated", AuthGrpc.getUserChangePasswordMethod(), request);
   }
 
-  private static void grantRole(Invocation invocation) throws CtlFailure, IOException {
+  private static void grantRole(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(
         2, "user grant command requires user name and role name as its argument");
     String user = invocation.argument(0);
@@ -252,7 +252,7 @@ public final class AuthCommands {
         request);
   }
 
-  private static void revokeRole(Invocation invocation) throws CtlFailure, IOException {
+  private static void revokeRole(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(
         2, "user revoke-role requires user name and role name as its argument");
     String user = invocation.argument(0);
@@ -267,41 +267,41 @@ public final class AuthCommands {
 
   // ---- role
 
-  private static void addRole(Invocation invocation) throws CtlFailure, IOException {
+  private static void addRole(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "role add command requires role name as its argument");
     String name = invocation.argument(0);
     var request = AuthRoleAddRequest.newBuilder().setName(name).build();
     confirm(invocation, "Role " + name + " created", AuthGrpc.getRoleAddMethod(), request);
   }
 
-  private static void deleteRole(Invocation invocation) throws CtlFailure, IOException {
+  private static void deleteRole(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "role delete command requires role name as its argument");
     String name = invocation.argument(0);
     var request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
     confirm(invocation, "Role " + name + " deleted", AuthGrpc.getRoleDeleteMethod(), request);
   }
 
-  private static void getRole(Invocation invocation) throws CtlFailure, IOException {
+  private static void getRole(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "role get command requires role name as its argument");
     printRole(invocation, invocation.argument(0));
   }
 
-  private static void printRole(Invocation invocation, String name) throws CtlFailure, IOException {
+  private static void printRole(Invocation invocation, String name) throws ClientFailure, IOException {
     var request = AuthRoleGetRequest.newBuilder().setRole(name).build();
     AuthRoleGetResponse role = invocation.write(AuthGrpc.getRoleGetMethod(), request);
     invocation.print(role, PermissionText.lines(name, role.getPermList()));
   }
 
-  private static void listRoles(Invocation invocation) throws CtlFailure, IOException {
+  private static void listRoles(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "role list command requires no arguments");
     AuthRoleListResponse roles =
         invocation.write(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
     invocation.print(roles, roles.getRolesList());
   }
 
-  private static void grantPermission(Invocation invocation) throws CtlFailure, IOException {
+  private static void grantPermission(Invocation invocation) throws ClientFailure, IOException {
     if (invocation.arguments().size() < 3) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "role grant command requires role name, permission type, and key [endkey] as its"
               + " argument");
     }
@@ -311,7 +311,7 @@ public final class AuthCommands {
           case "write" -> Permission.Type.WRITE;
           case "readwrite" -> Permission.Type.READWRITE;
           case String _ ->
-              throw CtlFailure.badArguments("invalid permission type: " + invocation.argument(1));
+              throw ClientFailure.badArguments("invalid permission type: " + invocation.argument(1));
         };
     Permission range = range(invocation, 2);
     String role = invocation.argument(0);
@@ -324,9 +324,9 @@ public final class AuthCommands {
         invocation, "Role " + role + " updated", AuthGrpc.getRoleGrantPermissionMethod(), request);
   }
 
-  private static void revokePermission(Invocation invocation) throws CtlFailure, IOException {
+  private static void revokePermission(Invocation invocation) throws ClientFailure, IOException {
     if (invocation.arguments().size() < 2) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "role revoke-permission command requires role name and key [endkey] as its argument");
     }
     Permission range = range(invocation, 1);
@@ -345,15 +345,15 @@ public final class AuthCommands {
   }
 
   /// The key range given by the flags and the arguments from index `from` on.
-  private static Permission range(Invocation invocation, int from) throws CtlFailure {
+  private static Permission range(Invocation invocation, int from) throws ClientFailure {
     List<ByteString> arguments = invocation.arguments();
     boolean prefix = invocation.flags().on("prefix");
     boolean fromKey = invocation.flags().on("from-key");
     if (prefix && fromKey) {
-      throw CtlFailure.badArguments("--from-key and --prefix flags are mutually exclusive");
+      throw ClientFailure.badArguments("--from-key and --prefix flags are mutually exclusive");
     }
     if (arguments.size() > from + (prefix || fromKey ? 1 : 2)) {
-      throw CtlFailure.badArguments("unexpected endkey argument with --prefix or --from-key flag");
+      throw ClientFailure.badArguments("unexpected endkey argument with --prefix or --from-key flag");
     }
     KeySpan range = KeySpan.of(arguments.subList(from, arguments.size()), prefix, fromKey);
     return Permission.newBuilder().setKey(range.start()).setRangeEnd(range.end()).build();

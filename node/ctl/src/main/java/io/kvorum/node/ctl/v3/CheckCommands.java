@@ -8,7 +8,7 @@ import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.cluster.Client;
 import io.kvorum.node.client.cluster.MetricProbe;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.client.keys.RemoteStore;
@@ -87,22 +87,22 @@ public final class CheckCommands {
         FlagSpec.toggle("auto-defrag", "defragment all endpoints afterwards"));
   }
 
-  private static Size size(Invocation invocation, List<Size> sizes) throws CtlFailure {
+  private static Size size(Invocation invocation, List<Size> sizes) throws ClientFailure {
     String load = invocation.flags().text("load");
     for (Size size : sizes) {
       if (size.names().contains(load)) {
         return size;
       }
     }
-    throw CtlFailure.badFeature("unknown load option " + load);
+    throw ClientFailure.badFeature("unknown load option " + load);
   }
 
-  private static void checkPerformance(Invocation invocation) throws CtlFailure, IOException {
+  private static void checkPerformance(Invocation invocation) throws ClientFailure, IOException {
     checkPerformance(invocation, PERFORMANCE_TIME);
   }
 
   static void checkPerformance(Invocation invocation, Duration time)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     Size size = size(invocation, WRITES_A_SECOND);
     requireEmpty(invocation);
     PutLoad.Result result =
@@ -113,7 +113,7 @@ public final class CheckCommands {
     passed &= verdict(result, size.limit(), output);
     output.line(passed ? "PASS" : "FAIL");
     if (!passed) {
-      throw CtlFailure.error("");
+      throw ClientFailure.error("");
     }
   }
 
@@ -156,13 +156,13 @@ public final class CheckCommands {
     output.line(String.format(Locale.ROOT, good ? passed : failed, value));
   }
 
-  private static void checkDataScale(Invocation invocation) throws CtlFailure, IOException {
+  private static void checkDataScale(Invocation invocation) throws ClientFailure, IOException {
     Size size = size(invocation, PAIRS);
     checkDataScale(invocation, size.limit(), size.clients());
   }
 
   static void checkDataScale(Invocation invocation, int pairs, int clients)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     requireEmpty(invocation);
     ConsoleOutput output = invocation.console().output();
     output.line(
@@ -175,7 +175,7 @@ public final class CheckCommands {
     double after = memory(invocation, "after");
     cleanUp(invocation);
     if (!errors(result, output)) {
-      throw CtlFailure.error("");
+      throw ClientFailure.error("");
     }
     output.line(
         String.format(
@@ -184,7 +184,7 @@ public final class CheckCommands {
             (after - before) / BYTES_A_MEGABYTE));
   }
 
-  private static double memory(Invocation invocation, String when) throws CtlFailure, IOException {
+  private static double memory(Invocation invocation, String when) throws ClientFailure, IOException {
     ClientEndpoint first = invocation.settings().endpoints().getFirst();
     double bytes =
         new MetricProbe(invocation.settings(), "process_resident_memory_bytes").read(first);
@@ -192,7 +192,7 @@ public final class CheckCommands {
       invocation.println(
           "FAIL: Could not read process_resident_memory_bytes %s the put operations."
               .formatted(when));
-      throw CtlFailure.error("");
+      throw ClientFailure.error("");
     }
     return bytes;
   }
@@ -201,16 +201,16 @@ public final class CheckCommands {
     return KeySpan.prefix(ByteString.copyFromUtf8(invocation.flags().text("prefix")));
   }
 
-  private static void requireEmpty(Invocation invocation) throws CtlFailure, IOException {
+  private static void requireEmpty(Invocation invocation) throws ClientFailure, IOException {
     if (new RemoteStore(invocation.client(), scope(invocation)).count(0) > 0) {
       String prefix = invocation.flags().text("prefix");
-      throw CtlFailure.invalidInput(
+      throw ClientFailure.invalidInput(
           "prefix %s has keys. Delete with 'etcdctl del --prefix %s' first"
               .formatted(GoText.quote(prefix), prefix));
     }
   }
 
-  private static void cleanUp(Invocation invocation) throws CtlFailure, IOException {
+  private static void cleanUp(Invocation invocation) throws ClientFailure, IOException {
     DeleteRangeRequest deletion = scope(invocation).delete().build();
     Client client = invocation.client();
     long revision = client.write(KVGrpc.getDeleteRangeMethod(), deletion).getHeader().getRevision();
@@ -228,7 +228,7 @@ public final class CheckCommands {
         output.line("Defragmenting " + name);
         Optional<String> error = MaintenanceCommands.defragment(each);
         if (error.isPresent()) {
-          throw CtlFailure.error(error.get());
+          throw ClientFailure.error(error.get());
         }
         output.line("Defragmented " + name);
       }

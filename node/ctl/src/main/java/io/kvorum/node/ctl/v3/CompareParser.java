@@ -2,7 +2,7 @@ package io.kvorum.node.ctl.v3;
 
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.flags.QuotedString;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.etcd.Compare;
 import org.jspecify.annotations.Nullable;
@@ -12,11 +12,11 @@ final class CompareParser {
 
   private CompareParser() {}
 
-  static Compare parse(String line) throws CtlFailure {
+  static Compare parse(String line) throws ClientFailure {
     String shown = FlagValues.bytes(line).toStringUtf8();
     int open = line.indexOf('(');
     if (open < 0) {
-      throw CtlFailure.invalidInput("malformed comparison: " + shown);
+      throw ClientFailure.invalidInput("malformed comparison: " + shown);
     }
     QuotedString key = QuotedString.read(line, skipBlanks(line, open + 1));
     if (key == null || !line.startsWith(") ", key.end())) {
@@ -46,9 +46,9 @@ final class CompareParser {
     return next;
   }
 
-  private static CtlFailure malformed(
+  private static ClientFailure malformed(
       String line, int open, @Nullable QuotedString key, String operator) {
-    return CtlFailure.invalidInput(
+    return ClientFailure.invalidInput(
         "malformed comparison: %s; got %s(%s) %s \"\""
             .formatted(
                 FlagValues.bytes(line).toStringUtf8(),
@@ -57,20 +57,20 @@ final class CompareParser {
                 FlagValues.bytes(operator).toStringUtf8()));
   }
 
-  private static Compare.CompareResult result(String operator, String shown) throws CtlFailure {
+  private static Compare.CompareResult result(String operator, String shown) throws ClientFailure {
     return switch (operator) {
       case "=" -> Compare.CompareResult.EQUAL;
       case "!=" -> Compare.CompareResult.NOT_EQUAL;
       case ">" -> Compare.CompareResult.GREATER;
       case "<" -> Compare.CompareResult.LESS;
       default ->
-          throw CtlFailure.invalidInput(
+          throw ClientFailure.invalidInput(
               "malformed comparison: " + shown + " (unknown operator " + operator + ")");
     };
   }
 
   private static void setTarget(Compare.Builder compare, String target, String value, String shown)
-      throws CtlFailure {
+      throws ClientFailure {
     switch (target) {
       case "ver", "version" ->
           compare.setTarget(Compare.CompareTarget.VERSION).setVersion(number(value, 10, shown));
@@ -85,13 +85,13 @@ final class CompareParser {
       case "lease" ->
           compare.setTarget(Compare.CompareTarget.LEASE).setLease(number(value, 16, shown));
       default ->
-          throw CtlFailure.invalidInput(
+          throw ClientFailure.invalidInput(
               "malformed comparison: " + shown + " (unknown target " + target + ")");
     }
   }
 
-  private static long number(String value, int radix, String shown) throws CtlFailure {
+  private static long number(String value, int radix, String shown) throws ClientFailure {
     return GoText.integer(
-        value, radix, _ -> CtlFailure.invalidInput("invalid txn compare request: " + shown));
+        value, radix, _ -> ClientFailure.invalidInput("invalid txn compare request: " + shown));
   }
 }

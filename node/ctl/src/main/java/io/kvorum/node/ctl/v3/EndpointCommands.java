@@ -9,8 +9,8 @@ import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.HashKVRequest;
@@ -58,10 +58,10 @@ public final class EndpointCommands {
 
   @FunctionalInterface
   private interface Call<T> {
-    T on(Client client) throws CtlFailure, IOException;
+    T on(Client client) throws ClientFailure, IOException;
   }
 
-  private static void health(Invocation invocation) throws CtlFailure, IOException {
+  private static void health(Invocation invocation) throws ClientFailure, IOException {
     var healths = callEach(invocation, "health", new ArrayList<>(), EndpointCommands::probe);
     if (invocation.plain()) {
       printHealth(invocation, healths);
@@ -69,7 +69,7 @@ public final class EndpointCommands {
       invocation.print(new Printout.EndpointHealth(healths));
     }
     if (!healths.stream().allMatch(Printout.Health::healthy)) {
-      throw CtlFailure.error("unhealthy cluster");
+      throw ClientFailure.error("unhealthy cluster");
     }
   }
 
@@ -95,7 +95,7 @@ public final class EndpointCommands {
     try {
       var request = RangeRequest.newBuilder().setKey(PROBE).build();
       client.read(KVGrpc.getRangeMethod(), request);
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       // "Permission denied" shows that the member works.
       error = e.type() == ErrorType.PERMISSION_DENIED ? "" : e.text();
     }
@@ -113,12 +113,12 @@ public final class EndpointCommands {
         active.append(alarm.getAlarm().name()).append(' ');
       }
       return active.isEmpty() ? "" : "Active Alarm(s): " + active;
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       return "Unable to fetch the alarm list";
     }
   }
 
-  private static void status(Invocation invocation) throws CtlFailure, IOException {
+  private static void status(Invocation invocation) throws ClientFailure, IOException {
     var errors = new ArrayList<String>();
     var statuses =
         callEach(
@@ -128,15 +128,15 @@ public final class EndpointCommands {
             client -> new Printout.Status(client.endpoint().text(), status(client)));
     invocation.print(new Printout.EndpointStatus(statuses));
     if (!errors.isEmpty()) {
-      throw CtlFailure.error("");
+      throw ClientFailure.error("");
     }
   }
 
-  static StatusResponse status(Client client) throws CtlFailure, IOException {
+  static StatusResponse status(Client client) throws ClientFailure, IOException {
     return client.read(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
   }
 
-  private static void hash(Invocation invocation) throws CtlFailure, IOException {
+  private static void hash(Invocation invocation) throws ClientFailure, IOException {
     var request = HashKVRequest.newBuilder().setRevision(invocation.flags().number("rev")).build();
     var errors = new ArrayList<String>();
     Call<Printout.Hash> hash =
@@ -145,12 +145,12 @@ public final class EndpointCommands {
                 client.endpoint().text(), client.read(MaintenanceGrpc.getHashKVMethod(), request));
     invocation.print(new Printout.EndpointHash(callEach(invocation, "hash", errors, hash)));
     if (!errors.isEmpty()) {
-      throw CtlFailure.error(errors.getLast());
+      throw ClientFailure.error(errors.getLast());
     }
   }
 
   /// One client per endpoint: those given, or with `--cluster` those of all members.
-  static List<Client> clients(Invocation invocation) throws CtlFailure, IOException {
+  static List<Client> clients(Invocation invocation) throws ClientFailure, IOException {
     if (!invocation.flags().on("cluster")) {
       return invocation.client().each();
     }
@@ -158,11 +158,11 @@ public final class EndpointCommands {
     try {
       for (Member member : MemberCommands.list(invocation.client(), true).getMembersList()) {
         for (String url : member.getClientURLsList()) {
-          endpoints.add(CtlConfig.endpoint(url));
+          endpoints.add(ClientConfig.endpoint(url));
         }
       }
-    } catch (CtlFailure e) {
-      throw CtlFailure.error(
+    } catch (ClientFailure e) {
+      throw ClientFailure.error(
           "failed to fetch endpoints from etcd cluster member list: " + e.text());
     }
     return invocation.client().of(endpoints).each();
@@ -172,7 +172,7 @@ public final class EndpointCommands {
   /// is printed and added to `errors`.
   private static <T> List<T> callEach(
       Invocation invocation, String what, List<String> errors, Call<T> call)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     List<Client> clients = clients(invocation);
     List<Future<T>> calls;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -183,7 +183,7 @@ public final class EndpointCommands {
       Future<T> done = calls.get(i);
       if (done.state() == Future.State.SUCCESS) {
         results.add(done.resultNow());
-      } else if (done.exceptionNow() instanceof CtlFailure failure) {
+      } else if (done.exceptionNow() instanceof ClientFailure failure) {
         errors.add(failure.text());
         invocation.printError(
             "Failed to get the %s of endpoint %s (%s)"

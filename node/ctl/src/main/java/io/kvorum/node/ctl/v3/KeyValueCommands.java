@@ -6,7 +6,7 @@ import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.format.Printout;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.client.keys.KeySpan;
 import io.kvorum.node.proto.etcd.CompactionRequest;
@@ -78,35 +78,35 @@ public final class KeyValueCommands {
 
   private KeyValueCommands() {}
 
-  private static void get(Invocation invocation) throws CtlFailure, IOException {
+  private static void get(Invocation invocation) throws ClientFailure, IOException {
     RangeRequest request = rangeRequest(invocation.flags(), invocation.arguments());
     boolean valuesOnly = invocation.flags().on("print-value-only");
     if (invocation.flags().on("count-only") && !invocation.asFields()) {
-      throw CtlFailure.badArguments("--count-only is only for `--write-out=fields`");
+      throw ClientFailure.badArguments("--count-only is only for `--write-out=fields`");
     }
     if (valuesOnly && !invocation.plain()) {
-      throw CtlFailure.badArguments("print-value-only is only for `--write-out=simple`");
+      throw ClientFailure.badArguments("print-value-only is only for `--write-out=simple`");
     }
     var response = invocation.read(KVGrpc.getRangeMethod(), request);
     invocation.print(new Printout.KeyValues(response, valuesOnly));
   }
 
-  private static void put(Invocation invocation) throws CtlFailure, IOException {
+  private static void put(Invocation invocation) throws ClientFailure, IOException {
     PutRequest request =
         putRequest(invocation.flags(), invocation.arguments(), invocation.console().input());
     var response = invocation.write(KVGrpc.getPutMethod(), request);
     invocation.print(new Printout.KeyValues(response));
   }
 
-  private static void delete(Invocation invocation) throws CtlFailure, IOException {
+  private static void delete(Invocation invocation) throws ClientFailure, IOException {
     DeleteRangeRequest request = deleteRequest(invocation.flags(), invocation.arguments());
     var response = invocation.write(KVGrpc.getDeleteRangeMethod(), request);
     invocation.print(new Printout.KeyValues(response));
   }
 
-  private static void compact(Invocation invocation) throws CtlFailure, IOException {
+  private static void compact(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "compaction command needs 1 argument");
-    long revision = GoText.integer(invocation.argument(0), 10, CtlFailure::error);
+    long revision = GoText.integer(invocation.argument(0), 10, ClientFailure::error);
     var request =
         CompactionRequest.newBuilder()
             .setRevision(revision)
@@ -116,7 +116,7 @@ public final class KeyValueCommands {
     invocation.println("compacted revision " + revision);
   }
 
-  static RangeRequest rangeRequest(FlagValues flags, List<ByteString> arguments) throws CtlFailure {
+  static RangeRequest rangeRequest(FlagValues flags, List<ByteString> arguments) throws ClientFailure {
     var request =
         RangeRequest.newBuilder()
             .setLimit(flags.number("limit"))
@@ -130,7 +130,7 @@ public final class KeyValueCommands {
             .setSortOrder(sortOrder(flags.text("order")))
             .setSortTarget(sortTarget(flags.text("sort-by")));
     if (flags.on("keys-only") && flags.on("count-only")) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
     }
     request.setSerializable(!isLinearizable(flags));
@@ -142,52 +142,52 @@ public final class KeyValueCommands {
     return request.setKey(range.start()).setRangeEnd(range.end()).build();
   }
 
-  static boolean isLinearizable(FlagValues flags) throws CtlFailure {
+  static boolean isLinearizable(FlagValues flags) throws ClientFailure {
     return switch (flags.text("consistency")) {
       case "l" -> true;
       case "s" -> false;
       case String other ->
-          throw CtlFailure.badFeature("unknown consistency flag " + GoText.quote(other));
+          throw ClientFailure.badFeature("unknown consistency flag " + GoText.quote(other));
     };
   }
 
-  private static RangeRequest.SortOrder sortOrder(String text) throws CtlFailure {
+  private static RangeRequest.SortOrder sortOrder(String text) throws ClientFailure {
     return switch (text.toUpperCase(Locale.ROOT)) {
       case "" -> RangeRequest.SortOrder.NONE;
       case "ASCEND" -> RangeRequest.SortOrder.ASCEND;
       case "DESCEND" -> RangeRequest.SortOrder.DESCEND;
-      default -> throw CtlFailure.badFeature("bad sort order " + text);
+      default -> throw ClientFailure.badFeature("bad sort order " + text);
     };
   }
 
-  private static RangeRequest.SortTarget sortTarget(String text) throws CtlFailure {
+  private static RangeRequest.SortTarget sortTarget(String text) throws ClientFailure {
     return switch (text.toUpperCase(Locale.ROOT)) {
       case "", "KEY" -> RangeRequest.SortTarget.KEY;
       case "CREATE" -> RangeRequest.SortTarget.CREATE;
       case "MODIFY" -> RangeRequest.SortTarget.MOD;
       case "VALUE" -> RangeRequest.SortTarget.VALUE;
       case "VERSION" -> RangeRequest.SortTarget.VERSION;
-      default -> throw CtlFailure.badFeature("bad sort target " + text);
+      default -> throw ClientFailure.badFeature("bad sort target " + text);
     };
   }
 
   static DeleteRangeRequest deleteRequest(FlagValues flags, List<ByteString> arguments)
-      throws CtlFailure {
+      throws ClientFailure {
     return range("del", flags, arguments).delete().setPrevKv(flags.on("prev-kv")).build();
   }
 
   static PutRequest putRequest(FlagValues flags, List<ByteString> arguments, InputStream input)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     if (arguments.isEmpty()) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "put command needs 1 argument and input from stdin or 2 arguments");
     }
     boolean ignoreValue = flags.on("ignore-value");
     if (ignoreValue && arguments.size() > 1) {
-      throw CtlFailure.badArguments("put command needs only 1 argument when 'ignore-value' is set");
+      throw ClientFailure.badArguments("put command needs only 1 argument when 'ignore-value' is set");
     }
     if (arguments.size() > 2) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "put command takes one key and one value (quote a value that contains spaces)");
     }
     long lease = LeaseCommands.leaseId(flags.text("lease"), "");
@@ -204,29 +204,29 @@ public final class KeyValueCommands {
     return request.build();
   }
 
-  private static ByteString valueFrom(InputStream input) throws CtlFailure, IOException {
+  private static ByteString valueFrom(InputStream input) throws ClientFailure, IOException {
     ByteString value = ByteString.readFrom(input);
     if (value.isEmpty()) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "put command needs 1 argument and input from stdin or 2 arguments");
     }
     return value;
   }
 
   private static KeySpan range(String command, FlagValues flags, List<ByteString> arguments)
-      throws CtlFailure {
+      throws ClientFailure {
     if (flags.on("prefix") && flags.on("from-key")) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "`--prefix` and `--from-key` cannot be set at the same time, choose one");
     }
     if (arguments.isEmpty() || arguments.size() > 2) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           command + " command needs one argument as key and an optional argument as range_end");
     }
 
     boolean open = flags.on("prefix") || flags.on("from-key");
     if (open && arguments.size() > 1) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "too many arguments, only accept one argument when `--prefix` or `--from-key` is set");
     }
     return KeySpan.of(arguments, flags.on("prefix"), flags.on("from-key"));

@@ -4,7 +4,7 @@ import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.format.Printout;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
@@ -40,39 +40,39 @@ public final class LeaseCommands {
 
   private LeaseCommands() {}
 
-  private static void grant(Invocation invocation) throws CtlFailure, IOException {
+  private static void grant(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "lease grant command needs TTL argument");
     long seconds =
         GoText.integer(
-            invocation.argument(0), 10, why -> CtlFailure.badArguments("bad TTL (" + why + ")"));
+            invocation.argument(0), 10, why -> ClientFailure.badArguments("bad TTL (" + why + ")"));
     var request = LeaseGrantRequest.newBuilder().setTTL(seconds).build();
     try {
       var lease = invocation.write(LeaseGrpc.getLeaseGrantMethod(), request);
       invocation.print(
           lease, "lease %016x granted with TTL(%ds)".formatted(lease.getID(), lease.getTTL()));
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       throw wrapped(e, "failed to grant lease");
     }
   }
 
-  private static void revoke(Invocation invocation) throws CtlFailure, IOException {
+  private static void revoke(Invocation invocation) throws ClientFailure, IOException {
     long id = leaseId(invocation, "lease revoke command needs 1 argument");
     var request = LeaseRevokeRequest.newBuilder().setID(id).build();
     try {
       var response = invocation.write(LeaseGrpc.getLeaseRevokeMethod(), request);
       invocation.print(response, "lease %016x revoked".formatted(id));
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       throw wrapped(e, "failed to revoke lease");
     }
   }
 
-  private static CtlFailure wrapped(CtlFailure failure, String what) {
+  private static ClientFailure wrapped(ClientFailure failure, String what) {
     return failure.exitCode().equals(ExitStatus.ERROR)
-        ? CtlFailure.error(what + " (" + failure.text() + ")")
+        ? ClientFailure.error(what + " (" + failure.text() + ")")
         : failure;
   }
 
-  private static void timeToLive(Invocation invocation) throws CtlFailure, IOException {
+  private static void timeToLive(Invocation invocation) throws ClientFailure, IOException {
     long id = leaseId(invocation, "lease timetolive command needs lease ID as argument");
     boolean keys = invocation.flags().on("keys");
     var request = LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build();
@@ -80,7 +80,7 @@ public final class LeaseCommands {
     invocation.print(new Printout.LeaseTimeToLive(response, keys));
   }
 
-  private static void list(Invocation invocation) throws CtlFailure, IOException {
+  private static void list(Invocation invocation) throws ClientFailure, IOException {
     var request = LeaseLeasesRequest.getDefaultInstance();
     var response = invocation.read(LeaseGrpc.getLeaseLeasesMethod(), request);
     var lines = new ArrayList<>(List.of("found " + response.getLeasesCount() + " leases"));
@@ -88,23 +88,23 @@ public final class LeaseCommands {
     invocation.print(response, lines);
   }
 
-  private static void keepAlive(Invocation invocation) throws CtlFailure, IOException {
+  private static void keepAlive(Invocation invocation) throws ClientFailure, IOException {
     long id = leaseId(invocation, "lease keep-alive command needs lease ID as argument");
     new LeaseRenewer(invocation, invocation.client(), id).run();
   }
 
-  private static long leaseId(Invocation invocation, String ifMissing) throws CtlFailure {
+  private static long leaseId(Invocation invocation, String ifMissing) throws ClientFailure {
     invocation.requireArguments(1, ifMissing);
     return leaseId(invocation.argument(0), "arg ");
   }
 
   /// Parses a hexadecimal lease ID. `source` goes into etcdctl's error message.
-  static long leaseId(String text, String source) throws CtlFailure {
+  static long leaseId(String text, String source) throws ClientFailure {
     return GoText.integer(
         text,
         16,
         why ->
-            CtlFailure.badArguments(
+            ClientFailure.badArguments(
                 "bad lease ID " + source + "(" + why + "), expecting ID in Hex"));
   }
 }

@@ -7,7 +7,7 @@ import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
@@ -46,11 +46,11 @@ final class LeaseRenewer {
     this.id = id;
   }
 
-  void run() throws CtlFailure, ConsoleOutput.Closed {
+  void run() throws ClientFailure, ConsoleOutput.Closed {
     if (invocation.flags().on("once")) {
       LeaseKeepAliveResponse response = once();
       if (response.getTTL() <= 0) {
-        throw CtlFailure.of(ExitStatus.BAD_CONNECTION, "etcdserver: requested lease not found");
+        throw ClientFailure.of(ExitStatus.BAD_CONNECTION, "etcdserver: requested lease not found");
       }
       print(response);
       return;
@@ -67,7 +67,7 @@ final class LeaseRenewer {
   }
 
   /// Renews the lease once, within the command timeout.
-  LeaseKeepAliveResponse once() throws CtlFailure, ConsoleOutput.Closed {
+  LeaseKeepAliveResponse once() throws ClientFailure, ConsoleOutput.Closed {
     long end = System.nanoTime() + invocation.settings().commandTimeout().toNanos();
     Status last = Status.DEADLINE_EXCEEDED;
     while (System.nanoTime() < end) {
@@ -84,7 +84,7 @@ final class LeaseRenewer {
           last = ended.status();
           if (last.getCode() != Status.Code.UNAVAILABLE
               && !client.maybeLogInAgain(ErrorType.of(last))) {
-            throw CtlFailure.of(ExitStatus.BAD_CONNECTION, RpcErrors.text(last));
+            throw ClientFailure.of(ExitStatus.BAD_CONNECTION, RpcErrors.text(last));
           }
           client.next();
         }
@@ -94,12 +94,12 @@ final class LeaseRenewer {
       invocation.printError(
           "endpoint " + client.endpoint().text() + ": " + RpcErrors.connectionText(last));
     }
-    throw CtlFailure.of(ExitStatus.BAD_CONNECTION, "context deadline exceeded");
+    throw ClientFailure.of(ExitStatus.BAD_CONNECTION, "context deadline exceeded");
   }
 
   /// Renews until the lease is gone, and returns the last response. Returns null if the stream
   /// breaks.
-  private @Nullable LeaseKeepAliveResponse renewForever() throws CtlFailure, ConsoleOutput.Closed {
+  private @Nullable LeaseKeepAliveResponse renewForever() throws ClientFailure, ConsoleOutput.Closed {
     signals.clear();
     StreamObserver<LeaseKeepAliveRequest> requests = open(client);
     while (true) {
@@ -107,7 +107,7 @@ final class LeaseRenewer {
       switch (await(Long.MAX_VALUE)) {
         case Signal.Ended ended -> {
           if (!retriable(ended.status()) && !client.maybeLogInAgain(ErrorType.of(ended.status()))) {
-            throw CtlFailure.error(RpcErrors.text(ended.status()));
+            throw ClientFailure.error(RpcErrors.text(ended.status()));
           }
           return null;
         }
@@ -125,7 +125,7 @@ final class LeaseRenewer {
     }
   }
 
-  private void print(LeaseKeepAliveResponse lease) throws CtlFailure, ConsoleOutput.Closed {
+  private void print(LeaseKeepAliveResponse lease) throws ClientFailure, ConsoleOutput.Closed {
     invocation.print(
         lease, "lease %016x keepalived with TTL(%d)".formatted(lease.getID(), lease.getTTL()));
   }
@@ -161,12 +161,12 @@ final class LeaseRenewer {
     }
   }
 
-  private Signal await(long nanos) throws CtlFailure {
+  private Signal await(long nanos) throws ClientFailure {
     try {
       Signal signal = signals.poll(nanos, TimeUnit.NANOSECONDS);
       return signal == null ? new Signal.Ended(Status.UNAVAILABLE) : signal;
     } catch (InterruptedException e) {
-      throw CtlFailure.interrupted();
+      throw ClientFailure.interrupted();
     }
   }
 }

@@ -8,7 +8,7 @@ import io.kvorum.node.cli.terminal.ShutdownSignals;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
@@ -48,7 +48,7 @@ final class LeaseSession implements AutoCloseable {
   }
 
   /// Grants a lease. The calling thread is interrupted when the session ends.
-  static LeaseSession begin(Invocation invocation, long ttlSeconds) throws CtlFailure, IOException {
+  static LeaseSession begin(Invocation invocation, long ttlSeconds) throws ClientFailure, IOException {
     var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
     Client client = invocation.client();
     var granted = client.write(LeaseGrpc.getLeaseGrantMethod(), request);
@@ -80,7 +80,7 @@ final class LeaseSession implements AutoCloseable {
           return;
         }
         renewed = System.nanoTime();
-      } catch (CtlFailure | IOException failed) {
+      } catch (ClientFailure | IOException failed) {
         if (System.nanoTime() - renewed >= ttlNanos) {
           end(End.LEASE_LOST);
           return;
@@ -91,15 +91,15 @@ final class LeaseSession implements AutoCloseable {
 
   /// Makes a blocking call without a deadline, with endpoint failover.
   ///
-  /// @throws CtlFailure if the call is rejected or the session ends first
-  <T> T await(Function<Channel, T> call) throws CtlFailure, IOException {
+  /// @throws ClientFailure if the call is rejected or the session ends first
+  <T> T await(Function<Channel, T> call) throws ClientFailure, IOException {
     while (true) {
       try {
         return call.apply(invocation.client().stream());
       } catch (StatusRuntimeException e) {
         End why = end;
         if (why != null) {
-          throw CtlFailure.error(why == End.SIGNAL ? "context canceled" : "session expired");
+          throw ClientFailure.error(why == End.SIGNAL ? "context canceled" : "session expired");
         }
         failOver(e);
       }
@@ -108,11 +108,11 @@ final class LeaseSession implements AutoCloseable {
 
   /// Switches to the next endpoint after a failed call.
   ///
-  /// @throws CtlFailure if the error is not retriable
-  void failOver(StatusRuntimeException broken) throws CtlFailure, IOException {
+  /// @throws ClientFailure if the error is not retriable
+  void failOver(StatusRuntimeException broken) throws ClientFailure, IOException {
     if (broken.getStatus().getCode() != Status.Code.UNAVAILABLE
         && !invocation.client().maybeLogInAgain(ErrorType.of(broken.getStatus()))) {
-      throw CtlFailure.error(RpcErrors.text(broken.getStatus()));
+      throw ClientFailure.error(RpcErrors.text(broken.getStatus()));
     }
     LockSupport.parkNanos(RECONNECT_PAUSE.toNanos());
     invocation.client().next();
@@ -134,7 +134,7 @@ final class LeaseSession implements AutoCloseable {
 
   /// Revokes the lease, which deletes its keys.
   @Override
-  public void close() throws CtlFailure, IOException {
+  public void close() throws ClientFailure, IOException {
     renewer.interrupt();
     // Clear the interrupt flag, or it would cancel the revocation.
     boolean _ = Thread.interrupted();

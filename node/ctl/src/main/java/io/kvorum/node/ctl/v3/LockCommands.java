@@ -8,7 +8,7 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.cli.terminal.ChildProcess;
 import io.kvorum.node.cli.terminal.Console;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.election.CampaignRequest;
@@ -54,9 +54,9 @@ public final class LockCommands {
 
   private LockCommands() {}
 
-  private static void lock(Invocation invocation) throws CtlFailure, IOException {
+  private static void lock(Invocation invocation) throws ClientFailure, IOException {
     if (invocation.arguments().isEmpty()) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "lock takes a lock name argument and an optional command to execute");
     }
     List<String> command = invocation.argumentTexts();
@@ -70,17 +70,17 @@ public final class LockCommands {
       } else {
         show(invocation, lock.getKey(), "lock lost on init");
         if (session.awaitEnd() == LeaseSession.End.LEASE_LOST) {
-          throw CtlFailure.error("session expired");
+          throw ClientFailure.error("session expired");
         }
       }
     }
     if (!code.equals(ExitStatus.OK)) {
-      throw CtlFailure.of(code, "");
+      throw ClientFailure.of(code, "");
     }
   }
 
   private static ExitStatus run(List<String> command, LockResponse lock, Console console)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var environment =
         Map.of(
             "ETCD_LOCK_KEY",
@@ -90,35 +90,35 @@ public final class LockCommands {
     try {
       return new ExitStatus(ChildProcess.run(command, environment, console));
     } catch (ChildProcess.CannotStart e) {
-      throw CtlFailure.error(
+      throw ClientFailure.error(
           "exec: " + GoText.quote(command.getFirst()) + ": executable file not found in $PATH");
     }
   }
 
   /// Prints the key that is held.
   private static void show(Invocation invocation, ByteString key, String lost)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var request = RangeRequest.newBuilder().setKey(key).build();
     RangeResponse found = invocation.read(KVGrpc.getRangeMethod(), request);
     if (found.getKvsCount() == 0) {
-      throw CtlFailure.error(lost);
+      throw ClientFailure.error(lost);
     }
     invocation.print(new Printout.KeyValues(found));
     invocation.console().output().flush();
   }
 
-  private static void elect(Invocation invocation) throws CtlFailure, IOException {
+  private static void elect(Invocation invocation) throws ClientFailure, IOException {
     List<ByteString> arguments = invocation.arguments();
     if (arguments.size() != 1 && arguments.size() != 2) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "elect takes one election name argument and an optional proposal argument");
     }
     boolean listens = invocation.flags().on("listen");
     if (arguments.size() == 1 && !listens) {
-      throw CtlFailure.badArguments("no proposal argument but -l not set");
+      throw ClientFailure.badArguments("no proposal argument but -l not set");
     }
     if (arguments.size() == 2 && listens) {
-      throw CtlFailure.badArguments("proposal given but -l is set");
+      throw ClientFailure.badArguments("proposal given but -l is set");
     }
     try (var session = LeaseSession.begin(invocation, ELECTION_TTL_SECONDS)) {
       if (listens) {
@@ -132,7 +132,7 @@ public final class LockCommands {
 
   private static void campaign(
       Invocation invocation, LeaseSession session, ByteString name, ByteString proposal)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var request =
         CampaignRequest.newBuilder()
             .setName(name)
@@ -145,14 +145,14 @@ public final class LockCommands {
             .getLeader();
     show(invocation, place.getKey(), "elect: session expired");
     if (session.awaitEnd() == LeaseSession.End.LEASE_LOST) {
-      throw CtlFailure.error("elect: session expired");
+      throw ClientFailure.error("elect: session expired");
     }
   }
 
   /// Prints each new leader until the session ends. Fails over to another endpoint if the stream
   /// breaks.
   private static void listen(Invocation invocation, LeaseSession session, LeaderRequest request)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     long printed = 0;
     while (session.isAlive()) {
       Iterator<LeaderResponse> leaders =
@@ -172,12 +172,12 @@ public final class LockCommands {
       }
     }
     if (session.awaitEnd() == LeaseSession.End.LEASE_LOST) {
-      throw CtlFailure.error("elect lost");
+      throw ClientFailure.error("elect lost");
     }
   }
 
   private static void print(Invocation invocation, LeaderResponse leader)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var found = RangeResponse.newBuilder().setHeader(leader.getHeader()).addKvs(leader.getKv());
     invocation.print(new Printout.KeyValues(found.build()));
     invocation.console().output().flush();

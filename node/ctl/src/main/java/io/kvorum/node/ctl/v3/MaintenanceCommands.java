@@ -3,7 +3,7 @@ package io.kvorum.node.ctl.v3;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
@@ -68,9 +68,9 @@ public final class MaintenanceCommands {
 
   private MaintenanceCommands() {}
 
-  private static void moveLeader(Invocation invocation) throws CtlFailure, IOException {
+  private static void moveLeader(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(1, "move-leader command needs 1 argument");
-    long target = GoText.unsigned(invocation.argument(0), 16, CtlFailure::badArguments);
+    long target = GoText.unsigned(invocation.argument(0), 16, ClientFailure::badArguments);
     var request = MoveLeaderRequest.newBuilder().setTargetID(target).build();
     for (Client client : invocation.client().each()) {
       StatusResponse status = EndpointCommands.status(client);
@@ -82,21 +82,21 @@ public final class MaintenanceCommands {
         return;
       }
     }
-    throw CtlFailure.badArguments(
+    throw ClientFailure.badArguments(
         "no leader endpoint given at " + invocation.client().describeEndpoints());
   }
 
-  private static void alarms(Invocation invocation) throws CtlFailure, IOException {
+  private static void alarms(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "alarm list command accepts no arguments");
     print(invocation, alarms(invocation.client()));
   }
 
-  static AlarmResponse alarms(Client client) throws CtlFailure, IOException {
+  static AlarmResponse alarms(Client client) throws ClientFailure, IOException {
     var request = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET).build();
     return client.read(MaintenanceGrpc.getAlarmMethod(), request);
   }
 
-  private static void disarm(Invocation invocation) throws CtlFailure, IOException {
+  private static void disarm(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "alarm disarm command accepts no arguments");
     var disarmed = AlarmResponse.newBuilder();
     for (AlarmMember alarm : alarms(invocation.client()).getAlarmsList()) {
@@ -113,7 +113,7 @@ public final class MaintenanceCommands {
   }
 
   private static void print(Invocation invocation, AlarmResponse alarms)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var lines = new ArrayList<String>();
     for (AlarmMember alarm : alarms.getAlarmsList()) {
       String member = Long.toUnsignedString(alarm.getMemberID());
@@ -122,7 +122,7 @@ public final class MaintenanceCommands {
     invocation.print(alarms, lines);
   }
 
-  private static void defragment(Invocation invocation) throws CtlFailure, IOException {
+  private static void defragment(Invocation invocation) throws ClientFailure, IOException {
     boolean failed = false;
     for (Client client : EndpointCommands.clients(invocation)) {
       long start = System.nanoTime();
@@ -138,7 +138,7 @@ public final class MaintenanceCommands {
       }
     }
     if (failed) {
-      throw CtlFailure.error("");
+      throw ClientFailure.error("");
     }
   }
 
@@ -149,16 +149,16 @@ public final class MaintenanceCommands {
           client.write(
               MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
       return Optional.empty();
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       return Optional.of(e.text());
     }
   }
 
   private static void downgrade(Invocation invocation, DowngradeAction action)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     int wanted = action == DowngradeAction.CANCEL ? 0 : 1;
     if (invocation.arguments().size() < wanted) {
-      throw CtlFailure.badArguments("TARGET_VERSION not provided");
+      throw ClientFailure.badArguments("TARGET_VERSION not provided");
     }
     invocation.requireArguments(wanted, "too many arguments");
     String version = wanted == 0 ? "" : invocation.argument(0);

@@ -6,7 +6,7 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.Member;
@@ -56,23 +56,23 @@ public final class MemberCommands {
 
   private MemberCommands() {}
 
-  private static void list(Invocation invocation) throws CtlFailure, IOException {
+  private static void list(Invocation invocation) throws ClientFailure, IOException {
     boolean linearizable = KeyValueCommands.isLinearizable(invocation.flags());
     invocation.print(new Printout.MemberList(list(invocation.client(), linearizable)));
   }
 
   static MemberListResponse list(Client client, boolean linearizable)
-      throws CtlFailure, ConsoleOutput.Closed {
+      throws ClientFailure, ConsoleOutput.Closed {
     var request = MemberListRequest.newBuilder().setLinearizable(linearizable).build();
     return client.read(ClusterGrpc.getMemberListMethod(), request);
   }
 
-  private static void add(Invocation invocation) throws CtlFailure, IOException {
+  private static void add(Invocation invocation) throws ClientFailure, IOException {
     if (invocation.arguments().isEmpty()) {
-      throw CtlFailure.badArguments("member name not provided");
+      throw ClientFailure.badArguments("member name not provided");
     }
     if (invocation.arguments().size() > 1) {
-      throw CtlFailure.badArguments("too many arguments");
+      throw ClientFailure.badArguments("too many arguments");
     }
     String urls = peerUrls(invocation);
     var request =
@@ -106,14 +106,14 @@ public final class MemberCommands {
     output.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
   }
 
-  private static void remove(Invocation invocation) throws CtlFailure, IOException {
+  private static void remove(Invocation invocation) throws ClientFailure, IOException {
     long id = memberId(invocation);
     var request = MemberRemoveRequest.newBuilder().setID(id).build();
     var response = invocation.write(ClusterGrpc.getMemberRemoveMethod(), request);
     invocation.print(response, changed(id, "removed from", response.getHeader()));
   }
 
-  private static void update(Invocation invocation) throws CtlFailure, IOException {
+  private static void update(Invocation invocation) throws ClientFailure, IOException {
     long id = memberId(invocation);
     var request =
         MemberUpdateRequest.newBuilder()
@@ -124,52 +124,52 @@ public final class MemberCommands {
     invocation.print(response, changed(id, "updated in", response.getHeader()));
   }
 
-  private static void promote(Invocation invocation) throws CtlFailure, IOException {
+  private static void promote(Invocation invocation) throws ClientFailure, IOException {
     long id = memberId(invocation);
     var request = MemberPromoteRequest.newBuilder().setID(id).build();
     var response = invocation.write(ClusterGrpc.getMemberPromoteMethod(), request);
     invocation.print(response, changed(id, "promoted in", response.getHeader()));
   }
 
-  private static long memberId(Invocation invocation) throws CtlFailure {
+  private static long memberId(Invocation invocation) throws ClientFailure {
     invocation.requireArguments(1, "member ID is not provided");
     return GoText.unsigned(
         invocation.argument(0),
         16,
-        why -> CtlFailure.badArguments("bad member ID arg (" + why + "), expecting ID in Hex"));
+        why -> ClientFailure.badArguments("bad member ID arg (" + why + "), expecting ID in Hex"));
   }
 
   private static String changed(long member, String how, ResponseHeader header) {
     return "Member %16x %s cluster %16x".formatted(member, how, header.getClusterId());
   }
 
-  private static String peerUrls(Invocation invocation) throws CtlFailure {
+  private static String peerUrls(Invocation invocation) throws ClientFailure {
     String urls = invocation.flags().text("peer-urls");
     if (urls.isEmpty()) {
-      throw CtlFailure.badArguments("member peer urls not provided");
+      throw ClientFailure.badArguments("member peer urls not provided");
     }
     return urls;
   }
 
   /// Splits and validates peer URLs: known scheme, host and port, no path.
-  public static List<String> checked(String urls) throws CtlFailure {
+  public static List<String> checked(String urls) throws ClientFailure {
     List<String> parts = List.of(urls.split(",", -1));
     for (String url : parts) {
       URI parsed;
       try {
         parsed = new URI(url);
       } catch (URISyntaxException e) {
-        throw CtlFailure.error("URL is malformed: " + e.getMessage());
+        throw ClientFailure.error("URL is malformed: " + e.getMessage());
       }
       if (parsed.getScheme() == null || !SCHEMES.contains(parsed.getScheme())) {
-        throw CtlFailure.error("URL scheme must be http, https, unix, or unixs: " + url);
+        throw ClientFailure.error("URL scheme must be http, https, unix, or unixs: " + url);
       }
       boolean onNetwork = parsed.getScheme().startsWith("http");
       if (onNetwork && !HOST_AND_PORT.matcher(String.valueOf(parsed.getRawAuthority())).matches()) {
-        throw CtlFailure.error("URL address does not have the form \"host:port\": " + url);
+        throw ClientFailure.error("URL address does not have the form \"host:port\": " + url);
       }
       if (onNetwork && !parsed.getPath().isEmpty()) {
-        throw CtlFailure.error("URL must not contain a path: " + url);
+        throw ClientFailure.error("URL must not contain a path: " + url);
       }
     }
     return parts;

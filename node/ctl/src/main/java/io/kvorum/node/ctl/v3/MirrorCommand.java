@@ -9,8 +9,8 @@ import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ClientEndpoint;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.cluster.CtlConfig;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.cluster.ClientConfig;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.ChangeFeed;
 import io.kvorum.node.client.keys.KeyPager;
 import io.kvorum.node.client.keys.KeySpan;
@@ -70,12 +70,12 @@ public final class MirrorCommand {
     this.batch = new TxnBatch(limits, target::commitOnce);
   }
 
-  private static void run(Invocation invocation) throws CtlFailure, IOException {
+  private static void run(Invocation invocation) throws ClientFailure, IOException {
     FlagValues flags = invocation.flags();
     invocation.requireArguments(1, "make-mirror takes one destination argument");
     String targetPrefix = flags.text("dest-prefix");
     if (flags.on("no-dest-prefix") && !targetPrefix.isEmpty()) {
-      throw CtlFailure.badArguments(
+      throw ClientFailure.badArguments(
           "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
     }
     String prefix = flags.text("prefix");
@@ -83,8 +83,8 @@ public final class MirrorCommand {
       targetPrefix = prefix;
     }
     List<ClientEndpoint> destination =
-        CtlConfig.endpoints(List.of(invocation.argument(0).split(",", -1)));
-    CtlConfig other = SecondClusterFlags.settings(invocation, "dest-", destination);
+        ClientConfig.endpoints(List.of(invocation.argument(0).split(",", -1)));
+    ClientConfig other = SecondClusterFlags.settings(invocation, "dest-", destination);
     try (Client target = invocation.open(other)) {
       KeySpan scope = KeySpan.prefix(ByteString.copyFromUtf8(prefix));
       var mirror =
@@ -99,7 +99,7 @@ public final class MirrorCommand {
   }
 
   /// Runs until it fails or the process exits.
-  private void mirror(long from, ConsoleOutput output) throws CtlFailure, IOException {
+  private void mirror(long from, ConsoleOutput output) throws ClientFailure, IOException {
     Thread reporter = Thread.ofVirtual().start(() -> printTotals(output));
     try {
       follow(from > 1 ? from : copy() + 1);
@@ -124,7 +124,7 @@ public final class MirrorCommand {
   }
 
   /// Copies the current keys and returns their revision.
-  private long copy() throws CtlFailure, IOException {
+  private long copy() throws ClientFailure, IOException {
     long revision = source.revision();
     var pages = new KeyPager(source, revision);
 
@@ -135,7 +135,7 @@ public final class MirrorCommand {
     return revision;
   }
 
-  private void follow(long from) throws CtlFailure, IOException {
+  private void follow(long from) throws ClientFailure, IOException {
     try (var feed = new ChangeFeed(source, from)) {
       while (true) {
         switch (feed.next(POLL_TIMEOUT)) {

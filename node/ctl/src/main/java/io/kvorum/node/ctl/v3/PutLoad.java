@@ -3,7 +3,7 @@ package io.kvorum.node.ctl.v3;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.cli.command.Invocation;
 import io.kvorum.node.client.cluster.Client;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import java.io.IOException;
@@ -52,17 +52,17 @@ final class PutLoad {
   }
 
   /// Puts at a fixed rate for a duration.
-  Result paced(int aSecond, Duration time) throws CtlFailure, IOException {
+  Result paced(int aSecond, Duration time) throws ClientFailure, IOException {
     long gap = TimeUnit.SECONDS.toNanos(1) / aSecond;
     return run(time.toNanos() / gap, gap, time.toNanos());
   }
 
   /// Puts a number of keys as fast as possible.
-  Result pairs(int count) throws CtlFailure, IOException {
+  Result pairs(int count) throws ClientFailure, IOException {
     return run(count, 0, Long.MAX_VALUE);
   }
 
-  private Result run(long puts, long gapNanos, long timeNanos) throws CtlFailure, IOException {
+  private Result run(long puts, long gapNanos, long timeNanos) throws ClientFailure, IOException {
     long start = System.nanoTime();
     var connections = new ArrayList<Client>();
     try {
@@ -78,7 +78,7 @@ final class PutLoad {
         thread.join();
       }
     } catch (InterruptedException e) {
-      throw CtlFailure.interrupted();
+      throw ClientFailure.interrupted();
     } finally {
       connections.forEach(Client::close);
     }
@@ -106,7 +106,7 @@ final class PutLoad {
       try {
         var _ = client.write(KVGrpc.getPutMethod(), request);
         succeeded(System.nanoTime() - began);
-      } catch (CtlFailure e) {
+      } catch (ClientFailure e) {
         failed(e.text());
       }
     }

@@ -10,7 +10,7 @@ import io.kvorum.node.cli.flags.ShellWords;
 import io.kvorum.node.cli.format.Printout;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.cli.terminal.LineReader;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
@@ -44,7 +44,7 @@ public final class TxnCommand {
 
   private TxnCommand() {}
 
-  private static void run(Invocation invocation) throws CtlFailure, IOException {
+  private static void run(Invocation invocation) throws ClientFailure, IOException {
     invocation.requireArguments(0, "txn command does not accept argument");
     var lines = new LineReader(invocation.console().input());
     var request = TxnRequest.newBuilder();
@@ -72,12 +72,12 @@ public final class TxnCommand {
     }
   }
 
-  private static List<String> group(LineReader lines) throws CtlFailure, IOException {
+  private static List<String> group(LineReader lines) throws ClientFailure, IOException {
     var group = new ArrayList<String>();
     while (true) {
       String line = lines.next();
       if (line == null) {
-        throw CtlFailure.invalidInput("EOF");
+        throw ClientFailure.invalidInput("EOF");
       }
       if (line.isBlank()) {
         return group;
@@ -86,23 +86,23 @@ public final class TxnCommand {
     }
   }
 
-  private static RequestOp operation(String line) throws CtlFailure, IOException {
+  private static RequestOp operation(String line) throws ClientFailure, IOException {
     List<String> words = ShellWords.split(line);
     String shown = FlagValues.bytes(line).toStringUtf8();
     if (words.size() < 2) {
-      throw CtlFailure.invalidInput("invalid txn compare request: " + shown);
+      throw ClientFailure.invalidInput("invalid txn compare request: " + shown);
     }
     if (REQUESTS.commands().stream().noneMatch(known -> known.path().equals(words.getFirst()))) {
-      throw CtlFailure.invalidInput("invalid txn request: " + shown);
+      throw ClientFailure.invalidInput("invalid txn request: " + shown);
     }
     CommandParser.Request parsed;
     try {
       parsed = REQUESTS.parse(words);
-    } catch (CtlFailure e) {
-      throw CtlFailure.invalidInput("invalid txn request: " + shown + " (" + e.text() + ")");
+    } catch (ClientFailure e) {
+      throw ClientFailure.invalidInput("invalid txn request: " + shown + " (" + e.text() + ")");
     }
     if (!(parsed instanceof CommandParser.Request.Run(ParsedCommand request))) {
-      throw CtlFailure.invalidInput("invalid txn request: " + shown);
+      throw ClientFailure.invalidInput("invalid txn request: " + shown);
     }
     var op = RequestOp.newBuilder();
     switch (request.command().path()) {

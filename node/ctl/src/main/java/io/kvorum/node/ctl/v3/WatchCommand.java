@@ -9,7 +9,7 @@ import io.kvorum.node.cli.flags.FlagSpec;
 import io.kvorum.node.cli.flags.FlagValues;
 import io.kvorum.node.cli.flags.ShellWords;
 import io.kvorum.node.cli.terminal.LineReader;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.keys.KeySpan;
 import java.io.IOException;
 import java.util.List;
@@ -42,7 +42,7 @@ public final class WatchCommand {
 
   private WatchCommand() {}
 
-  private static void run(Invocation invocation) throws CtlFailure, IOException {
+  private static void run(Invocation invocation) throws ClientFailure, IOException {
     var session = new WatchSession(invocation);
     if (invocation.flags().on("interactive")) {
       Thread.ofVirtual().start(() -> readLines(invocation, session));
@@ -56,26 +56,26 @@ public final class WatchCommand {
 
   private static void readLines(Invocation invocation, WatchSession session) {
     var lines = new LineReader(invocation.console().input());
-    CtlFailure end;
+    ClientFailure end;
     try {
       while (true) {
         String line = lines.next();
         if (line == null) {
-          end = CtlFailure.invalidInput("Error reading watch request line: EOF");
+          end = ClientFailure.invalidInput("Error reading watch request line: EOF");
           break;
         }
         session.offer(input(ShellWords.split(line), invocation.console().environment()));
       }
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       end = e;
     } catch (IOException e) {
-      end = CtlFailure.invalidInput("Error reading watch request line: " + e.getMessage());
+      end = ClientFailure.invalidInput("Error reading watch request line: " + e.getMessage());
     }
     session.offer(new WatchSession.Input.End(end));
   }
 
   private static WatchSession.Input input(List<String> words, Map<String, String> environment)
-      throws CtlFailure {
+      throws ClientFailure {
     String first = words.isEmpty() ? "" : FlagValues.bytes(words.getFirst()).toStringUtf8();
     if (first.equals("progress")) {
       return new WatchSession.Input.Progress();
@@ -96,14 +96,14 @@ public final class WatchCommand {
   }
 
   private static WatchSession.Watcher watcher(ParsedCommand line, Map<String, String> environment)
-      throws CtlFailure {
+      throws ClientFailure {
     FlagValues flags = line.flags();
     List<ByteString> keys = line.argumentsBeforeDash();
     String key = environment.getOrDefault(KEY, "");
     String end = environment.getOrDefault(END, "");
     if (!key.isEmpty()) {
       if (!keys.isEmpty()) {
-        throw CtlFailure.badArguments(
+        throw ClientFailure.badArguments(
             "bad number of arguments (found conflicting environment key)");
       }
       keys =
@@ -112,11 +112,11 @@ public final class WatchCommand {
               : List.of(FlagValues.bytes(key), FlagValues.bytes(end));
     }
     if (keys.isEmpty() || keys.size() > 2) {
-      throw CtlFailure.badArguments("bad number of arguments");
+      throw ClientFailure.badArguments("bad number of arguments");
     }
     boolean prefix = flags.on("prefix");
     if (prefix && keys.size() == 2) {
-      throw CtlFailure.badArguments("`range_end` and `--prefix` are mutually exclusive");
+      throw ClientFailure.badArguments("`range_end` and `--prefix` are mutually exclusive");
     }
     var request =
         KeySpan.of(keys, prefix, false)

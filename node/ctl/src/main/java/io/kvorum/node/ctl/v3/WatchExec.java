@@ -3,7 +3,7 @@ package io.kvorum.node.ctl.v3;
 import io.kvorum.node.cli.terminal.ChildProcess;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.GoText;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;
@@ -18,7 +18,7 @@ final class WatchExec {
 
   /// Waits for the command. If it fails, the watch ends.
   static void run(List<String> command, long revision, Event event, Console console)
-      throws CtlFailure, IOException {
+      throws ClientFailure, IOException {
     var environment =
         Map.of(
             "ETCD_WATCH_REVISION",
@@ -41,10 +41,10 @@ final class WatchExec {
     }
   }
 
-  private static CtlFailure failed(List<String> command, String why, Console console)
+  private static ClientFailure failed(List<String> command, String why, Console console)
       throws ConsoleOutput.Closed {
     String words = command.stream().map(GoText::quote).collect(Collectors.joining(" "));
     console.errors().line("command [" + words + "] error (" + why + ")");
-    return CtlFailure.error("");
+    return ClientFailure.error("");
   }
 }

@@ -7,7 +7,7 @@ import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
 import io.kvorum.node.client.ErrorType;
 import io.kvorum.node.client.RpcErrors;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.client.compat.ExitStatus;
 import io.kvorum.node.client.keys.FlowControlledWatch;
 import io.kvorum.node.client.keys.FlowControlledWatch.Delivery;
@@ -73,7 +73,7 @@ final class WatchSession {
     record Invalid(String text) implements Input {}
 
     /// The last input: how the session ends.
-    record End(CtlFailure failure) implements Input {}
+    record End(ClientFailure failure) implements Input {}
   }
 
   /// An item in the session's queue.
@@ -108,7 +108,7 @@ final class WatchSession {
   }
 
   /// Runs until it fails.
-  void run() throws CtlFailure, IOException {
+  void run() throws ClientFailure, IOException {
     while (true) {
       console.output().flush();
       console.errors().flush();
@@ -132,15 +132,15 @@ final class WatchSession {
     }
   }
 
-  private Signal take() throws CtlFailure {
+  private Signal take() throws ClientFailure {
     try {
       return signals.take();
     } catch (InterruptedException e) {
-      throw CtlFailure.interrupted();
+      throw ClientFailure.interrupted();
     }
   }
 
-  private void handle(Input input) throws CtlFailure, IOException {
+  private void handle(Input input) throws ClientFailure, IOException {
     switch (input) {
       case Input.Start(Watcher watcher) -> {
         // Opening the stream creates all unconfirmed watches, including this one.
@@ -153,12 +153,12 @@ final class WatchSession {
       }
       case Input.Progress _ -> (stream == null ? open() : stream).requestProgress();
       case Input.Invalid(String text) -> console.errors().line(text);
-      case Input.End(CtlFailure failure) -> throw failure;
+      case Input.End(ClientFailure failure) -> throw failure;
     }
   }
 
   /// Opens a stream at the current endpoint and resumes every watch.
-  private FlowControlledWatch open() throws CtlFailure, ConsoleOutput.Closed {
+  private FlowControlledWatch open() throws ClientFailure, ConsoleOutput.Closed {
     var confirmed = new ArrayList<>(live.values());
     live.clear();
     confirmed.reversed().forEach(asked::addFirst);
@@ -171,17 +171,17 @@ final class WatchSession {
     return opened;
   }
 
-  private void handleBroken(Status status) throws CtlFailure, IOException {
+  private void handleBroken(Status status) throws ClientFailure, IOException {
     if (status.getCode() != Status.Code.UNAVAILABLE && status.getCode() != Status.Code.INTERNAL) {
       console.errors().line("watch was canceled (" + RpcErrors.text(status) + ")");
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "watch is canceled by the server");
+      throw ClientFailure.of(ExitStatus.INTERRUPTED, "watch is canceled by the server");
     }
     LockSupport.parkNanos(RECONNECT_PAUSE.toNanos());
     invocation.client().next();
     open();
   }
 
-  private void handle(WatchResponse response) throws CtlFailure, IOException {
+  private void handle(WatchResponse response) throws ClientFailure, IOException {
     if (response.getCreated()) {
       handleCreated(response);
       return;
@@ -209,10 +209,10 @@ final class WatchSession {
     }
   }
 
-  private void handleCreated(WatchResponse response) throws CtlFailure, IOException {
+  private void handleCreated(WatchResponse response) throws ClientFailure, IOException {
     Watcher watcher = asked.poll();
     if (watcher == null) {
-      throw CtlFailure.error("the server created a watch that was not requested");
+      throw ClientFailure.error("the server created a watch that was not requested");
     }
     if (response.getCanceled()) {
       if (invocation.client().maybeLogInAgain(ErrorType.ofReason(response.getCancelReason()))) {
@@ -230,12 +230,12 @@ final class WatchSession {
     live.put(response.getWatchId(), watcher);
   }
 
-  private void handleCanceled(WatchResponse response) throws CtlFailure, ConsoleOutput.Closed {
+  private void handleCanceled(WatchResponse response) throws ClientFailure, ConsoleOutput.Closed {
     console.errors().line("watch was canceled (" + reason(response) + ")");
     invocation.print(
         new Printout.KeyValues(response.toBuilder().setCanceled(true).setCreated(false).build()));
     if (!interactive) {
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "watch is canceled by the server");
+      throw ClientFailure.of(ExitStatus.INTERRUPTED, "watch is canceled by the server");
     }
   }
 

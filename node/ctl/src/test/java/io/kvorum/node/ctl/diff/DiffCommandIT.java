@@ -84,9 +84,9 @@ final class DiffCommandIT {
         """
             .formatted(lease.replaceFirst("^0+", ""));
     for (int run = 0; run < 2; run++) {
-      CommandRun putBack = ctl("diff --from 7 --to 15 --prefix /a/ --revert");
-      assertThat(putBack.output()).isEqualTo(expected);
-      assertThat(putBack.exitCode()).isOne();
+      CommandRun revert = ctl("diff --from 7 --to 15 --prefix /a/ --revert");
+      assertThat(revert.output()).isEqualTo(expected);
+      assertThat(revert.exitCode()).isOne();
     }
     assertThat(read("/a/"))
         .isEqualTo(

@@ -9,7 +9,7 @@ import io.kvorum.node.cli.command.ParsedCommand;
 import io.kvorum.node.cli.command.Subcommand;
 import io.kvorum.node.cli.terminal.Console;
 import io.kvorum.node.cli.terminal.ConsoleOutput;
-import io.kvorum.node.client.compat.CtlFailure;
+import io.kvorum.node.client.compat.ClientFailure;
 import io.kvorum.node.ctl.CommandRun;
 import io.kvorum.testkit.EtcdServer;
 import java.io.ByteArrayOutputStream;
@@ -33,7 +33,7 @@ final class CheckCommandsIT {
   /// A check run on an invocation.
   @FunctionalInterface
   private interface Check {
-    void run(Invocation invocation) throws CtlFailure, IOException;
+    void run(Invocation invocation) throws ClientFailure, IOException;
   }
 
   private static String run(EtcdServer server, Subcommand command, Check check, String... words)
@@ -53,7 +53,7 @@ final class CheckCommandsIT {
     }
     try (var invocation = new Invocation(GlobalFlags.read(line.flags(), console), line, console)) {
       check.run(invocation);
-    } catch (CtlFailure e) {
+    } catch (ClientFailure e) {
       console.output().line("failed " + e.exitCode().number() + e.text());
     }
     console.output().flush();

@@ -41,15 +41,15 @@ public final class HostNameResolver extends NameResolver {
   @Override
   public void start(Listener2 heard) {
     listener = heard;
-    look();
+    poll();
   }
 
   @Override
   public void refresh() {
-    channel.execute(this::look);
+    channel.execute(this::poll);
   }
 
-  private void look() {
+  private void poll() {
     again = resolving;
     if (!resolving && listener != null) {
       resolving = true;
@@ -98,7 +98,7 @@ public final class HostNameResolver extends NameResolver {
                         : StatusOr.fromValue(found))
                 .build());
     if (again) {
-      look();
+      poll();
     }
   }
 

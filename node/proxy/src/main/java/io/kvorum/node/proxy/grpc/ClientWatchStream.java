@@ -42,7 +42,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   /// events against the connection that all clients of the proxy share.
   private static final long MAX_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final long LOOK_MILLIS = 500;
+  private static final long POLL_MILLIS = 500;
 
   private static final long NO_WATCH = -1;
 
@@ -357,17 +357,17 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     maybeCloseOwnStream();
     maybeReadOwnStream();
     unreadSinceNanos = shared.dependencies().nanoTime().getAsLong();
-    maybeLook();
+    maybePoll();
   }
 
-  private void maybeLook() {
+  private void maybePoll() {
     if (!looking && ownStream != null && !ownStreamIsRead) {
       looking = true;
-      shared.dependencies().later(this::look, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      shared.dependencies().later(this::poll, POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  private void look() {
+  private void poll() {
     looking = false;
     long unread = shared.dependencies().nanoTime().getAsLong() - unreadSinceNanos;
     if (ownStream != null && !ownStreamIsRead && !client.isReady() && unread >= MAX_UNREAD_NANOS) {
@@ -379,7 +379,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
         end(TOO_SLOW, new Metadata());
       }
     }
-    maybeLook();
+    maybePoll();
   }
 
   private List<ClientWatch> onOwnStream() {

@@ -9,7 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.kvorum.node.transport.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.netty.buffer.Unpooled;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -55,10 +55,10 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private volatile @Nullable ClientCall<RawMessage, RawMessage> member;
 
     /// Null if the response must come whole.
-    private final @Nullable ResponsePieces pieces =
-        limits.maySplit(method) ? ResponsePieces.OF_CALL.get() : null;
+    private final @Nullable ResponseChunks pieces =
+        limits.maySplit(method) ? ResponseChunks.OF_CALL.get() : null;
 
-    private final PieceBacklog backlog =
+    private final ChunkBacklog backlog =
         limits.backlog(() -> Objects.requireNonNull(pieces).refuse());
 
     /// Whether the call is closed or cancelled.
@@ -80,9 +80,9 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private ClientCall<RawMessage, RawMessage> member() {
       ClientCall<RawMessage, RawMessage> open = member;
       if (open == null) {
-        headers.discardAll(ResponsePieces.SPLIT);
+        headers.discardAll(ResponseChunks.SPLIT);
         if (pieces != null) {
-          headers.put(ResponsePieces.SPLIT, "true");
+          headers.put(ResponseChunks.SPLIT, "true");
         }
         open =
             members.newCall(
@@ -195,7 +195,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
       private final ClientCall<RawMessage, RawMessage> open;
 
       /// Takes the messages, if they are the pieces of one.
-      private @Nullable ResponsePieces joined;
+      private @Nullable ResponseChunks joined;
 
       /// The trailers must not overtake the last piece.
       private CompletableFuture<Boolean> lastSent = CompletableFuture.completedFuture(true);
@@ -209,7 +209,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
         if (over.get()) {
           return;
         }
-        String length = answered.get(ResponsePieces.SPLIT);
+        String length = answered.get(ResponseChunks.SPLIT);
         if (pieces == null || length == null) {
           client.sendHeaders(answered);
         } else if (Integer.parseInt(length) > limits.maxBytes()) {

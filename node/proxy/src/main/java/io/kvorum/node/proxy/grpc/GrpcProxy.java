@@ -71,7 +71,7 @@ public final class GrpcProxy implements AutoCloseable {
             own(config, dependencies, ports.memory()),
             method -> new ForwardingHandler(upstream.channel(), limits, method, keys.of(method)));
     metrics.grpc().register(services);
-    var pages = new ProxyPages(upstream, config.dialling(), metrics);
+    var pages = new ProxyHttpHandler(upstream, config.dialling(), metrics);
     ports.listen(
         new Listener(
             config.listen().toString(), config.listen().listenAddress(), tls == null, tls != null),

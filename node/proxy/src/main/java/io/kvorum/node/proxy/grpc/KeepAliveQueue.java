@@ -49,7 +49,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(7);
 
   /// How often renewals are checked for timeouts.
-  private static final long LOOK_MILLIS = 250;
+  private static final long POLL_MILLIS = 250;
 
   /// The pause before a new stream is opened after a loss. There may be no member at all.
   private static final long RETRY_MILLIS = 100;
@@ -148,7 +148,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     var renewal = new Renewal(lease, asked);
     lease.sentNanos = dependencies.nanoTime().getAsLong();
     open.add(renewal);
-    maybeLook();
+    maybePoll();
     return renewal;
   }
 
@@ -277,14 +277,14 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
 
   // ---- Timeouts
 
-  private void maybeLook() {
+  private void maybePoll() {
     if (!looking && !open.isEmpty()) {
       looking = true;
-      dependencies.later(this::look, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      dependencies.later(this::poll, POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  private void look() {
+  private void poll() {
     looking = false;
     long now = dependencies.nanoTime().getAsLong();
     for (Renewal renewal : List.copyOf(open)) {
@@ -294,7 +294,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
       giveUp(renewal);
     }
     sendQueued();
-    maybeLook();
+    maybePoll();
   }
 
   /// Fails a renewal that timed out. Its stream is closed too, because the member answers in order.

@@ -2,7 +2,7 @@ package io.kvorum.node.proxy.grpc;
 
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
-import io.kvorum.node.transport.metrics.MetricsPage;
+import io.kvorum.node.transport.metrics.MetricsEndpoint;
 import io.kvorum.node.transport.metrics.MetricsText;
 import io.kvorum.node.transport.metrics.ProcessMetrics;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
@@ -16,7 +16,7 @@ import java.util.function.DoubleSupplier;
 public final class ProxyMetrics implements MetricsText {
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
-  private final MetricsPage page = new MetricsPage(registry);
+  private final MetricsEndpoint page = new MetricsEndpoint(registry);
   private final GrpcMetrics grpc = new GrpcMetrics(registry, false);
 
   /// Open client watches.

@@ -25,7 +25,7 @@ final class ResponseLimits {
   private final Namespace namespace;
   private final long maxBytes;
   private final AtomicLong arrivingBytes = new AtomicLong();
-  private final Semaphore stallPermits = new Semaphore(PieceBacklog.MAX_STALLED);
+  private final Semaphore stallPermits = new Semaphore(ChunkBacklog.MAX_STALLED);
 
   /// How often too much has arrived. All large messages then fail: they share network buffers, so
   /// dropping only one of them frees nothing.
@@ -49,8 +49,8 @@ final class ResponseLimits {
   }
 
   /// Returns one for the current call.
-  PieceBacklog backlog(Runnable breakOff) {
-    return new PieceBacklog(memory.current(), stallPermits, breakOff);
+  ChunkBacklog backlog(Runnable breakOff) {
+    return new ChunkBacklog(memory.current(), stallPermits, breakOff);
   }
 
   /// Counts the responses of one call while they arrive.

@@ -10,7 +10,7 @@ import io.kvorum.node.net.json.JsonTrees;
 import io.kvorum.node.transport.http.BufferedBody;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.limits.Reservation;
 import io.kvorum.node.transport.limits.Upload;
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 
 /// Forwards HTTP requests from the client ports to the members of a cluster, and keeps its member
 /// list up to date.
-public final class V2Proxy implements HttpPages, AutoCloseable {
+public final class V2Proxy implements HttpHandler, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(V2Proxy.class);
 

@@ -28,7 +28,7 @@ import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
-import io.kvorum.node.transport.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.kvorum.testkit.Loopback;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -325,7 +325,7 @@ final class ScriptedUpstream implements AutoCloseable {
         return next.startCall(call, headers);
       }
       var split = new Metadata();
-      split.put(ResponsePieces.SPLIT, "1000");
+      split.put(ResponseChunks.SPLIT, "1000");
       call.sendHeaders(split);
       call.sendMessage(
           call.getMethodDescriptor()

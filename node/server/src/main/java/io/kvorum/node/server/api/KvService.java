@@ -348,9 +348,9 @@ public final class KvService implements BindableService {
                 || memory.isUnused()
                 || bytes <= later.prepaidBytes()
                 || memory.maybeAdd(bytes);
-        return !fits && later.maybeSend(Outcome.AnswerLeftOut.of(done));
+        return !fits && later.maybeSend(Outcome.AnswerOmitted.of(done));
       }
-      return outcome instanceof Outcome.AnswerLeftOut leftOut && later.maybeSend(leftOut);
+      return outcome instanceof Outcome.AnswerOmitted leftOut && later.maybeSend(leftOut);
     }
 
     abstract T response(Outcome.Success success);

@@ -16,7 +16,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.rpc.ApiError;
-import io.kvorum.node.transport.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponseChunks;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// then reads the response from the history. The previous values of a delete may go in pieces.
 final class LateResponse<T> extends ViewRead<T> {
   private final Function<Outcome.Success, T> response;
-  private Outcome.@Nullable AnswerLeftOut applied;
+  private Outcome.@Nullable AnswerOmitted applied;
 
   /// The write waits in this form. Parsed, it can be many times as large.
   private byte[] entry = {};
@@ -42,7 +42,7 @@ final class LateResponse<T> extends ViewRead<T> {
     super(
         backend,
         client,
-        write instanceof Command.DeleteRange ? ResponsePieces.OF_CALL.get() : null);
+        write instanceof Command.DeleteRange ? ResponseChunks.OF_CALL.get() : null);
     this.response = response;
   }
 
@@ -87,7 +87,7 @@ final class LateResponse<T> extends ViewRead<T> {
   }
 
   /// Takes over the call, unless the history cannot tell its response.
-  boolean maybeSend(Outcome.AnswerLeftOut leftOut) {
+  boolean maybeSend(Outcome.AnswerOmitted leftOut) {
     if (!PastWrite.isReadable(write())) {
       return false;
     }
@@ -156,7 +156,7 @@ final class LateResponse<T> extends ViewRead<T> {
   @Override
   Outcome measure(ReadView view, ResponseScan scan) {
     var delete = (Command.DeleteRange) write();
-    Outcome.AnswerLeftOut done = Objects.requireNonNull(applied);
+    Outcome.AnswerOmitted done = Objects.requireNonNull(applied);
     RangeQuery range = RangeQuery.of(delete.key(), delete.rangeEnd()).withRevision(done.before());
     Outcome outcome = scan.measure(view, range, DeleteRangeResponse.PREV_KVS_FIELD_NUMBER);
     return outcome instanceof Outcome.Ranged(_, RangeResult result)

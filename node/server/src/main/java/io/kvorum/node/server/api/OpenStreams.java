@@ -26,9 +26,9 @@ public final class OpenStreams {
 
   /// @param host null if the client opens the stream again by itself
   private record Stream(
-      EventExecutor home, Consumer<Status> end, boolean leaderRequired, @Nullable Object host) {
+      EventExecutor eventLoop, Consumer<Status> end, boolean leaderRequired, @Nullable Object host) {
     void end(ApiError reason) {
-      home.execute(() -> end.accept(reason.status()));
+      eventLoop.execute(() -> end.accept(reason.status()));
     }
   }
 

@@ -5,7 +5,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.limits.Reservation;
 import io.kvorum.node.transport.rpc.ApiError;
-import io.kvorum.node.transport.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ final class PacedResponse {
 
   private final UnaryCall<?> call;
   private final ResponseScan scan;
-  private final ResponsePieces out;
+  private final ResponseChunks out;
 
   /// Whether the call holds the keys of a sorted range. It then has the memory for its pieces too,
   /// because work that holds memory must not wait for more.
@@ -45,7 +45,7 @@ final class PacedResponse {
   private boolean isReading;
   private volatile boolean ended;
 
-  PacedResponse(UnaryCall<?> call, ResponseScan scan, ResponsePieces out) {
+  PacedResponse(UnaryCall<?> call, ResponseScan scan, ResponseChunks out) {
     this.call = call;
     this.scan = scan;
     this.out = out;

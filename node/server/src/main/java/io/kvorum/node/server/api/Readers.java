@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
 /// find all others taken.
 public final class Readers implements AutoCloseable {
   /// A connection with fewer waiting reads is not refused for their number.
-  private static final int MODEST_READS = 100;
+  private static final int LIGHT_CLIENT_READS = 100;
 
   /// A read pays for waiting for the disk, but only up to this multiple of its CPU time. After a
   /// pause of the process or the disk, its client would otherwise starve.
@@ -90,7 +90,7 @@ public final class Readers implements AutoCloseable {
     synchronized boolean offer(Read read, long requestBytes) {
       Share share = read.request().share();
       if (threads.isShutdown()
-          || (queue.size() >= maxWaiting && queue.size(share) >= MODEST_READS)
+          || (queue.size() >= maxWaiting && queue.size(share) >= LIGHT_CLIENT_READS)
           || !waiting.maybeAdd(requestBytes)) {
         return false;
       }

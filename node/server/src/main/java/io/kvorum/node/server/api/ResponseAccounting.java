@@ -54,7 +54,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
     @Override
     public void sendMessage(S response) {
       int bytes = ((MessageLite) response).getSerializedSize();
-      if (memory.maybeAdd(bytes) || mayOverdraw()) {
+      if (memory.maybeAdd(bytes) || mayExceedLimit()) {
         memory.add(bytes - memory.needed());
         super.sendHeaders(headers);
         super.sendMessage(response);
@@ -64,7 +64,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
     }
 
     /// Work that can wait never takes more than the capacity, so it cannot crowd these calls out.
-    boolean mayOverdraw() {
+    boolean mayExceedLimit() {
       ClientMemory.Usage usage = account.usage();
       return usage.reserved() + usage.unsent() < 2 * account.capacity();
     }
@@ -125,7 +125,7 @@ public record ResponseAccounting(ClientMemory account) implements ServerIntercep
     }
 
     @Override
-    boolean mayOverdraw() {
+    boolean mayExceedLimit() {
       return memory.isUnused();
     }
 

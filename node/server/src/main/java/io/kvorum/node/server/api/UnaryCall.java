@@ -79,7 +79,7 @@ public abstract class UnaryCall<T> extends PendingCall {
         fail(ApiErrors.of(refused));
       }
       case Answer.Applied(Outcome.Failure failure) -> fail(ApiErrors.of(failure));
-      case Answer.Applied(Outcome.AnswerLeftOut _) -> fail(ApiError.ANSWER_LEFT_OUT);
+      case Answer.Applied(Outcome.AnswerOmitted _) -> fail(ApiError.ANSWER_LEFT_OUT);
       case Answer.Applied _,
           Answer.ReadReady _,
           Answer.MembersChanged _,

@@ -15,7 +15,7 @@ import io.kvorum.node.transport.internals.CurrentExecutor;
 import io.kvorum.node.transport.limits.Reservation;
 import io.kvorum.node.transport.port.LoopRounds;
 import io.kvorum.node.transport.rpc.ApiError;
-import io.kvorum.node.transport.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +40,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   static final long MAX_WHOLE_BYTES = 8 << 20;
 
   /// Null if the response must be built whole.
-  final @Nullable ResponsePieces pieces;
+  final @Nullable ResponseChunks pieces;
 
   /// Confined to the event loop.
   private @Nullable PacedResponse paced;
@@ -57,10 +57,10 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   final long beganNanos = System.nanoTime();
 
   protected ViewRead(Backend backend, StreamObserver<T> client) {
-    this(backend, client, ResponsePieces.OF_CALL.get());
+    this(backend, client, ResponseChunks.OF_CALL.get());
   }
 
-  ViewRead(Backend backend, StreamObserver<T> client, @Nullable ResponsePieces pieces) {
+  ViewRead(Backend backend, StreamObserver<T> client, @Nullable ResponseChunks pieces) {
     super(backend, client);
     this.pieces = pieces;
 
@@ -98,7 +98,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     return read(view, room);
   }
 
-  /// Like [#read], for a method that has [ResponsePieces].
+  /// Like [#read], for a method that has [ResponseChunks].
   Outcome measure(ReadView view, ResponseScan scan) {
     throw Invariant.unreachable("only ranges are sent in pieces");
   }
@@ -216,7 +216,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     return true;
   }
 
-  private void serveInPieces(ReadView view, ResponsePieces out) {
+  private void serveInPieces(ReadView view, ResponseChunks out) {
     memory.upTo(Long.MAX_VALUE).startAgain();
     var scan = new ResponseScan(backend.pageCounts(), memory);
     Outcome outcome = measure(view, scan);

@@ -210,7 +210,7 @@ public final class WriteAdmission implements StateObserver {
     private long deadlineNanos;
 
     Write(UnaryCall<?> call) {
-      super(call.home());
+      super(call.eventLoop());
       this.call = call;
     }
 
@@ -389,7 +389,7 @@ public final class WriteAdmission implements StateObserver {
       long returned =
           switch (answer) {
             case Answer.Applied(Outcome.OperationSuccess done) -> bytes(done);
-            case Answer.Applied(Outcome.AnswerLeftOut _) -> maxRequestBytes;
+            case Answer.Applied(Outcome.AnswerOmitted _) -> maxRequestBytes;
             case Answer _ -> 0;
           };
       proposeAll(scheduler.finish(ticket(), stored, copiedBytes, returned));

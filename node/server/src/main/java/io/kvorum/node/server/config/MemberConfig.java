@@ -13,7 +13,7 @@ import java.util.Optional;
 /// Everything a member needs to run, already validated.
 ///
 /// @param identity its ids and name
-/// @param founding how it gets its first log entry
+/// @param bootstrapMode how it gets its first log entry
 /// @param folders where its files are
 /// @param peers how it listens to and dials other members
 /// @param advertiseClientUrls the client URLs that it publishes
@@ -26,7 +26,7 @@ import java.util.Optional;
 /// @param witnessTls how it dials the other members' client URLs
 public record MemberConfig(
     Identity identity,
-    Founding founding,
+    BootstrapMode bootstrapMode,
     Folders folders,
     Peers peers,
     List<String> advertiseClientUrls,
@@ -53,17 +53,17 @@ public record MemberConfig(
   }
 
   /// How a member gets its first log entry.
-  public sealed interface Founding {
+  public sealed interface BootstrapMode {
     /// A new cluster of exactly these members, all voters: each writes the same first entries.
-    record Found(List<NamedMember> members) implements Founding {
-      public Found {
+    record NewCluster(List<NamedMember> members) implements BootstrapMode {
+      public NewCluster {
         members = List.copyOf(members);
       }
     }
 
     /// A running cluster that already lists this member. All data comes from its leader. The
     /// members are the first to dial.
-    record Join(List<NamedMember> members) implements Founding {
+    record Join(List<NamedMember> members) implements BootstrapMode {
       public Join {
         members = List.copyOf(members);
       }
@@ -72,7 +72,7 @@ public record MemberConfig(
     /// Resumes from an existing log and state.
     ///
     /// @param alone whether the other members are permanently lost (`--force-new-cluster`)
-    record Resume(boolean alone) implements Founding {}
+    record Resume(boolean alone) implements BootstrapMode {}
   }
 
   /// The three folders of the data directory. They exist and are locked by this process.

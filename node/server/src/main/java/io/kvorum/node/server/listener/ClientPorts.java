@@ -11,7 +11,7 @@ import io.kvorum.node.server.http.gateway.JsonGateway;
 import io.kvorum.node.server.http.metrics.MemberMetrics;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.port.ClientTimeouts;
 import io.kvorum.node.transport.port.EarlySockets;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /// A member's ports for clients: gRPC with HTTP, HTTP only, and health with metrics.
 ///
 /// The metrics ports open as soon as the member runs. The others open when it has joined.
-public final class ClientPorts implements ClientFront {
+public final class ClientPorts implements ClientListeners {
 
   private static final Logger LOG = LoggerFactory.getLogger("listener");
 
@@ -112,7 +112,7 @@ public final class ClientPorts implements ClientFront {
   /// Opens the ports of `--listen-metrics-urls`.
   public synchronized void openMetrics(LocalStatus status) {
     metrics.observe(status);
-    HttpPages pages = new MemberPages(status, metrics, metrics, new MemberPages.Scope.Metrics());
+    HttpHandler pages = new MemberHttpHandler(status, metrics, metrics, new MemberHttpHandler.Scope.Metrics());
     listen(config.listen().metricsUrls(), new Ports.Content(List.of(), pages));
     for (Url url : config.listen().metricsUrls()) {
       LOG.atInfo().addKeyValue("address", url).log("serving metrics");
@@ -122,7 +122,7 @@ public final class ClientPorts implements ClientFront {
   @Override
   public synchronized void open(
       List<ServerServiceDefinition> services,
-      HttpPages v2,
+      HttpHandler v2,
       LocalStatus status,
       Predicate<HttpCall> isRoot) {
     metrics.observe(status);
@@ -131,12 +131,12 @@ public final class ClientPorts implements ClientFront {
         config.http().gateway()
             ? new JsonGateway(services, metrics.grpc(), maxMessageBytes())
             : null;
-    HttpPages pages =
-        new MemberPages(
+    HttpHandler pages =
+        new MemberHttpHandler(
             status,
             metrics,
             metrics,
-            new MemberPages.Scope.Clients(
+            new MemberHttpHandler.Scope.Clients(
                 config.http().hosts(),
                 new CorsOrigins(config.http().origins()),
                 gateway,

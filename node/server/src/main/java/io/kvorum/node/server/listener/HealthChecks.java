@@ -59,7 +59,7 @@ final class HealthChecks {
     } else {
       wanted = all.stream().filter(check -> check.text.equals(words[1])).toList();
       if (wanted.isEmpty()) {
-        return MemberPages.done(HttpAnswer.notFound());
+        return MemberHttpHandler.done(HttpAnswer.notFound());
       }
     }
     boolean verbose = call.query().containsKey("verbose");

@@ -50,11 +50,11 @@ final class AutoCompactor {
 
   private void schedule(EventLoop loop) {
     long pace = compaction.pace().toNanos();
-    Timers.after(loop, 0, TimeUnit.NANOSECONDS, this::look);
-    Timers.every(loop, pace, TimeUnit.NANOSECONDS, this::look);
+    Timers.after(loop, 0, TimeUnit.NANOSECONDS, this::poll);
+    Timers.every(loop, pace, TimeUnit.NANOSECONDS, this::poll);
   }
 
-  private void look() {
+  private void poll() {
     compaction
         .step(System.nanoTime(), views.revision(), raft.isLeader() && !underWay)
         .ifPresent(this::compact);

@@ -7,7 +7,7 @@ import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.standby.StandbyService;
 import io.kvorum.node.server.cluster.peer.LeaderClient;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.listener.ClientFront;
+import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.pipeline.LatestView;
 import io.kvorum.node.server.pipeline.RaftStage;
 import io.kvorum.node.server.status.RaftStatus;
@@ -35,7 +35,7 @@ final class Departure implements Departures {
 
   private final MemberConfig config;
   private final Parts parts;
-  private final ClientFront front;
+  private final ClientListeners listeners;
 
   /// The parts that a departure works with.
   record Parts(
@@ -45,10 +45,10 @@ final class Departure implements Departures {
       LeaderClient peers,
       OpenStreams streams) {}
 
-  Departure(MemberConfig config, Parts parts, ClientFront front) {
+  Departure(MemberConfig config, Parts parts, ClientListeners listeners) {
     this.config = config;
     this.parts = parts;
-    this.front = front;
+    this.listeners = listeners;
   }
 
   @Override
@@ -79,12 +79,12 @@ final class Departure implements Departures {
         () -> {
           LOG.info("this member is about to be removed; sending its clients to the others");
           long deadline = deadlineAfter(DRAIN_MILLIS);
-          front.drain(DRAIN_MILLIS + config.timing().requestTimeoutMillis());
+          listeners.drain(DRAIN_MILLIS + config.timing().requestTimeoutMillis());
           handOver();
           BooleanSupplier drained =
               () -> {
                 parts.streams().endAll();
-                return front.isDrained(byOwnClient);
+                return listeners.isDrained(byOwnClient);
               };
           if (!await(deadline, drained)) {
             LOG.warn("some clients have not left in time; the removal may end their calls");

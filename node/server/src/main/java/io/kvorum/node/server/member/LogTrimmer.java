@@ -47,10 +47,10 @@ final class LogTrimmer {
   }
 
   void start(ScheduledExecutorService timer) {
-    Timers.every(timer, INTERVAL_MILLIS, TimeUnit.MILLISECONDS, this::look);
+    Timers.every(timer, INTERVAL_MILLIS, TimeUnit.MILLISECONDS, this::poll);
   }
 
-  private void look() {
+  private void poll() {
     try {
       long persisted = stateHolder.persistedIndex();
       long applied = appliedIndex.getAsLong();

@@ -2,7 +2,7 @@ package io.kvorum.node.server.member;
 
 import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.listener.ClientFront;
+import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.status.LocalStatus;
 import java.io.IOException;
@@ -28,7 +28,7 @@ public interface Member {
     /// opens the client ports later, once it has published its attributes.
     ///
     /// @param port closed by the member
-    Member start(MemberConfig config, PeerPort port, ClientFront front, MemberEvents events)
+    Member start(MemberConfig config, PeerPort port, ClientListeners listeners, MemberEvents events)
         throws IOException;
   }
 

@@ -15,7 +15,7 @@ import io.kvorum.node.net.limits.RequestLimit;
 import io.kvorum.node.server.cluster.raftsnapshot.InitialState;
 import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.storage.disk.DiskReserve;
 import io.kvorum.node.storage.disk.DiskSpace;
 import io.kvorum.node.storage.log.DiskLog;
@@ -40,7 +40,7 @@ final class MemberRecovery {
 
   static Recovered recover(MemberConfig config, StateHolder stateHolder, DiskReserve reserve) {
     KvStateMachine kv = stateHolder.current().kv();
-    if (config.founding() instanceof Founding.Found found && kv.appliedIndex() == 0) {
+    if (config.bootstrapMode() instanceof BootstrapMode.NewCluster found && kv.appliedIndex() == 0) {
       InitialState.found(kv, stateHolder.current().store(), found.members());
     }
     DiskLog log = openLog(config, kv, reserve);
@@ -52,7 +52,7 @@ final class MemberRecovery {
       if (largest > RequestLimit.OF_PROCESS.bytesAmong(cluster.members().size())) {
         OversizedEntries.expect(largest);
       }
-      if (config.founding() instanceof Founding.Resume(boolean alone) && alone) {
+      if (config.bootstrapMode() instanceof BootstrapMode.Resume(boolean alone) && alone) {
         hardState =
             new SingleMemberRecovery(config, log.log())
                 .claim(kv.appliedIndex(), cluster, hardState);
@@ -76,8 +76,8 @@ final class MemberRecovery {
     if (DiskLog.isIn(config.folders().log())) {
       return DiskLog.open(files, options, identity);
     }
-    if (config.founding() instanceof Founding.Resume
-        || kv.appliedIndex() > InitialState.FOUNDED.index()) {
+    if (config.bootstrapMode() instanceof BootstrapMode.Resume
+        || kv.appliedIndex() > InitialState.BOOTSTRAPPED.index()) {
       throw new DamagedLogException(config.folders().log().toString(), 0, "there is no log");
     }
     return DiskLog.create(

@@ -11,9 +11,9 @@ import io.kvorum.node.server.api.lease.LeaseDriver;
 import io.kvorum.node.server.cluster.peer.PeerPort;
 import io.kvorum.node.server.cluster.revisionclock.ArchiveDriver;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
-import io.kvorum.node.server.listener.ClientFront;
+import io.kvorum.node.server.listener.ClientListeners;
 import io.kvorum.node.server.pipeline.MemberEvents;
 import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
 import io.kvorum.node.server.pipeline.RaftStage;
@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The life cycle of a member: starts the parts that [MemberParts] has wired, runs the timers,
+/// The life cycle of a member: starts the parts that [MemberComponents] has wired, runs the timers,
 /// opens the client ports once the member has joined, and stops everything in order.
 public final class RunningMember implements Member {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
@@ -44,14 +44,14 @@ public final class RunningMember implements Member {
   private static final long LAST_ANSWERS_MILLIS = 500;
 
   private final MemberConfig config;
-  private final ClientFront front;
+  private final ClientListeners listeners;
   private final MemberEvents events;
   private final MemberId self;
   private final AtomicBoolean stopping = new AtomicBoolean();
-  private final AtomicBoolean frontOpened = new AtomicBoolean();
+  private final AtomicBoolean listenersOpened = new AtomicBoolean();
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  private final MemberParts parts;
+  private final MemberComponents parts;
 
   /// Starts members.
   public static final Member.Start START =
@@ -66,9 +66,9 @@ public final class RunningMember implements Member {
 
         @Override
         public Member start(
-            MemberConfig config, PeerPort port, ClientFront front, MemberEvents events) {
+            MemberConfig config, PeerPort port, ClientListeners listeners, MemberEvents events) {
           try {
-            var member = new RunningMember(config, port, front, events);
+            var member = new RunningMember(config, port, listeners, events);
             member.run();
             return member;
           } catch (RuntimeException failure) {
@@ -78,12 +78,12 @@ public final class RunningMember implements Member {
       };
 
   private RunningMember(
-      MemberConfig config, PeerPort port, ClientFront front, MemberEvents events) {
+      MemberConfig config, PeerPort port, ClientListeners listeners, MemberEvents events) {
     this.config = config;
-    this.front = front;
+    this.listeners = listeners;
     this.events = events;
     self = new MemberId(config.identity().memberId());
-    parts = new MemberParts(config, port, front, events, this::failed, this::removed);
+    parts = new MemberComponents(config, port, listeners, events, this::failed, this::removed);
   }
 
   // ---- Start
@@ -101,7 +101,7 @@ public final class RunningMember implements Member {
     parts.apply.start();
     parts.compaction.start();
     parts.hub.start();
-    Timers.every(parts.housekeeping, 1, TimeUnit.SECONDS, parts.heap::look);
+    Timers.every(parts.housekeeping, 1, TimeUnit.SECONDS, parts.heap::poll);
     parts.logTrimmer.start(parts.housekeeping);
     parts.raftStage.start(
         new RaftStage.Running(
@@ -110,7 +110,7 @@ public final class RunningMember implements Member {
             parts::appliedIndex,
             parts.backend::publish,
             parts::flush,
-            new LeaderWatch()::look));
+            new LeaderWatch()::poll));
     var leaseDriver =
         new LeaseDriver(
             parts.raftStage, parts.lessor, parts.ids, parts.views, parts.backend.counters());
@@ -125,10 +125,10 @@ public final class RunningMember implements Member {
 
   private void introducePeers() {
     List<NamedMember> named =
-        switch (config.founding()) {
-          case Founding.Found(List<NamedMember> members) -> members;
-          case Founding.Join(List<NamedMember> members) -> members;
-          case Founding.Resume _ -> List.of();
+        switch (config.bootstrapMode()) {
+          case BootstrapMode.NewCluster(List<NamedMember> members) -> members;
+          case BootstrapMode.Join(List<NamedMember> members) -> members;
+          case BootstrapMode.Resume _ -> List.of();
         };
     for (NamedMember member : named) {
       if (member.memberId() != self.value()) {
@@ -150,8 +150,8 @@ public final class RunningMember implements Member {
         .start(loop);
     parts.comparison.start();
     parts.space.start(parts.admission);
-    if (config.founding() instanceof Founding.Resume && !parts.comparison.runsBeforeServing()) {
-      Timers.after(loop, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS, this::openFront);
+    if (config.bootstrapMode() instanceof BootstrapMode.Resume && !parts.comparison.runsBeforeServing()) {
+      Timers.after(loop, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS, this::openListeners);
     }
   }
 
@@ -164,7 +164,7 @@ public final class RunningMember implements Member {
     private int leaderlessTicks;
     private long lastNanos = System.nanoTime();
 
-    void look() {
+    void poll() {
       long now = System.nanoTime();
       if (now - lastNanos > TimeUnit.MILLISECONDS.toNanos(2L * config.timing().tickMillis())
           && parts.raft.isLeader()) {
@@ -188,13 +188,13 @@ public final class RunningMember implements Member {
     }
   }
 
-  private void openFront() {
-    if (!stopping.get() && frontOpened.compareAndSet(false, true)) {
+  private void openListeners() {
+    if (!stopping.get() && listenersOpened.compareAndSet(false, true)) {
       Thread.ofVirtual()
-          .name("open-front")
+          .name("open-listeners")
           .start(() -> {
             try {
-              front.open(parts.services(), parts.v2, parts.backend, parts.authentication::isRoot);
+              listeners.open(parts.services(), parts.v2, parts.backend, parts.authentication::isRoot);
             } catch (RuntimeException failure) {
               failed(failure);
             }
@@ -204,8 +204,8 @@ public final class RunningMember implements Member {
 
   /// Handles the replica's events, on the Raft loop.
   private final class ReplicaListener implements ReplicaEvents {
-    private final HealthLadder ladder =
-        new HealthLadder(parts, front, config.timing().requestTimeoutMillis());
+    private final HealthEscalation escalation =
+        new HealthEscalation(parts, listeners, config.timing().requestTimeoutMillis());
     private long leading;
     private MemberId leader = MemberId.NONE;
 
@@ -243,7 +243,7 @@ public final class RunningMember implements Member {
 
     @Override
     public void healthChanged(Verdict verdict) {
-      ladder.follow(verdict);
+      escalation.follow(verdict);
     }
 
     @Override
@@ -256,7 +256,7 @@ public final class RunningMember implements Member {
       LOG.atInfo()
           .addKeyValue("local-member-id", self)
           .log("published local member to cluster through raft");
-      parts.comparison.beforeServing(RunningMember.this::openFront);
+      parts.comparison.beforeServing(RunningMember.this::openListeners);
     }
 
     /// Stops after a delay. Peers still need this member's acknowledgement, and one of its own
@@ -308,12 +308,12 @@ public final class RunningMember implements Member {
     }
     // The connections close first. etcd's Go client logs in before it resumes a watch, and ends the
     // watch if the next server does not know that token.
-    front.drain(Integer.MAX_VALUE);
+    listeners.drain(Integer.MAX_VALUE);
     parts.streams.stop();
     // Calls that outlast the drain get an answer before their connections close.
     long drainMillis = graceful ? DRAIN_MILLIS : 0;
     parts.raftStage.stopAfter(drainMillis);
-    front.close(drainMillis + LAST_ANSWERS_MILLIS);
+    listeners.close(drainMillis + LAST_ANSWERS_MILLIS);
     parts.close(graceful);
   }
 }

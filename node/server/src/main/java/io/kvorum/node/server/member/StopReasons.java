@@ -5,7 +5,7 @@ import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
-import io.kvorum.node.core.log.RefusedLogException;
+import io.kvorum.node.core.log.IncompatibleLogException;
 import io.kvorum.node.core.raft.LostEntriesException;
 import io.kvorum.node.server.pipeline.MemberEvents.StopReason;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
@@ -28,7 +28,7 @@ public final class StopReasons {
         case FeatureLevelException _ -> {
           return new StopReason.Newer(failure);
         }
-        case RefusedLogException refused -> {
+        case IncompatibleLogException refused -> {
           return of(refused, failure);
         }
         case StoreFailure store -> {
@@ -80,7 +80,7 @@ public final class StopReasons {
     return new StartFailure(ExitCode.INTERNAL, "a bug in Kvorum: " + failure, failure);
   }
 
-  private static StopReason of(RefusedLogException refused, Throwable failure) {
+  private static StopReason of(IncompatibleLogException refused, Throwable failure) {
     return switch (refused.reason()) {
       case NEWER_FORMAT -> new StopReason.Newer(failure);
       case NOT_OURS -> new StopReason.Damaged(failure);
@@ -100,8 +100,8 @@ public final class StopReasons {
   public static StartFailure atStart(RuntimeException failure) {
     return switch (failure) {
       case StartFailure known -> known;
-      case RefusedLogException refused
-          when refused.reason() == RefusedLogException.Reason.NOT_OURS ->
+      case IncompatibleLogException refused
+          when refused.reason() == IncompatibleLogException.Reason.NOT_OURS ->
           new StartFailure(ExitCode.IDENTITY_LOST, String.valueOf(failure.getMessage()), failure);
       default -> explain(of(failure));
     };

@@ -138,7 +138,7 @@ final class Restore {
               new SegmentFolder(target.folders().log()),
               LogOptions.DEFAULT,
               identity,
-              InitialState.FOUNDED)
+              InitialState.BOOTSTRAPPED)
           .close();
       target.finish(JsonTrees.write(result) + "\n");
       return result;
@@ -146,19 +146,19 @@ final class Restore {
   }
 
   private ObjectNode createState(BackupContents file, Path folder) {
-    var home =
+    var holder =
         new StateHolder(folder, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
     try {
-      RocksStore store = home.current().store();
+      RocksStore store = holder.current().store();
       ObjectNode result = fill(file, store);
       if (options.compact() > 0) {
         removeCompacted(store);
       }
       progress.begin("syncing the data directory");
-      InitialState.found(KvStateMachine.open(store), store, member.founders());
+      InitialState.found(KvStateMachine.open(store), store, member.initialMembers());
       return result;
     } finally {
-      home.close();
+      holder.close();
     }
   }
 

@@ -64,7 +64,7 @@ public final class LatestView {
   }
 
   /// The newest view, not retained. Only the figures that it has in memory may be read.
-  public ReadView figures() {
+  public ReadView stats() {
     return current;
   }
 

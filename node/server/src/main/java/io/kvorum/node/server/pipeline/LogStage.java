@@ -23,7 +23,7 @@ public final class LogStage {
   private final Mailbox<LogWork> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final LongConsumer onSynced;
   private final Restores restores;
-  private final TransferPace pace;
+  private final TransferThrottle pace;
   private final MemberEvents events;
   private final StageThread writer;
   private final Gauges gauges = new Gauges();
@@ -45,7 +45,7 @@ public final class LogStage {
       Log log,
       LongConsumer onSynced,
       Restores restores,
-      TransferPace pace,
+      TransferThrottle pace,
       MemberEvents events,
       Consumer<Throwable> onFailure) {
     this.log = log;

@@ -21,7 +21,7 @@ public abstract class PendingCall implements Caller {
 
   private static final AtomicLong RESPONSE_BYTES = new AtomicLong();
 
-  private final EventExecutor home;
+  private final EventExecutor eventLoop;
   private long responseBytes;
   private @Nullable Answer answer;
   private @Nullable WaitingRequests waitsIn;
@@ -32,11 +32,11 @@ public abstract class PendingCall implements Caller {
   /// Binds the call to the current event loop. Without one, the answer arrives on a stage's thread,
   /// so [#answered] must be short.
   protected PendingCall() {
-    this.home = CurrentExecutor.orImmediate();
+    this.eventLoop = CurrentExecutor.orImmediate();
   }
 
-  protected PendingCall(EventExecutor home) {
-    this.home = home;
+  protected PendingCall(EventExecutor eventLoop) {
+    this.eventLoop = eventLoop;
   }
 
   /// Receives what its command has added to the store, before the answer and on a stage's thread.
@@ -82,8 +82,8 @@ public abstract class PendingCall implements Caller {
     return "";
   }
 
-  public EventExecutor home() {
-    return home;
+  public EventExecutor eventLoop() {
+    return eventLoop;
   }
 
   void settle(Answer settled) {
@@ -102,7 +102,7 @@ public abstract class PendingCall implements Caller {
       responseBytes = bytes > Reservation.SMALL_BYTES ? bytes : 0;
       if (responseBytes > 0 && RESPONSE_BYTES.addAndGet(responseBytes) > MAX_RESPONSE_BYTES) {
         stopWaiting();
-        answer = new Answer.Applied(Outcome.AnswerLeftOut.of(done));
+        answer = new Answer.Applied(Outcome.AnswerOmitted.of(done));
       }
     }
   }

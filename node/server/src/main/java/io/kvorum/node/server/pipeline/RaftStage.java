@@ -108,7 +108,7 @@ public final class RaftStage {
   private static void refuse(Request request, Answer answer) {
     if (request.caller() instanceof PendingCall call) {
       call.settle(answer);
-      call.home().execute(call::complete);
+      call.eventLoop().execute(call::complete);
     }
   }
 

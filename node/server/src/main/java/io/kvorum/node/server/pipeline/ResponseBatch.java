@@ -32,7 +32,7 @@ final class ResponseBatch implements Answers {
     this.ownAnswers = ownAnswers;
   }
 
-  private record Group(EventExecutor home, Object owner) {}
+  private record Group(EventExecutor eventLoop, Object owner) {}
 
   @Override
   public void answer(Caller caller, Answer answer) {
@@ -40,7 +40,7 @@ final class ResponseBatch implements Answers {
       case PendingCall call -> {
         call.settle(answer);
         groups
-            .computeIfAbsent(new Group(call.home(), call.group()), _ -> new ArrayList<>())
+            .computeIfAbsent(new Group(call.eventLoop(), call.group()), _ -> new ArrayList<>())
             .add(call);
       }
       case Replica.OwnRequest own -> ownAnswers.accept(own, answer);
@@ -52,22 +52,22 @@ final class ResponseBatch implements Answers {
   void flush() {
     while (!groups.isEmpty()) {
       var next = groups.pollFirstEntry();
-      completeInTurns(next.getKey().home(), next.getValue());
+      completeInTurns(next.getKey().eventLoop(), next.getValue());
     }
   }
 
-  private static void completeInTurns(EventExecutor home, List<PendingCall> calls) {
-    if (home instanceof EventLoop) {
-      home.execute(() ->
-          LoopRounds.ofResponses(home)
-              .take(Share.of(calls.getFirst().group()), () -> takeTurn(home, calls)));
+  private static void completeInTurns(EventExecutor eventLoop, List<PendingCall> calls) {
+    if (eventLoop instanceof EventLoop) {
+      eventLoop.execute(() ->
+          LoopRounds.ofResponses(eventLoop)
+              .take(Share.of(calls.getFirst().group()), () -> takeTurn(eventLoop, calls)));
     } else {
-      home.execute(() -> takeTurn(home, calls));
+      eventLoop.execute(() -> takeTurn(eventLoop, calls));
     }
   }
 
   /// Completes the first calls, even if some of them throw, and leaves the rest to another turn.
-  private static void takeTurn(EventExecutor home, List<PendingCall> calls) {
+  private static void takeTurn(EventExecutor eventLoop, List<PendingCall> calls) {
     int most = Math.min(calls.size(), CALLS_PER_TURN);
     long began = System.nanoTime();
     int done = 0;
@@ -79,10 +79,10 @@ final class ResponseBatch implements Answers {
         } catch (RuntimeException failure) {
           first = first == null ? failure : first;
         }
-      } while (done < most && !isTurnOver(home, began));
+      } while (done < most && !isTurnOver(eventLoop, began));
     } finally {
       if (done < calls.size()) {
-        completeInTurns(home, calls.subList(done, calls.size()));
+        completeInTurns(eventLoop, calls.subList(done, calls.size()));
       }
     }
     if (first != null) {
@@ -90,7 +90,7 @@ final class ResponseBatch implements Answers {
     }
   }
 
-  private static boolean isTurnOver(EventExecutor home, long began) {
-    return home instanceof EventLoop && System.nanoTime() - began >= TURN_NANOS;
+  private static boolean isTurnOver(EventExecutor eventLoop, long began) {
+    return eventLoop instanceof EventLoop && System.nanoTime() - began >= TURN_NANOS;
   }
 }

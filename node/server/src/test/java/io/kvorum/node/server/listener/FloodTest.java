@@ -64,12 +64,12 @@ final class FloodTest {
   void othersAreServed(Flood flood) throws Exception {
     var over = new AtomicBoolean();
     var sent = new AtomicInteger();
-    var front = new FrontFixture("http");
+    var listeners = new ListenersFixture("http");
     Thread flooding =
         Thread.ofVirtual()
             .start(() -> {
               while (!over.get()) {
-                pour(front, flood, sent);
+                pour(listeners, flood, sent);
               }
             });
     try {
@@ -79,7 +79,7 @@ final class FloodTest {
           ANSWERS + " answers",
           BOUND,
           () -> {
-            assertThat(Http.get(front.url("http") + "/livez").status()).isEqualTo(200);
+            assertThat(Http.get(listeners.url("http") + "/livez").status()).isEqualTo(200);
             return answers.incrementAndGet() == ANSWERS;
           });
     } finally {
@@ -87,13 +87,13 @@ final class FloodTest {
       // It may wait for room to write: this closes the socket of a virtual thread.
       flooding.interrupt();
       flooding.join();
-      front.close();
+      listeners.close();
     }
   }
 
   /// Sends until one side hangs up.
-  private static void pour(FrontFixture front, Flood flood, AtomicInteger sent) {
-    try (var socket = new Socket(front.address, FrontFixture.PORT)) {
+  private static void pour(ListenersFixture listeners, Flood flood, AtomicInteger sent) {
+    try (var socket = new Socket(listeners.address, ListenersFixture.PORT)) {
       OutputStream out = socket.getOutputStream();
       out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       out.write(frame(SETTINGS, 0, 0, new byte[0]));

@@ -18,30 +18,30 @@ final class HttpFlagsIT {
 
   @Test
   void urlsForHttpAlone_takeHttpFromTheClientPort() {
-    try (var front =
-        new FrontFixture("http", "--listen-client-http-urls=http://@address:" + HTTP_PORT)) {
-      String apart = "http://" + front.address + ":" + HTTP_PORT;
+    try (var listeners =
+        new ListenersFixture("http", "--listen-client-http-urls=http://@address:" + HTTP_PORT)) {
+      String apart = "http://" + listeners.address + ":" + HTTP_PORT;
       assertThat(curl(apart + "/health")).endsWith("200");
       assertThat(curl(apart + "/v3/kv/range", "-d", "{\"key\":\"YQ==\"}")).endsWith("200");
-      assertThat(curl(front.url("http") + "/health")).as("gRPC alone").endsWith("000");
-      assertThat(etcdctl(front.url("http"), "100s")).isEqualTo("OK\n");
+      assertThat(curl(listeners.url("http") + "/health")).as("gRPC alone").endsWith("000");
+      assertThat(etcdctl(listeners.url("http"), "100s")).isEqualTo("OK\n");
       assertThat(etcdctl(apart, "2s")).as("HTTP alone").isNotEqualTo("OK\n");
     }
   }
 
   @Test
   void gateway_canBeSwitchedOff() {
-    try (var front = new FrontFixture("http", "--enable-grpc-gateway=false")) {
-      assertThat(curl(front.url("http") + "/v3/kv/range", "-d", "{}"))
+    try (var listeners = new ListenersFixture("http", "--enable-grpc-gateway=false")) {
+      assertThat(curl(listeners.url("http") + "/v3/kv/range", "-d", "{}"))
           .isEqualTo("404 page not found\n404");
-      assertThat(curl(front.url("http") + "/health")).endsWith("200");
+      assertThat(curl(listeners.url("http") + "/health")).endsWith("200");
     }
   }
 
   @Test
   void metricsPort_hasNoCalls() {
-    try (var front = new FrontFixture("http")) {
-      String metrics = "http://" + front.address + ":" + FrontFixture.METRICS_PORT;
+    try (var listeners = new ListenersFixture("http")) {
+      String metrics = "http://" + listeners.address + ":" + ListenersFixture.METRICS_PORT;
       assertThat(curl(metrics + "/v3/kv/range", "-d", "{}")).endsWith("404");
       assertThat(curl(metrics + "/debug/vars")).endsWith("404");
     }
@@ -49,8 +49,8 @@ final class HttpFlagsIT {
 
   @Test
   void origins_areThoseThatAreAllowed() {
-    try (var front = new FrontFixture("http", "--cors=http://a.example,http://b.example")) {
-      String url = front.url("http") + "/v3/kv/range";
+    try (var listeners = new ListenersFixture("http", "--cors=http://a.example,http://b.example")) {
+      String url = listeners.url("http") + "/v3/kv/range";
       assertThat(curl(url, "-i", "-X", "OPTIONS", "-H", "Origin: http://b.example"))
           .contains("access-control-allow-origin: http://b.example\r\n")
           .endsWith("200");
@@ -62,8 +62,8 @@ final class HttpFlagsIT {
 
   @Test
   void hosts_areThoseThatAreAllowed() {
-    try (var front = new FrontFixture("http", "--host-whitelist=store.example")) {
-      String url = front.url("http") + "/v3/kv/range";
+    try (var listeners = new ListenersFixture("http", "--host-whitelist=store.example")) {
+      String url = listeners.url("http") + "/v3/kv/range";
       assertThat(curl(url, "-d", "{}", "-H", "Host: store.example:2379")).endsWith("200");
       assertThat(curl(url, "-d", "{}", "-H", "Host: evil.example")).endsWith("421");
     }
@@ -71,8 +71,8 @@ final class HttpFlagsIT {
 
   @Test
   void hosts_matchInAnyCase_andAddressesWithOrWithoutBrackets() {
-    try (var front = new FrontFixture("http", "--host-whitelist=::1,Etcd.Example,[FD00::2]")) {
-      String url = front.url("http") + "/health";
+    try (var listeners = new ListenersFixture("http", "--host-whitelist=::1,Etcd.Example,[FD00::2]")) {
+      String url = listeners.url("http") + "/health";
       for (String host :
           List.of("[::1]:2379", "[::1]", "Etcd.Example", "etcd.example:1", "[fd00::2]:1")) {
         assertThat(curl(url, "-H", "Host: " + host)).as(host).endsWith("200");

@@ -31,16 +31,16 @@ final class JsonCallsTest {
 
   private static final String WATCH = "POST /v3/watch HTTP/1.1\r\nHost: a\r\nConnection: close\r\n";
 
-  private static FrontFixture front;
+  private static ListenersFixture listeners;
 
   @BeforeAll
   static void open() {
-    front = new FrontFixture("http");
+    listeners = new ListenersFixture("http");
   }
 
   @AfterAll
   static void close() {
-    front.close();
+    listeners.close();
   }
 
   @Test
@@ -79,7 +79,7 @@ final class JsonCallsTest {
 
   @Test
   void clientThatWaitsForContinue_isTold() throws IOException {
-    try (Socket socket = connect(front)) {
+    try (Socket socket = connect(listeners)) {
       OutputStream out = socket.getOutputStream();
       out.write(
           ascii(
@@ -138,7 +138,7 @@ final class JsonCallsTest {
   @Test
   void halfABody_isNotWaitedForLong() throws IOException {
     var impatient =
-        new FrontFixture("http") {
+        new ListenersFixture("http") {
           @Override
           ClientTimeouts timeouts() {
             return new ClientTimeouts(10_000, 2_000, 2_000, 60_000, 2_000);
@@ -170,7 +170,7 @@ final class JsonCallsTest {
   /// The answer goes on while the body does, each end by itself.
   @Test
   void openBody_isAnsweredPieceByPiece() throws IOException {
-    try (Socket socket = connect(front)) {
+    try (Socket socket = connect(listeners)) {
       OutputStream out = socket.getOutputStream();
       out.write(ascii(WATCH + "Transfer-Encoding: chunked\r\n\r\n"));
       var lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII));
@@ -187,7 +187,7 @@ final class JsonCallsTest {
 
   @Test
   void openStreams_endWhenTheFrontCloses() throws Exception {
-    var closing = new FrontFixture("http");
+    var closing = new ListenersFixture("http");
     try (closing;
         Socket socket = connect(closing)) {
       String body = "{\"create_request\":{}}";
@@ -245,7 +245,7 @@ final class JsonCallsTest {
   private static String exchange(String request) throws IOException {
     String answer;
     Thread sender;
-    try (Socket socket = connect(front)) {
+    try (Socket socket = connect(listeners)) {
       sender = Thread.ofVirtual().start(() -> send(socket, request));
       answer = readAll(socket);
     }
@@ -269,9 +269,9 @@ final class JsonCallsTest {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  private static Socket connect(FrontFixture to) throws IOException {
+  private static Socket connect(ListenersFixture to) throws IOException {
     var socket = new Socket();
-    socket.connect(new InetSocketAddress(to.address, FrontFixture.PORT), READ_MILLIS);
+    socket.connect(new InetSocketAddress(to.address, ListenersFixture.PORT), READ_MILLIS);
     socket.setSoTimeout(READ_MILLIS);
     socket.setTcpNoDelay(true);
     return socket;

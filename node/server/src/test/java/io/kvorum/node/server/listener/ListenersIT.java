@@ -38,8 +38,8 @@ final class ListenersIT {
   @Test
   void clientThatConnectsWhileTheMemberStarts_isServed() throws IOException {
     try (var client = new Socket();
-        FrontFixture _ =
-            new FrontFixture("http") {
+        ListenersFixture _ =
+            new ListenersFixture("http") {
               @Override
               void prepare(String address) throws IOException {
                 var port = new InetSocketAddress(address, PORT);
@@ -57,9 +57,9 @@ final class ListenersIT {
   @Test
   void plaintextAndTls_shareAPort_andUrlsGivenTwiceCountOnce() throws Exception {
     var certificates = new Certificates(folder);
-    String port = "@address:" + FrontFixture.PORT;
-    try (var front =
-        new FrontFixture(
+    String port = "@address:" + ListenersFixture.PORT;
+    try (var listeners =
+        new ListenersFixture(
             "http",
             "--listen-client-urls=http://" + port + ",https://" + port + ",http://" + port,
             "--listen-metrics-urls=http://@address:2381,http://@address:2381",
@@ -72,14 +72,14 @@ final class ListenersIT {
           }
         }) {
       String authority = certificates.file("ca.crt");
-      assertThat(etcdctl("--endpoints=" + front.url("http"))).isEqualTo("OK\n");
-      assertThat(etcdctl("--endpoints=" + front.url("https"), "--cacert=" + authority))
+      assertThat(etcdctl("--endpoints=" + listeners.url("http"))).isEqualTo("OK\n");
+      assertThat(etcdctl("--endpoints=" + listeners.url("https"), "--cacert=" + authority))
           .isEqualTo("OK\n");
       for (String version : List.of("--http1.1", "--http2")) {
-        assertThat(curl(front.url("https"), "--cacert", authority, version)).endsWith("200");
+        assertThat(curl(listeners.url("https"), "--cacert", authority, version)).endsWith("200");
       }
-      assertThat(curl(front.url("http"), "-H", "Host: other.example")).endsWith("200");
-      assertThat(curl(front.url("http"))).as("a Host that is not allowed").endsWith("421");
+      assertThat(curl(listeners.url("http"), "-H", "Host: other.example")).endsWith("200");
+      assertThat(curl(listeners.url("http"))).as("a Host that is not allowed").endsWith("421");
     }
   }
 
@@ -88,24 +88,24 @@ final class ListenersIT {
     Path clients = folder.resolve("clients.sock");
     Path metrics = folder.resolve("metrics.sock");
     leaveSocket(clients);
-    try (var front =
-        new FrontFixture(
+    try (var listeners =
+        new ListenersFixture(
             "http",
-            "--listen-client-urls=unix://" + clients + ",http://@address:" + FrontFixture.PORT,
+            "--listen-client-urls=unix://" + clients + ",http://@address:" + ListenersFixture.PORT,
             "--listen-metrics-urls=unix://" + metrics)) {
       assertThat(etcdctl("--endpoints=unix://" + clients)).isEqualTo("OK\n");
       assertThat(curl("http://any", "--unix-socket", clients.toString())).endsWith("200");
       assertThat(curl("http://any", "--unix-socket", metrics.toString())).endsWith("200");
-      assertThat(curl(front.url("http"))).endsWith("200");
+      assertThat(curl(listeners.url("http"))).endsWith("200");
       assertThatThrownBy(
-              () -> new FrontFixture("http", "--listen-client-urls=unix://" + clients).close())
+              () -> new ListenersFixture("http", "--listen-client-urls=unix://" + clients).close())
           .isInstanceOf(StartFailure.class)
           .hasMessageContaining("cannot listen on unix://" + clients + ": Address already in use");
       assertThat(etcdctl("--endpoints=unix://" + clients)).isEqualTo("OK\n");
     }
     assertThat(clients).doesNotExist();
     Files.writeString(clients, "a file of somebody");
-    assertThatThrownBy(() -> new FrontFixture("http", "--listen-client-urls=unix://" + clients))
+    assertThatThrownBy(() -> new ListenersFixture("http", "--listen-client-urls=unix://" + clients))
         .isInstanceOf(StartFailure.class)
         .hasMessageContaining("is not a socket");
     assertThat(clients).hasContent("a file of somebody");
@@ -121,7 +121,7 @@ final class ListenersIT {
 
   @Test
   void everyPortThatIsTaken_isToldBeforeAnythingElse() throws IOException {
-    String address = Loopback.next(FrontFixture.PORT);
+    String address = Loopback.next(ListenersFixture.PORT);
     try (var taken = new ServerSocket(0, 1, InetAddress.ofLiteral(address))) {
       String url = "http://" + address + ":" + taken.getLocalPort();
       for (String flag :
@@ -130,7 +130,7 @@ final class ListenersIT {
               "--listen-client-http-urls",
               "--listen-metrics-urls",
               "--listen-peer-urls")) {
-        assertThatThrownBy(() -> new FrontFixture("http", flag + "=" + url))
+        assertThatThrownBy(() -> new ListenersFixture("http", flag + "=" + url))
             .as(flag)
             .isInstanceOfSatisfying(
                 StartFailure.class,

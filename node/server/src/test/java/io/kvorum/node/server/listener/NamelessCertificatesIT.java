@@ -43,8 +43,8 @@ final class NamelessCertificatesIT {
         folder.resolve("bundle.crt"),
         Files.readString(folder.resolve("root.crt")) + Files.readString(folder.resolve("ca.crt")));
 
-    try (var front =
-        new FrontFixture(
+    try (var listeners =
+        new ListenersFixture(
             "https",
             "--cert-file=" + certificates.file("server.crt"),
             "--key-file=" + certificates.file("own.key"),
@@ -56,14 +56,14 @@ final class NamelessCertificatesIT {
           }
         }) {
       for (String client : new String[] {"root", "critical", "uncritical", "bare", "below"}) {
-        assertThat(health(front, client)).as(client).contains("\"health\":\"true\"");
+        assertThat(health(listeners, client)).as(client).contains("\"health\":\"true\"");
       }
       for (String version : new String[] {"-tls1_2", "-tls1_3"}) {
-        assertThat(healthInSession(front, version, "-sess_out")).contains("\"health\"");
-        assertThat(healthInSession(front, version, "-sess_in")).contains("\"health\"");
+        assertThat(healthInSession(listeners, version, "-sess_out")).contains("\"health\"");
+        assertThat(healthInSession(listeners, version, "-sess_in")).contains("\"health\"");
       }
       for (String client : new String[] {"expired", "forged", "serving", "unknown"}) {
-        assertThat(health(front, client)).as(client).isEmpty();
+        assertThat(health(listeners, client)).as(client).isEmpty();
       }
     }
   }
@@ -89,19 +89,19 @@ final class NamelessCertificatesIT {
   }
 
   /// Unlike etcd's clients, curl cannot verify a server whose issuer is empty.
-  private String health(FrontFixture front, String client) {
+  private String health(ListenersFixture listeners, String client) {
     return Program.command("curl", "-s", "--insecure", "--cert", client + ".crt")
-        .with("--key", "own.key", front.url("https") + "/health")
+        .with("--key", "own.key", listeners.url("https") + "/health")
         .in(folder)
         .run(BOUND)
         .output();
   }
 
-  private String healthInSession(FrontFixture front, String version, String direction) {
+  private String healthInSession(ListenersFixture listeners, String version, String direction) {
     return Program.command("openssl", "s_client", version, "-ign_eof", direction, "session")
         .with(
             "-connect",
-            front.address + ":" + FrontFixture.PORT,
+            listeners.address + ":" + ListenersFixture.PORT,
             "-cert",
             "root.crt",
             "-key",

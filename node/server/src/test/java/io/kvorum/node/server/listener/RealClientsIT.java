@@ -46,27 +46,27 @@ final class RealClientsIT {
 
   @Test
   void plaintext() {
-    try (var front = new FrontFixture("http")) {
-      assertThat(grpcPutAndGet(front, null)).isEqualTo("plaintext");
-      assertThat(etcdctl(front, "http", "put", "a", "b")).isEqualTo("OK\n");
-      assertThat(etcdctl(front, "http", "get", "a")).isEqualTo("a\nb\n");
+    try (var listeners = new ListenersFixture("http")) {
+      assertThat(grpcPutAndGet(listeners, null)).isEqualTo("plaintext");
+      assertThat(etcdctl(listeners, "http", "put", "a", "b")).isEqualTo("OK\n");
+      assertThat(etcdctl(listeners, "http", "get", "a")).isEqualTo("a\nb\n");
       for (String version :
           List.of("--http1.0", "--http1.1", "--http2", "--http2-prior-knowledge")) {
-        assertThat(curl(front, "http", version))
+        assertThat(curl(listeners, "http", version))
             .as(version)
             .startsWith("200 ")
             .endsWith("{\"health\":\"true\",\"reason\":\"\"}");
       }
-      assertThat(curl(front, "http", "--http1.1")).startsWith("200 1.1 ");
-      assertThat(curl(front, "http", "--http2-prior-knowledge")).startsWith("200 2 ");
+      assertThat(curl(listeners, "http", "--http1.1")).startsWith("200 1.1 ");
+      assertThat(curl(listeners, "http", "--http2-prior-knowledge")).startsWith("200 2 ");
     }
   }
 
   @Test
   void tls() throws Exception {
     var certificates = new Certificates(folder);
-    try (var front =
-        new FrontFixture(
+    try (var listeners =
+        new ListenersFixture(
             "https",
             "--cert-file=" + certificates.file("server.crt"),
             "--key-file=" + certificates.file("server.key")) {
@@ -76,19 +76,19 @@ final class RealClientsIT {
           }
         }) {
       String authority = "--cacert=" + certificates.file("ca.crt");
-      assertThat(grpcPutAndGet(front, clientTls(certificates, ""))).isEqualTo("TLSv1.3 0");
-      assertThat(etcdctl(front, "https", authority, "put", "a", "b")).isEqualTo("OK\n");
-      assertThat(etcdctl(front, "https", authority, "get", "a")).isEqualTo("a\nb\n");
-      assertThat(etcdctl(front, "https", authority, "get", "whoami")).endsWith("TLSv1.3 0\n");
+      assertThat(grpcPutAndGet(listeners, clientTls(certificates, ""))).isEqualTo("TLSv1.3 0");
+      assertThat(etcdctl(listeners, "https", authority, "put", "a", "b")).isEqualTo("OK\n");
+      assertThat(etcdctl(listeners, "https", authority, "get", "a")).isEqualTo("a\nb\n");
+      assertThat(etcdctl(listeners, "https", authority, "get", "whoami")).endsWith("TLSv1.3 0\n");
       String[] trust = {"--cacert", certificates.file("ca.crt")};
-      assertThat(curl(front, "https", trust)).as("it offers both").startsWith("200 2 ");
-      assertThat(curl(front, "https", with(trust, "--http1.1"))).startsWith("200 1.1 ");
-      assertThat(curl(front, "https", with(trust, "--http2"))).startsWith("200 2 ");
-      assertThat(curl(front, "https", with(trust, "--no-alpn"))).startsWith("200 1.1 ");
-      assertThat(curl(front, "https", with(trust, "--tlsv1.2", "--tls-max", "1.2")))
+      assertThat(curl(listeners, "https", trust)).as("it offers both").startsWith("200 2 ");
+      assertThat(curl(listeners, "https", with(trust, "--http1.1"))).startsWith("200 1.1 ");
+      assertThat(curl(listeners, "https", with(trust, "--http2"))).startsWith("200 2 ");
+      assertThat(curl(listeners, "https", with(trust, "--no-alpn"))).startsWith("200 1.1 ");
+      assertThat(curl(listeners, "https", with(trust, "--tlsv1.2", "--tls-max", "1.2")))
           .startsWith("200 2 ");
-      assertThat(curlFailure(front, "https")).contains("certificate");
-      assertThat(curlFailure(front, "http")).contains("Empty reply");
+      assertThat(curlFailure(listeners, "https")).contains("certificate");
+      assertThat(curlFailure(listeners, "http")).contains("Empty reply");
     }
   }
 
@@ -101,8 +101,8 @@ final class RealClientsIT {
     certificates.authority("other");
     certificates.issue("mallory", "other", "DNS:alice.example", "30");
     certificates.revoke("carol");
-    try (var front =
-        new FrontFixture(
+    try (var listeners =
+        new ListenersFixture(
             "https",
             "--cert-file=" + certificates.file("server.crt"),
             "--key-file=" + certificates.file("server.key"),
@@ -115,15 +115,15 @@ final class RealClientsIT {
             certificates.issue("server", "IP:" + address);
           }
         }) {
-      assertThat(etcdctl(front, "https", credentials(certificates, "alice", "get", "whoami")))
+      assertThat(etcdctl(listeners, "https", credentials(certificates, "alice", "get", "whoami")))
           .endsWith("TLSv1.3 1\n");
-      assertThat(curl(front, "https", curlCredentials(certificates, "alice"))).startsWith("200 2");
+      assertThat(curl(listeners, "https", curlCredentials(certificates, "alice"))).startsWith("200 2");
       for (String refused : List.of("bob", "carol", "mallory")) {
-        assertThat(curlFailure(front, "https", curlCredentials(certificates, refused)))
+        assertThat(curlFailure(listeners, "https", curlCredentials(certificates, refused)))
             .as(refused)
             .isNotEmpty();
       }
-      assertThat(curlFailure(front, "https", "--cacert", certificates.file("ca.crt"))).isNotEmpty();
+      assertThat(curlFailure(listeners, "https", "--cacert", certificates.file("ca.crt"))).isNotEmpty();
     }
   }
 
@@ -134,10 +134,10 @@ final class RealClientsIT {
     certificates.issue("alice", "DNS:alice.example");
     certificates.issue("carol", "DNS:carol.example");
     certificates.revoke("carol");
-    try (var front =
-        new FrontFixture(
+    try (var listeners =
+        new ListenersFixture(
             "https",
-            "--listen-client-http-urls=https://@address:" + FrontFixture.HTTP_PORT,
+            "--listen-client-http-urls=https://@address:" + ListenersFixture.HTTP_PORT,
             "--cert-file=" + certificates.file("server.crt"),
             "--key-file=" + certificates.file("server.key"),
             "--client-cert-auth",
@@ -148,7 +148,7 @@ final class RealClientsIT {
             certificates.issue("server", "IP:" + address);
           }
         }) {
-      String url = "https://" + front.address + ":" + FrontFixture.HTTP_PORT + "/health";
+      String url = "https://" + listeners.address + ":" + ListenersFixture.HTTP_PORT + "/health";
       assertThat(exitCode(url, curlCredentials(certificates, "alice"))).isZero();
       assertThat(exitCode(url, curlCredentials(certificates, "carol"))).isNotZero();
       assertThat(exitCode(url, "--cacert", certificates.file("ca.crt"))).isNotZero();
@@ -163,37 +163,37 @@ final class RealClientsIT {
     for (String version : List.of("-tls1_2", "-tls1_3")) {
       certificates.issue("alice", "DNS:alice.example");
       certificates.revoke("carol");
-      try (var front =
+      try (var listeners =
           secure(
               certificates,
               "--client-cert-auth",
               "--trusted-ca-file=" + certificates.file("ca.crt"),
               "--client-crl-file=" + certificates.file("revoked.crl"))) {
         String session = certificates.file("session" + version);
-        assertThat(bodyHandler(front, certificates, version, "-sess_out", session))
+        assertThat(bodyHandler(listeners, certificates, version, "-sess_out", session))
             .contains("New, TLS", "\"health\":\"true\"");
-        assertThat(bodyHandler(front, certificates, version, "-sess_in", session))
+        assertThat(bodyHandler(listeners, certificates, version, "-sess_in", session))
             .contains("Reused, TLS", "\"health\":\"true\"");
         certificates.revoke("alice");
         Await.until(
             "the session is refused",
             BOUND,
             () ->
-                !bodyHandler(front, certificates, version, "-sess_in", session).contains("health"));
+                !bodyHandler(listeners, certificates, version, "-sess_in", session).contains("health"));
       }
     }
   }
 
   /// What openssl prints of a TLS connection and the answer on it.
   private static String bodyHandler(
-      FrontFixture front, Certificates certificates, String version, String... more) {
+      ListenersFixture listeners, Certificates certificates, String version, String... more) {
     return Program.command(
             "openssl",
             "s_client",
             version,
             "-ign_eof",
             "-connect",
-            front.address + ":" + FrontFixture.PORT,
+            listeners.address + ":" + ListenersFixture.PORT,
             "-CAfile",
             certificates.file("ca.crt"),
             "-cert",
@@ -220,8 +220,8 @@ final class RealClientsIT {
     var certificates = new Certificates(folder);
     certificates.issue("server", "DNS:localhost");
     for (String scheme : List.of("http", "https")) {
-      try (var front =
-              new FrontFixture(
+      try (var listeners =
+              new ListenersFixture(
                   scheme,
                   "--cert-file=" + certificates.file("server.crt"),
                   "--key-file=" + certificates.file("server.key")) {
@@ -231,7 +231,7 @@ final class RealClientsIT {
                 }
               };
           var socket = new Socket()) {
-        socket.connect(new InetSocketAddress(front.address, FrontFixture.PORT));
+        socket.connect(new InetSocketAddress(listeners.address, ListenersFixture.PORT));
         socket.setSoTimeout((int) BOUND.toMillis());
         assertThat(socket.getInputStream().read()).as(scheme).isEqualTo(-1);
       }
@@ -240,28 +240,28 @@ final class RealClientsIT {
 
   @Test
   void json_overEveryProtocol() throws Exception {
-    try (var front = new FrontFixture("http")) {
+    try (var listeners = new ListenersFixture("http")) {
       for (String version : List.of("--http1.0", "--http1.1", "--http2-prior-knowledge")) {
-        assertThat(json(front, "http", version)).as(version).isEqualTo(PUT_DONE);
+        assertThat(json(listeners, "http", version)).as(version).isEqualTo(PUT_DONE);
       }
     }
     var certificates = new Certificates(folder);
-    try (var front = secure(certificates)) {
-      assertThat(json(front, "https", "--cacert", certificates.file("ca.crt"))).isEqualTo(PUT_DONE);
+    try (var listeners = secure(certificates)) {
+      assertThat(json(listeners, "https", "--cacert", certificates.file("ca.crt"))).isEqualTo(PUT_DONE);
     }
   }
 
   @Test
   void longJson_overHttp2() throws Exception {
-    try (var front = new FrontFixture("http")) {
+    try (var listeners = new ListenersFixture("http")) {
       String value = Base64.getEncoder().encodeToString(new byte[1_500_000]);
       Path body = folder.resolve("body.json");
       Files.writeString(body, "{\"key\":\"YQ==\",\"value\":\"" + value + "\"}");
       String http2 = "--http2-prior-knowledge";
-      assertThat(post(front, "http", "put", "@" + body, http2)).isEqualTo(PUT_DONE);
-      assertThat(post(front, "http", "range", "{\"key\":\"YQ==\"}", http2)).contains(value);
+      assertThat(post(listeners, "http", "put", "@" + body, http2)).isEqualTo(PUT_DONE);
+      assertThat(post(listeners, "http", "range", "{\"key\":\"YQ==\"}", http2)).contains(value);
       Files.writeString(body, "{\"value\":\"" + value.repeat(3));
-      assertThat(post(front, "http", "put", "@" + body, http2))
+      assertThat(post(listeners, "http", "put", "@" + body, http2))
           .contains("grpc: received message larger than max");
     }
   }
@@ -271,13 +271,13 @@ final class RealClientsIT {
   void ownCertificate() throws Exception {
     Path fixtures = folder.resolve("data/fixtures/client");
     String first;
-    try (var front = new FrontFixture("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
-      assertThat(curl(front, "https", "-k")).startsWith("200 2 ");
-      assertThat(curl(front, "https", "--cacert", fixtures + "/cert.pem")).startsWith("200 2 ");
-      assertThat(curlFailure(front, "https")).contains("certificate");
+    try (var listeners = new ListenersFixture("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
+      assertThat(curl(listeners, "https", "-k")).startsWith("200 2 ");
+      assertThat(curl(listeners, "https", "--cacert", fixtures + "/cert.pem")).startsWith("200 2 ");
+      assertThat(curlFailure(listeners, "https")).contains("certificate");
       assertThat(
               etcdctl(
-                  front,
+                  listeners,
                   "https",
                   "--insecure-transport=false",
                   "--insecure-skip-tls-verify",
@@ -295,8 +295,8 @@ final class RealClientsIT {
     assertThat(shown.output())
         .contains("Issuer: O = kvorum", "ecdsa-with-SHA256", "IP Address:127.")
         .contains("TLS Web Server Authentication, TLS Web Client Authentication");
-    try (var front = new FrontFixture("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
-      assertThat(curl(front, "https", "-k")).startsWith("200 2 ");
+    try (var listeners = new ListenersFixture("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
+      assertThat(curl(listeners, "https", "-k")).startsWith("200 2 ");
       assertThat(Files.readString(fixtures.resolve("cert.pem"))).isEqualTo(first);
     }
   }
@@ -305,7 +305,7 @@ final class RealClientsIT {
   void chosenVersionsAndCiphers() throws Exception {
     var certificates = new Certificates(folder);
     String[] trust = {"--cacert", certificates.file("ca.crt")};
-    try (var front =
+    try (var listeners =
         secure(
             certificates,
             "--tls-max-version=TLS1.2",
@@ -313,14 +313,14 @@ final class RealClientsIT {
                 + "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305")) {
       for (String cipher :
           List.of("ECDHE-ECDSA-AES256-GCM-SHA384", "ECDHE-ECDSA-CHACHA20-POLY1305")) {
-        assertThat(curl(front, "https", with(trust, "--ciphers", cipher))).startsWith("200 ");
+        assertThat(curl(listeners, "https", with(trust, "--ciphers", cipher))).startsWith("200 ");
       }
-      curlFailure(front, "https", with(trust, "--ciphers", "ECDHE-ECDSA-AES128-GCM-SHA256"));
-      curlFailure(front, "https", with(trust, "--tlsv1.3"));
+      curlFailure(listeners, "https", with(trust, "--ciphers", "ECDHE-ECDSA-AES128-GCM-SHA256"));
+      curlFailure(listeners, "https", with(trust, "--tlsv1.3"));
     }
-    try (var front = secure(certificates, "--tls-min-version=TLS1.3")) {
-      assertThat(curl(front, "https", trust)).startsWith("200 ");
-      curlFailure(front, "https", with(trust, "--tls-max", "1.2"));
+    try (var listeners = secure(certificates, "--tls-min-version=TLS1.3")) {
+      assertThat(curl(listeners, "https", trust)).startsWith("200 ");
+      curlFailure(listeners, "https", with(trust, "--tls-max", "1.2"));
     }
   }
 
@@ -328,9 +328,9 @@ final class RealClientsIT {
   @Test
   void renewedCertificate_isShownToNewConnections() throws Exception {
     var certificates = new Certificates(folder);
-    try (var front = secure(certificates)) {
+    try (var listeners = secure(certificates)) {
       ManagedChannel channel =
-          NettyChannelBuilder.forAddress(front.address, FrontFixture.PORT)
+          NettyChannelBuilder.forAddress(listeners.address, ListenersFixture.PORT)
               .sslContext(clientTls(certificates, ""))
               .build();
       try {
@@ -339,12 +339,12 @@ final class RealClientsIT {
             RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("whoami")).build();
         assertThat(kv.range(whoami).getCount()).isEqualTo(1);
         certificates.authority("ca");
-        certificates.issue("server", "IP:" + front.address);
+        certificates.issue("server", "IP:" + listeners.address);
         String[] trust = {"--cacert", certificates.file("ca.crt")};
         Await.until(
             "the new certificate is shown",
             BOUND,
-            () -> runCurl(front, "https", trust).exitCode() == 0);
+            () -> runCurl(listeners, "https", trust).exitCode() == 0);
         assertThat(kv.range(whoami).getCount()).isEqualTo(1);
       } finally {
         channel.shutdownNow();
@@ -352,8 +352,8 @@ final class RealClientsIT {
     }
   }
 
-  private static FrontFixture secure(Certificates certificates, String... flags) {
-    return new FrontFixture(
+  private static ListenersFixture secure(Certificates certificates, String... flags) {
+    return new ListenersFixture(
         "https",
         with(
             flags,
@@ -367,22 +367,22 @@ final class RealClientsIT {
   }
 
   /// What a put by JSON answers.
-  private static String json(FrontFixture front, String scheme, String... arguments) {
-    return post(front, scheme, "put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}", arguments);
+  private static String json(ListenersFixture listeners, String scheme, String... arguments) {
+    return post(listeners, scheme, "put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}", arguments);
   }
 
   private static String post(
-      FrontFixture front, String scheme, String path, String body, String... arguments) {
+      ListenersFixture listeners, String scheme, String path, String body, String... arguments) {
     var command = new ArrayList<>(List.of("curl", "-sS", "--max-time", "100", "-d", body));
     command.addAll(List.of(arguments));
-    command.add(front.url(scheme) + "/v3/kv/" + path);
+    command.add(listeners.url(scheme) + "/v3/kv/" + path);
     Program.Result result = Program.command(command).run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();
     return result.output();
   }
 
-  private static String grpcPutAndGet(FrontFixture front, @Nullable SslContext tls) {
-    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(front.address, FrontFixture.PORT);
+  private static String grpcPutAndGet(ListenersFixture listeners, @Nullable SslContext tls) {
+    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(listeners.address, ListenersFixture.PORT);
     ManagedChannel channel =
         (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
     try {
@@ -443,27 +443,27 @@ final class RealClientsIT {
     return all.toArray(String[]::new);
   }
 
-  private static String etcdctl(FrontFixture front, String scheme, String... arguments) {
-    var command = new ArrayList<>(List.of("etcdctl", "--endpoints=" + front.url(scheme)));
+  private static String etcdctl(ListenersFixture listeners, String scheme, String... arguments) {
+    var command = new ArrayList<>(List.of("etcdctl", "--endpoints=" + listeners.url(scheme)));
     command.addAll(List.of(arguments));
     Program.Result result = Program.command(command).patient().run(BOUND);
     return result.output() + result.errors();
   }
 
   /// Status, HTTP version and body of `/health`.
-  private static String curl(FrontFixture front, String scheme, String... arguments) {
-    Program.Result result = runCurl(front, scheme, arguments);
+  private static String curl(ListenersFixture listeners, String scheme, String... arguments) {
+    Program.Result result = runCurl(listeners, scheme, arguments);
     assertThat(result.exitCode()).as(result.errors()).isZero();
     return result.output();
   }
 
-  private static String curlFailure(FrontFixture front, String scheme, String... arguments) {
-    Program.Result result = runCurl(front, scheme, arguments);
+  private static String curlFailure(ListenersFixture listeners, String scheme, String... arguments) {
+    Program.Result result = runCurl(listeners, scheme, arguments);
     assertThat(result.exitCode()).as(result.output()).isNotZero();
     return result.errors();
   }
 
-  private static Program.Result runCurl(FrontFixture front, String scheme, String... arguments) {
+  private static Program.Result runCurl(ListenersFixture listeners, String scheme, String... arguments) {
     var command =
         new ArrayList<>(
             List.of(
@@ -474,7 +474,7 @@ final class RealClientsIT {
                 "-w",
                 "%{stderr}%{http_code} %{http_version} "));
     command.addAll(List.of(arguments));
-    command.add(front.url(scheme) + "/health");
+    command.add(listeners.url(scheme) + "/health");
     Program.Result result = Program.command(command).run(BOUND);
     return new Program.Result(
         result.exitCode(), result.rawErrors() + result.rawOutput(), result.rawErrors());

@@ -21,16 +21,16 @@ final class WebSocketIT {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  private static FrontFixture front;
+  private static ListenersFixture listeners;
 
   @BeforeAll
   static void open() {
-    front = new FrontFixture("http", "--cors=http://a.example");
+    listeners = new ListenersFixture("http", "--cors=http://a.example");
   }
 
   @AfterAll
   static void close() {
-    front.close();
+    listeners.close();
   }
 
   @Test
@@ -52,7 +52,7 @@ final class WebSocketIT {
       WebSocket socket =
           http.newWebSocketBuilder()
               .buildAsync(
-                  URI.create(front.url("ws") + "/v3/kv/range"),
+                  URI.create(listeners.url("ws") + "/v3/kv/range"),
                   new WebSocket.Listener() {
                     @Override
                     public CompletionStage<?> onClose(WebSocket from, int code, String reason) {
@@ -80,7 +80,7 @@ final class WebSocketIT {
                 "Sec-WebSocket-Version: 13",
                 "-H",
                 "Sec-WebSocket-Key: YWJjZGVmZ2hpamtsbW5vcA==")
-            .with("-H", "Origin: " + origin, front.url("http") + "/v3/watch");
+            .with("-H", "Origin: " + origin, listeners.url("http") + "/v3/watch");
     try (Program curl = upgrade.start()) {
       curl.awaitLine("a status", line -> line.matches("< HTTP/1.1 [0-9]{3}.*"), BOUND);
       return curl.errors().split("< HTTP/1.1 ", 2)[1].substring(0, 3);

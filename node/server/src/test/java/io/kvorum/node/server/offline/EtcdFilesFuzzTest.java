@@ -195,7 +195,7 @@ final class EtcdFilesFuzzTest extends FuzzTarget {
     }
     file.writeBytes(new byte[Long.BYTES]);
     try (var channel = FileChannel.open(Files.write(wal, file.toByteArray()))) {
-      assertThat(RestoredWal.read(channel).orElseThrow().founders()).isNotEmpty();
+      assertThat(RestoredWal.read(channel).orElseThrow().initialMembers()).isNotEmpty();
     }
   }
 

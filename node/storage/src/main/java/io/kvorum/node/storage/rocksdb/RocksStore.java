@@ -100,7 +100,7 @@ public final class RocksStore implements KvStore {
   private final RocksDB db;
   private final List<ColumnFamilyHandle> families;
   private final int[] familyIds;
-  private final UseCount users = new UseCount();
+  private final ReferenceCount users = new ReferenceCount();
   private final Events events;
   private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
   private final WriteOptions withoutStall =
@@ -438,7 +438,7 @@ public final class RocksStore implements KvStore {
 
   private void mergeInPieces() throws RocksDBException {
     for (ColumnFamilyHandle family : families) {
-      SmallMerges.run(db, family, this::maybeMakeRoomForMerge, events::merged);
+      SingleFileCompactions.run(db, family, this::maybeMakeRoomForMerge, events::merged);
     }
   }
 
@@ -573,7 +573,7 @@ public final class RocksStore implements KvStore {
     return families;
   }
 
-  UseCount users() {
+  ReferenceCount users() {
     return users;
   }
 

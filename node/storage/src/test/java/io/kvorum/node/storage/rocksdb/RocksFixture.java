@@ -11,7 +11,7 @@ import org.rocksdb.RocksDBException;
 
 /// Stores of RocksDB in folders of their own. A crash leaves what is in the files at that moment:
 /// the folder is copied as it lies, under the feet of the open store.
-final class RocksFixture implements KvScript.Home {
+final class RocksFixture implements KvScript.StoreProvider {
 
   static final StoreSettings SMALL = new StoreSettings(4 << 20, 1 << 20);
 

@@ -11,7 +11,7 @@ import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.kvorum.node.transport.limits.ConnectionMemory;
-import io.kvorum.node.transport.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.kvorum.node.transport.rpc.StreamRefusal;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -52,17 +52,17 @@ public final class GrpcConnection {
         });
   }
 
-  /// Makes frames pass [FrameLimits], [Http2Pages] and [MessageLengths], in this order, before gRPC
-  /// sees them.
+  /// Makes frames pass [FrameLimits], [Http2Requests] and [MessageLengths], in this order, before
+  /// gRPC sees them.
   ///
   /// @param pages null for a gRPC-only port
   public void interceptFrames(
       int maxMessageBytes,
-      Http2Pages.@Nullable ExchangeFactory pages,
+      Http2Requests.@Nullable ExchangeFactory pages,
       Function<ChannelHandlerContext, ChannelHandler> timeSlices) {
     MessageLengths.install(handler, maxMessageBytes, true);
     if (pages != null) {
-      Http2Pages.install(handler, pages);
+      Http2Requests.install(handler, pages);
     }
     FrameLimits.install(handler, timeSlices);
   }
@@ -81,8 +81,8 @@ public final class GrpcConnection {
         Attributes.newBuilder()
             .set(ConnectionMemory.OF_TRANSPORT, ConnectionMemory.of(ctx.channel()))
             .set(
-                ResponsePieces.OF_TRANSPORT,
-                (call, headers) -> new GrpcPieces(handler, ctx.channel(), call, headers))
+                ResponseChunks.OF_TRANSPORT,
+                (call, headers) -> new GrpcChunks(handler, ctx.channel(), call, headers))
             .set(StreamRefusal.DRAIN, drain)
             .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
             .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, ctx.channel().remoteAddress())

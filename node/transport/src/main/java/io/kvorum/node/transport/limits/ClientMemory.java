@@ -45,7 +45,7 @@ public final class ClientMemory {
   private static final long OWN_BYTES = 46 << 20;
 
   /// A connection that holds no more than this is not to blame for an overdraft.
-  private static final long MODEST_BYTES = 512 << 10;
+  private static final long LIGHT_CLIENT_BYTES = 512 << 10;
 
   /// See [#hasItsShare].
   private static final int SHARES = 64;
@@ -63,7 +63,7 @@ public final class ClientMemory {
   /// This object's lock guards the fields below, and the reported figures of each connection.
   private final LinkedHashSet<ConnectionMemory> connections = new LinkedHashSet<>();
 
-  private final FairQueue<Reservation> line = new FairQueue<>(Reservation::wanted);
+  private final FairQueue<Reservation> queue = new FairQueue<>(Reservation::wanted);
 
   /// The same reservations, oldest first.
   private final LinkedHashSet<Reservation> waiting = new LinkedHashSet<>();
@@ -88,10 +88,10 @@ public final class ClientMemory {
   /// What slow connections held at the last check; 0 while no work waits.
   private long slow;
 
-  /// When the line last moved, or began.
-  private long lineMovedNanos;
+  /// When the queue last moved, or began.
+  private long queueMovedNanos;
 
-  /// Whether the line has stood still for [#URGENT_WAIT], and has not been empty since.
+  /// Whether the queue has stood still for [#URGENT_WAIT], and has not been empty since.
   private boolean isStuck;
 
   private long closedConnections;
@@ -213,7 +213,7 @@ public final class ClientMemory {
     boolean taken =
         !connection.isGone
             && (isFree(connection, bytes)
-                || ((hadTurn || line.size() == 0)
+                || ((hadTurn || queue.size() == 0)
                     && fits(bytes)
                     && !hasItsShare(connection)
                     && !work.share.group().equals(blocking))
@@ -276,7 +276,7 @@ public final class ClientMemory {
       if (mustStandAside(reservation)) {
         parked.add(reservation);
       } else {
-        line.add(reservation.share, reservation);
+        queue.add(reservation.share, reservation);
       }
     }
   }
@@ -290,13 +290,13 @@ public final class ClientMemory {
   private void maybeUnpark(Reservation reservation) {
     if (!mustStandAside(reservation)) {
       parked.remove(reservation);
-      line.add(reservation.share, reservation);
+      queue.add(reservation.share, reservation);
     }
   }
 
   void dequeue(Reservation reservation) {
     if (waiting.remove(reservation) && !parked.remove(reservation)) {
-      line.cancel(reservation.share, reservation);
+      queue.cancel(reservation.share, reservation);
     }
   }
 
@@ -304,12 +304,12 @@ public final class ClientMemory {
   void change(Runnable change) {
     List<Runnable> told;
     synchronized (this) {
-      boolean wasEmpty = line.size() == 0;
+      boolean wasEmpty = queue.size() == 0;
       change.run();
       int passed = granted.size();
-      for (Reservation next = line.peek(); next != null; next = line.peek()) {
+      for (Reservation next = queue.peek(); next != null; next = queue.peek()) {
         if (mustStandAside(next)) {
-          line.cancel(next.share, next);
+          queue.cancel(next.share, next);
           parked.add(next);
           continue;
         }
@@ -317,15 +317,15 @@ public final class ClientMemory {
         if (!maybeTake(next, bytes, true) && !next.connection.isGone) {
           break;
         }
-        waiting.remove(line.remove());
+        waiting.remove(queue.remove());
         if (!next.connection.isGone) {
           granted.add(next.grant(bytes));
         }
       }
-      if (line.size() > 0 && (wasEmpty || granted.size() > passed)) {
-        lineMovedNanos = now();
+      if (queue.size() > 0 && (wasEmpty || granted.size() > passed)) {
+        queueMovedNanos = now();
       }
-      isStuck &= line.size() > 0;
+      isStuck &= queue.size() > 0;
       full = !fits(0);
       slow = waiting.isEmpty() ? 0 : slow;
       blocking = waiting.isEmpty() ? null : blocking;
@@ -345,7 +345,7 @@ public final class ClientMemory {
     change(() -> {
       isCheckScheduled = false;
       long now = now();
-      isStuck |= line.size() > 0 && now - lineMovedNanos >= URGENT_WAIT.toNanos();
+      isStuck |= queue.size() > 0 && now - queueMovedNanos >= URGENT_WAIT.toNanos();
       for (Reservation overdue :
           waiting.stream()
               .takeWhile(each -> now - each.sinceNanos() >= MAX_WAIT.toNanos())
@@ -462,7 +462,7 @@ public final class ClientMemory {
         connections.stream().filter(each -> each.reportedGroup.equals(group)).toList();
     ConnectionMemory heaviest =
         Collections.max(suspects, Comparator.comparingDouble(ConnectionMemory::weight));
-    if (heaviest.weight() > MODEST_BYTES) {
+    if (heaviest.weight() > LIGHT_CLIENT_BYTES) {
       close(heaviest, "no other holds as much");
     } else {
       double least = Math.min(heaviest.weight(), ConnectionMemory.STEP_BYTES);

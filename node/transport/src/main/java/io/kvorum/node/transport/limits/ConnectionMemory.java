@@ -85,7 +85,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
   private int arrivedRequests;
 
   /// The part of `kept` that is no reason to close this connection.
-  private final AtomicLong excused = new AtomicLong();
+  private final AtomicLong exempted = new AtomicLong();
 
   final ClientProgress progress = new ClientProgress();
   private boolean isTicking;
@@ -237,8 +237,8 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
     return CALL_BYTES + largestHeadBytes;
   }
 
-  void excuse(long bytes) {
-    excused.addAndGet(bytes);
+  void exempt(long bytes) {
+    exempted.addAndGet(bytes);
   }
 
   /// Counts reserved memory that the client has yet to fill. A negative number ends that.
@@ -397,7 +397,7 @@ public final class ConnectionMemory extends ChannelOutboundHandlerAdapter {
 
   /// How much closing this connection would help.
   double weight() {
-    return reportedKept - excused.get() + reportedUnsent * progress.blame();
+    return reportedKept - exempted.get() + reportedUnsent * progress.blame();
   }
 
   /// Bypasses the handlers, which would wait for the streams to end.

@@ -18,7 +18,7 @@ final class HeapBreaker {
   private static final long CHECK_BYTES = 256 << 10;
 
   /// A sender with less is never blocked, so an administrator can work on a heap that stays full.
-  private static final long MODEST_BYTES = 1 << 20;
+  private static final long LIGHT_CLIENT_BYTES = 1 << 20;
 
   private final long heapBytes;
   private final LongUnaryOperator liveBytesIfAbove;
@@ -65,7 +65,7 @@ final class HeapBreaker {
       input.replaceAll((_, sum) -> sum / 2);
       input.values().removeIf(sum -> sum < ConnectionMemory.STEP_BYTES);
     }
-    return input.getOrDefault(sender, 0L) >= MODEST_BYTES && maybeBlockHeaviest();
+    return input.getOrDefault(sender, 0L) >= LIGHT_CLIENT_BYTES && maybeBlockHeaviest();
   }
 
   /// A blocked sender's memory may take a while to go. Only further growth points to a second one.

@@ -57,7 +57,7 @@ public final class HeapGrowth {
   }
 
   /// Checks the heap size. Call it about once a second.
-  public void look() {
+  public void poll() {
     long underWay = answers.getAsLong();
     long rest = size.getAsLong() - underWay;
     boolean grown = rest > (underWay < step ? bound : MAX_STEPS * bound);

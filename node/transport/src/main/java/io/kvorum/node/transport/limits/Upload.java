@@ -19,14 +19,14 @@ public final class Upload {
   private final ConnectionMemory connection;
   private @Nullable Reservation reservation;
   private Timers.@Nullable Timer expiry;
-  private Timers.@Nullable Timer pardon;
+  private Timers.@Nullable Timer exemptionTimer;
   private Timers.@Nullable Timer paceCheck;
   private long length;
   private long kept;
   private long awaited;
 
   /// The part of `kept` that is the member's fault, because it is slow to answer.
-  private long excused;
+  private long exempted;
 
   public Upload(ConnectionMemory connection) {
     this.connection = connection;
@@ -133,14 +133,14 @@ public final class Upload {
   private void expire() {
     long bytes = length;
     release();
-    excuse(bytes);
+    exempt(bytes);
     keep(bytes);
-    pardon = connection.schedule(() -> excuse(0), ClientMemory.MAX_WAIT.toMillis());
+    exemptionTimer = connection.schedule(() -> exempt(0), ClientMemory.MAX_WAIT.toMillis());
   }
 
-  private void excuse(long bytes) {
-    connection.excuse(bytes - excused);
-    excused = bytes;
+  private void exempt(long bytes) {
+    connection.exempt(bytes - exempted);
+    exempted = bytes;
   }
 
   /// The received bytes that are counted here already.
@@ -152,10 +152,10 @@ public final class Upload {
   public void release() {
     length = 0;
     keep(0);
-    if (pardon != null) {
-      pardon.cancel();
-      pardon = null;
-      excuse(0);
+    if (exemptionTimer != null) {
+      exemptionTimer.cancel();
+      exemptionTimer = null;
+      exempt(0);
     }
     endArrival();
     closeReservation();

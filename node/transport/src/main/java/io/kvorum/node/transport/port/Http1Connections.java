@@ -1,6 +1,6 @@
 package io.kvorum.node.transport.port;
 
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -26,7 +26,7 @@ final class Http1Connections {
   }
 
   /// Adds the HTTP/1.1 handlers after a handler that is about to remove itself.
-  void install(ChannelHandlerContext ctx, HttpPages pages) {
+  void install(ChannelHandlerContext ctx, HttpHandler pages) {
     // Read each message on demand, so that the next request waits in the socket.
     ctx.channel().config().setAutoRead(false);
     ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);

@@ -2,7 +2,7 @@ package io.kvorum.node.transport.port;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.transport.http.HttpAnswer;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.http.HttpRequestHandler;
 import io.kvorum.node.transport.limits.ConnectionMemory;
@@ -49,7 +49,7 @@ final class Http1Exchange implements HttpReply {
 
   private long unwantedBytes;
   private @Nullable HttpRequestHandler bodyHandler;
-  private @Nullable PendingPage page;
+  private @Nullable PendingResponse page;
   private ChannelFuture lastWrite;
   private boolean received;
   private boolean reading;
@@ -89,11 +89,11 @@ final class Http1Exchange implements HttpReply {
 
   /// Responds with a page once the body has been discarded.
   void page(Supplier<CompletableFuture<HttpAnswer>> source) {
-    page = new PendingPage(this, source);
+    page = new PendingResponse(this, source);
     sendContinue();
   }
 
-  void handleWith(HttpPages.HandlerFactory handlerFactory) {
+  void handleWith(HttpHandler.HandlerFactory handlerFactory) {
     bodyHandler = handlerFactory.open(this);
   }
 

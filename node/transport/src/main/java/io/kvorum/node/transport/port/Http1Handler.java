@@ -3,7 +3,7 @@ package io.kvorum.node.transport.port;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -46,7 +46,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
 
   private static final Pattern HOST = Pattern.compile("[\\w!$%&'()*+,.:;=~\\[\\]-]*");
 
-  private final HttpPages pages;
+  private final HttpHandler pages;
   private final Http1Input input;
   private final RequestDeadline deadline;
   private final LoopRounds rounds;
@@ -76,7 +76,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   /// Whether a message has arrived and is queued for a later round.
   private boolean queued;
 
-  Http1Handler(HttpPages pages, Http1Input input, RequestDeadline deadline, LoopRounds rounds) {
+  Http1Handler(HttpHandler pages, Http1Input input, RequestDeadline deadline, LoopRounds rounds) {
     this.input = input;
     this.rounds = rounds;
     this.pages = pages;
@@ -244,7 +244,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
       read(ctx);
       return;
     }
-    HttpPages.HandlerFactory called =
+    HttpHandler.HandlerFactory called =
         WebSocketExchange.isAskedFor(request) ? pages.socketHandlerFactory(call) : null;
     if (called != null) {
       exchange = null;
@@ -252,7 +252,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
       socket = new WebSocketExchange(this, ctx, request, called);
       return;
     }
-    HttpPages.HandlerFactory handlerFactory = pages.handlerFactory(call);
+    HttpHandler.HandlerFactory handlerFactory = pages.handlerFactory(call);
     if (!begun.expectsBody(handlerFactory == null)) {
       begun.answer(HttpAnswer.text(413, "Request Entity Too Large\n"));
     } else if (handlerFactory != null) {

@@ -3,10 +3,10 @@ package io.kvorum.node.transport.port;
 import io.kvorum.node.net.background.Timers;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.http.HttpRequestHandler;
-import io.kvorum.node.transport.internals.Http2Pages;
+import io.kvorum.node.transport.internals.Http2Requests;
 import io.kvorum.node.transport.limits.ConnectionMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One request and its response on an HTTP/2 stream. Body bytes are acknowledged only when the
 /// handler asks for them, so the flow-control window bounds the buffer.
-final class Http2Exchange implements HttpReply, Http2Pages.Exchange {
+final class Http2Exchange implements HttpReply, Http2Requests.Exchange {
 
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
   private static final AsciiString CONTENT_LENGTH = AsciiString.of("content-length");
@@ -43,11 +43,11 @@ final class Http2Exchange implements HttpReply, Http2Pages.Exchange {
   private final Http2ConnectionHandler handler;
   private final OpenExchanges exchanges;
   private final int streamId;
-  private final HttpPages pages;
+  private final HttpHandler pages;
 
   private boolean head;
   private @Nullable HttpRequestHandler bodyHandler;
-  private @Nullable PendingPage page;
+  private @Nullable PendingResponse page;
   private Timers.@Nullable Timer deadline;
 
   /// Data frames that the handler has not read yet. The flow-control window bounds them.
@@ -64,7 +64,7 @@ final class Http2Exchange implements HttpReply, Http2Pages.Exchange {
       Http2ConnectionHandler handler,
       OpenExchanges exchanges,
       int streamId,
-      HttpPages pages) {
+      HttpHandler pages) {
     this.ctx = ctx;
     this.handler = handler;
     this.exchanges = exchanges;
@@ -86,7 +86,7 @@ final class Http2Exchange implements HttpReply, Http2Pages.Exchange {
       page(() -> CompletableFuture.completedFuture(HttpAnswer.badRequest()));
       return;
     }
-    HttpPages.HandlerFactory handlerFactory = pages.handlerFactory(call);
+    HttpHandler.HandlerFactory handlerFactory = pages.handlerFactory(call);
     if (handlerFactory == null) {
       page(() -> pages.answer(call));
     } else {
@@ -110,10 +110,10 @@ final class Http2Exchange implements HttpReply, Http2Pages.Exchange {
 
   /// Responds with a page once the body has been discarded.
   private void page(Supplier<CompletableFuture<HttpAnswer>> source) {
-    page = new PendingPage(this, source);
+    page = new PendingResponse(this, source);
   }
 
-  private void handleWith(HttpPages.HandlerFactory handlerFactory) {
+  private void handleWith(HttpHandler.HandlerFactory handlerFactory) {
     exchanges.add(this);
     bodyHandler = handlerFactory.open(this);
   }

@@ -2,7 +2,7 @@ package io.kvorum.node.transport.port;
 
 import io.grpc.ServerCredentials;
 import io.kvorum.node.net.background.Timers;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.GrpcConnection;
 import io.kvorum.node.transport.internals.PlainOrTls;
 import io.kvorum.node.transport.limits.ConnectionMemory;
@@ -46,7 +46,7 @@ final class PortProtocols {
   /// The buffers and keys of a TLS connection.
   private static final int TLS_BYTES = 16 << 10;
 
-  private final @Nullable HttpPages pages;
+  private final @Nullable HttpHandler pages;
   private final Http1Connections http1;
   private final OpenConnections open;
   private final OpenExchanges exchanges;
@@ -64,7 +64,7 @@ final class PortProtocols {
   /// @param maxMessageBytes the size limit of a gRPC request
 
   PortProtocols(
-      @Nullable HttpPages pages,
+      @Nullable HttpHandler pages,
       OpenConnections open,
       OpenExchanges exchanges,
       @Nullable ServerTls tls,
@@ -90,7 +90,7 @@ final class PortProtocols {
   }
 
   private ChannelHandler firstHandler(GrpcConnection grpc) {
-    HttpPages served = pages;
+    HttpHandler served = pages;
     grpc.interceptFrames(
         maxMessageBytes,
         served == null

@@ -6,7 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.config.StartFailure;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.FrameLimits;
 import io.kvorum.node.transport.internals.NoCancellations;
 import io.kvorum.node.transport.limits.ClientMemory;
@@ -79,7 +79,7 @@ public final class Ports {
   /// What a port serves.
   ///
   /// @param pages null for a gRPC-only port
-  public record Content(List<ServerServiceDefinition> services, @Nullable HttpPages pages) {
+  public record Content(List<ServerServiceDefinition> services, @Nullable HttpHandler pages) {
     public Content {
       services = List.copyOf(services);
     }

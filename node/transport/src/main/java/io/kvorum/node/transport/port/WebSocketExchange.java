@@ -1,7 +1,7 @@
 package io.kvorum.node.transport.port;
 
 import io.kvorum.node.transport.http.HttpAnswer;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.http.HttpRequestHandler;
 import io.kvorum.node.transport.limits.ConnectionMemory;
@@ -51,7 +51,7 @@ final class WebSocketExchange implements HttpReply {
       Http1Handler handler,
       ChannelHandlerContext ctx,
       HttpRequest request,
-      HttpPages.HandlerFactory handlerFactory) {
+      HttpHandler.HandlerFactory handlerFactory) {
     this.handler = handler;
     this.ctx = ctx;
     var _ =

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// a server bug and log a stack trace each time. It also tells a handler its connection.
 public final class RequestDecoding {
 
-  /// The methods that may use [ResponsePieces]. grpc-java is told that they stream: only then does
+  /// The methods that may use [ResponseChunks]. grpc-java is told that they stream: only then does
   /// it send the headers at once, and let a call succeed without a message.
   private static final Set<String> IN_PIECES =
       Set.of("etcdserverpb.KV/Range", "etcdserverpb.KV/Txn", "etcdserverpb.KV/DeleteRange");
@@ -70,9 +70,9 @@ public final class RequestDecoding {
           var inner = new Call<>(call, own);
           ConnectionMemory connection = call.getAttributes().get(ConnectionMemory.OF_TRANSPORT);
           Context context = Context.current().withValue(ConnectionMemory.OF_CALL, connection);
-          var pieces = call.getAttributes().get(ResponsePieces.OF_TRANSPORT);
+          var pieces = call.getAttributes().get(ResponseChunks.OF_TRANSPORT);
           if (inPieces && pieces != null) {
-            context = context.withValue(ResponsePieces.OF_CALL, pieces.apply(inner, headers));
+            context = context.withValue(ResponseChunks.OF_CALL, pieces.apply(inner, headers));
           }
           return new Listener<>(inner, Contexts.interceptCall(context, inner, headers, handler));
         });

@@ -17,7 +17,7 @@ public final class StreamRefusal {
 
   /// Refuses the call that is just starting, unless it has not come by gRPC.
   public static boolean maybeRefuse(ServerCall<?, ?> call, Metadata headers) {
-    var transport = call.getAttributes().get(ResponsePieces.OF_TRANSPORT);
+    var transport = call.getAttributes().get(ResponseChunks.OF_TRANSPORT);
     Runnable drain = call.getAttributes().get(DRAIN);
     if (transport == null || drain == null) {
       return false;

@@ -44,7 +44,7 @@ public final class TlsReloader<T> implements Supplier<T> {
     this.files = files.stream().filter(file -> !file.isEmpty()).map(Path::of).toList();
     this.source = source;
     this.isSound = isSound;
-    this.state = look();
+    this.state = poll();
     this.current = source.get();
   }
 
@@ -113,7 +113,7 @@ public final class TlsReloader<T> implements Supplier<T> {
   }
 
   private void maybeReload() {
-    List<Object> seen = look();
+    List<Object> seen = poll();
     if (seen.equals(state) && isSound.test(current)) {
       return;
     }
@@ -136,7 +136,7 @@ public final class TlsReloader<T> implements Supplier<T> {
   }
 
   /// Returns a fingerprint of the files, to detect changes. A missing file has one too.
-  private List<Object> look() {
+  private List<Object> poll() {
     var seen = new ArrayList<Object>();
     for (Path file : files) {
       try {

@@ -22,12 +22,12 @@ final class HeapGrowthTest {
   @Test
   void garbage_isCollectedOnceTheHeapHasGrown() {
     size = 150;
-    growth.look();
+    growth.poll();
     assertThat(collections).isZero();
     size = 151;
-    growth.look();
+    growth.poll();
     assertThat(collections).isEqualTo(1);
-    growth.look();
+    growth.poll();
     assertThat(collections).isEqualTo(1);
   }
 
@@ -36,13 +36,13 @@ final class HeapGrowthTest {
   void whatLives_isNoReason() {
     alive = 500;
     size = 500;
-    growth.look();
-    growth.look();
+    growth.poll();
+    growth.poll();
     size = 750;
-    growth.look();
+    growth.poll();
     assertThat(collections).isEqualTo(1);
     size = 751;
-    growth.look();
+    growth.poll();
     assertThat(collections).isEqualTo(2);
   }
 
@@ -64,7 +64,7 @@ final class HeapGrowthTest {
 
   private void lookForMinutes(int minutes) {
     for (int second = 0; second < 60 * minutes; second++) {
-      growth.look();
+      growth.poll();
     }
   }
 
@@ -74,13 +74,13 @@ final class HeapGrowthTest {
     alive = 600;
     size = 600;
     answers = 500;
-    growth.look();
+    growth.poll();
     size = 1_000;
-    growth.look();
+    growth.poll();
     assertThat(collections).isZero();
     answers = 0;
     alive = 100;
-    growth.look();
+    growth.poll();
     assertThat(collections).isEqualTo(1);
     assertThat(size).isEqualTo(100);
   }
@@ -90,7 +90,7 @@ final class HeapGrowthTest {
     answers = 500;
     alive = 600;
     size = 500 + 8 * 150 + 1;
-    growth.look();
+    growth.poll();
     assertThat(collections).isEqualTo(1);
   }
 }

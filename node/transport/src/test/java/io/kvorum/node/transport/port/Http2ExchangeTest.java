@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.config.NodeConfig;
 import io.kvorum.node.transport.http.HttpAnswer;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.CurrentExecutor;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.testkit.Loopback;
@@ -39,7 +39,7 @@ final class Http2ExchangeTest {
     var metrics = new GrpcMetrics(new PrometheusRegistry(), false);
     try (EventLoops loops = EventLoops.start("requests")) {
       var ports = new Ports(loops, metrics, null, new Ports.Limits(1 << 20, calls, false));
-      HttpPages pages = _ -> costlyPage();
+      HttpHandler pages = _ -> costlyPage();
       ports.listen(new Listener("test", address, true, false), new Ports.Content(List.of(), pages));
       try (var client = new Socket()) {
         client.connect(address);

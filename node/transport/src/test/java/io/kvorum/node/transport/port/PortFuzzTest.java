@@ -15,7 +15,7 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.transport.http.CleanPath;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.http.HttpReply;
 import io.kvorum.node.transport.http.HttpRequestHandler;
 import io.kvorum.node.transport.internals.FrameLimits;
@@ -256,7 +256,7 @@ final class PortFuzzTest extends FuzzTarget {
     }
   }
 
-  private final class Pages implements HttpPages {
+  private final class Pages implements HttpHandler {
     @Override
     public CompletableFuture<HttpAnswer> answer(HttpCall call) {
       calls++;
@@ -264,12 +264,12 @@ final class PortFuzzTest extends FuzzTarget {
     }
 
     @Override
-    public HttpPages.@Nullable HandlerFactory handlerFactory(HttpCall call) {
+    public HttpHandler.@Nullable HandlerFactory handlerFactory(HttpCall call) {
       return call.path().equals("/echo") ? Echo::new : null;
     }
 
     @Override
-    public HttpPages.@Nullable HandlerFactory socketHandlerFactory(HttpCall call) {
+    public HttpHandler.@Nullable HandlerFactory socketHandlerFactory(HttpCall call) {
       return handlerFactory(call.bySocket());
     }
   }

@@ -352,7 +352,7 @@ final class CommandApplier implements Access.Leases {
   private Outcome done(TxnWrite write, Outcome outcome) {
     state = state.atRevision(write.revision());
     return write.leavesAnswerOut() && outcome instanceof Outcome.OperationSuccess done
-        ? Outcome.AnswerLeftOut.of(done)
+        ? Outcome.AnswerOmitted.of(done)
         : outcome;
   }
 
@@ -469,7 +469,7 @@ final class CommandApplier implements Access.Leases {
       case Outcome.V2Done done
           when done.event().previous() != null
               && !maybeQuote(done.event().previous().value(), entry) ->
-          new Outcome.V2AnswerLeftOut(done.revision());
+          new Outcome.V2AnswerOmitted(done.revision());
       case Outcome.V2Refused refused when !maybeQuote(refused.cause(), entry) ->
           new Outcome.V2Refused(refused.action(), refused.reason(), "", refused.index());
       case Outcome _ -> outcome;

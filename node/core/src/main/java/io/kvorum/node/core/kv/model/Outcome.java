@@ -64,9 +64,9 @@ public sealed interface Outcome {
   /// The write succeeded, but its response did not fit in memory.
   ///
   /// @param before the revision that it found; the same as `revision` if it changed nothing
-  record AnswerLeftOut(long revision, long before) implements Success {
-    public static AnswerLeftOut of(OperationSuccess done) {
-      return new AnswerLeftOut(done.revision(), done.revision() - (hasChanged(done) ? 1 : 0));
+  record AnswerOmitted(long revision, long before) implements Success {
+    public static AnswerOmitted of(OperationSuccess done) {
+      return new AnswerOmitted(done.revision(), done.revision() - (hasChanged(done) ? 1 : 0));
     }
 
     private static boolean hasChanged(OperationSuccess done) {
@@ -74,7 +74,7 @@ public sealed interface Outcome {
         case Ranged _ -> false;
         case PutDone _ -> true;
         case Deleted deleted -> deleted.count() > 0;
-        case TxnDone txn -> txn.responses().stream().anyMatch(AnswerLeftOut::hasChanged);
+        case TxnDone txn -> txn.responses().stream().anyMatch(AnswerOmitted::hasChanged);
       };
     }
   }
@@ -119,7 +119,7 @@ public sealed interface Outcome {
       implements Success {}
 
   /// An API v2 node was changed, but its previous value did not fit in memory.
-  record V2AnswerLeftOut(long revision) implements Success {}
+  record V2AnswerOmitted(long revision) implements Success {}
 
   /// API v2 nodes expired. There is one `V2Done` for each, or null if there were too many to hold.
   record V2Expired(long revision, @Nullable List<V2Done> ended) implements Success {}

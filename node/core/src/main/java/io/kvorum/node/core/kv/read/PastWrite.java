@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 
 /// Reads the response to an applied write from the history. Each of its operations has seen its
 /// keys as they were either before the write or after it.
-public record PastWrite(ReadView view, Outcome.AnswerLeftOut applied, ResponseBudget room) {
+public record PastWrite(ReadView view, Outcome.AnswerOmitted applied, ResponseBudget room) {
 
   /// Whether that holds for a write. It does not if, say, a range lies between two puts into it.
   public static boolean isReadable(Operation write) {

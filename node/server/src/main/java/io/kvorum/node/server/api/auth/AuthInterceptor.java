@@ -60,7 +60,7 @@ final class AuthInterceptor implements ServerInterceptor {
   private final TokenProvider tokens;
   private final AuthSettings settings;
   private final StateWaiters waits;
-  private final BooleanSupplier sendsAway;
+  private final BooleanSupplier drainsClients;
 
   AuthInterceptor(
       LatestView views,
@@ -68,13 +68,13 @@ final class AuthInterceptor implements ServerInterceptor {
       TokenProvider tokens,
       AuthSettings settings,
       StateWaiters waits,
-      BooleanSupplier sendsAway) {
+      BooleanSupplier drainsClients) {
     this.views = views;
     this.memory = memory;
     this.tokens = tokens;
     this.settings = settings;
     this.waits = waits;
-    this.sendsAway = sendsAway;
+    this.drainsClients = drainsClients;
   }
 
   @Override
@@ -155,7 +155,7 @@ final class AuthInterceptor implements ServerInterceptor {
 
   /// A sick member may never apply the token, or the `auth disable` that made the client drop it.
   private boolean maybeSendAway(ServerCall<?, ?> call, Metadata headers) {
-    return sendsAway.getAsBoolean()
+    return drainsClients.getAsBoolean()
         && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.BIDI_STREAMING
         && StreamRefusal.maybeRefuse(call, headers);
   }
@@ -270,7 +270,7 @@ final class AuthInterceptor implements ServerInterceptor {
   private <Q> ServerCall.Listener<Q> awaited(
       ServerCall<Q, ?> call, long index, Supplier<ServerCall.Listener<Q>> start) {
     var listener = new Deferred<Q>();
-    EventExecutor home = CurrentExecutor.orImmediate();
+    EventExecutor eventLoop = CurrentExecutor.orImmediate();
     Runnable goOn =
         Context.current()
             .wrap(() -> {
@@ -278,7 +278,7 @@ final class AuthInterceptor implements ServerInterceptor {
                 listener.goOn(start.get());
               }
             });
-    waits.until(index, () -> home.execute(goOn));
+    waits.until(index, () -> eventLoop.execute(goOn));
     return listener;
   }
 

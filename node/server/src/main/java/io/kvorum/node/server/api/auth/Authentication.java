@@ -28,14 +28,14 @@ public final class Authentication implements AutoCloseable {
 
   /// @param timeoutMillis how long a call waits for this member to apply its token
   /// @param appliedIndex the applied index at start
-  /// @param sendsAway whether the member is sick and sends its clients away
+  /// @param drainsClients whether the member is sick and sends its clients away
   public Authentication(
       LatestView views,
       ClientMemory memory,
       AuthSettings settings,
       long timeoutMillis,
       long appliedIndex,
-      BooleanSupplier sendsAway) {
+      BooleanSupplier drainsClients) {
     this.views = views;
     this.passwords = new Passwords(settings.bcryptCost());
     simple = new SimpleTokens(settings.tokenTtl(), System::nanoTime, appliedIndex);
@@ -47,7 +47,7 @@ public final class Authentication implements AutoCloseable {
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries = new StateWaiters(timeoutNanos, System::nanoTime, simple::processedIndex);
-    interceptor = new AuthInterceptor(views, memory, tokens, settings, entries, sendsAway);
+    interceptor = new AuthInterceptor(views, memory, tokens, settings, entries, drainsClients);
   }
 
   /// The interceptor for all calls.

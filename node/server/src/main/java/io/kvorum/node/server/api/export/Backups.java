@@ -11,7 +11,7 @@ import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.server.api.DowngradeJob;
 import io.kvorum.node.server.cluster.raftsnapshot.StateHolder;
-import io.kvorum.node.server.pipeline.TransferPace;
+import io.kvorum.node.server.pipeline.TransferThrottle;
 import io.kvorum.node.server.status.DurationHistogram;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -31,12 +31,12 @@ public final class Backups {
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
   private final String apiVersion;
-  private final TransferPace pace;
+  private final TransferThrottle pace;
   private final DurationHistogram timings;
   private final Semaphore free = new Semaphore(BackupCall.MAX_STREAMS, true);
 
   /// @param timings records the duration of completed backups
-  public Backups(String apiVersion, TransferPace pace, DurationHistogram timings) {
+  public Backups(String apiVersion, TransferThrottle pace, DurationHistogram timings) {
     this.apiVersion = apiVersion;
     this.pace = pace;
     this.timings = timings;

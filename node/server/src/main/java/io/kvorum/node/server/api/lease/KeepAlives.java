@@ -37,7 +37,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
   private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
   private final Share share;
-  private final Executor home;
+  private final Executor eventLoop;
   private final Backlog backlog;
   private final LongSupplier nanoTime;
   private final ArrayDeque<CompletableFuture<Renewed>> pending = new ArrayDeque<>();
@@ -71,13 +71,13 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
       ServerCallStreamObserver<LeaseKeepAliveResponse> call,
       LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew,
       Share share,
-      Executor home,
+      Executor eventLoop,
       Backlog backlog,
       LongSupplier nanoTime) {
     this.call = call;
     this.renew = renew;
     this.share = share;
-    this.home = home;
+    this.eventLoop = eventLoop;
     this.backlog = backlog;
     this.nanoTime = nanoTime;
   }
@@ -139,7 +139,7 @@ final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     if (pending.isEmpty()) {
       backlog.count(share, -1);
     } else {
-      var _ = pending.element().whenComplete((_, _) -> home.execute(this::answerFinished));
+      var _ = pending.element().whenComplete((_, _) -> eventLoop.execute(this::answerFinished));
     }
     maybeComplete();
     maybeRead();

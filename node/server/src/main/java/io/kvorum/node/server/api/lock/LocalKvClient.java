@@ -44,7 +44,7 @@ import java.util.function.Consumer;
 final class LocalKvClient {
   private final Parts parts;
   private final Context context;
-  private final EventExecutor home;
+  private final EventExecutor eventLoop;
   private final ConnectionMemory connection;
 
   /// The services that the client calls.
@@ -56,7 +56,7 @@ final class LocalKvClient {
     this.connection = parts.backend().memory().current();
     this.context =
         Context.current().withValue(ClientIdentity.Credentials.KEY, lasting(parts.backend()));
-    this.home = CurrentExecutor.orImmediate();
+    this.eventLoop = CurrentExecutor.orImmediate();
   }
 
   /// A call may wait for longer than its token lasts. Like a watch, it then goes on as its login.
@@ -146,7 +146,7 @@ final class LocalKvClient {
   private <T> CompletableFuture<T> begin(Consumer<StreamObserver<T>> call, Consumer<T> count) {
     var answer = new CompletableFuture<T>();
     try {
-      home.execute(context.wrap(() -> call.accept(new Answered<>(answer, count))));
+      eventLoop.execute(context.wrap(() -> call.accept(new Answered<>(answer, count))));
       return answer;
     } catch (RejectedExecutionException stopped) {
       throw ApiError.STOPPED.exception();

@@ -41,7 +41,7 @@ import io.kvorum.node.server.api.WriteAdmission;
 import io.kvorum.node.server.api.export.Backups;
 import io.kvorum.node.server.api.standby.StandbyMessages;
 import io.kvorum.node.server.pipeline.Proposer;
-import io.kvorum.node.server.pipeline.TransferPace;
+import io.kvorum.node.server.pipeline.TransferThrottle;
 import io.kvorum.node.server.status.DurationHistogram;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.RaftStatus;
@@ -68,7 +68,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
       Supplier<LocalStatus.Summary> summaries,
       WriteAdmission admission,
       String apiVersion,
-      TransferPace pace,
+      TransferThrottle pace,
       Defragmentation defragmentation) {
     this.backend = backend;
     this.raft = raft;

@@ -17,15 +17,15 @@ import java.util.function.Consumer;
 /// One read runs at a time, off the hub's thread, and fetches one page for many watchers. Groups
 /// take turns. A group's reads alternate between the oldest and the newest position, so a short
 /// catch-up does not wait for the end of a long one. Batches that are applied during a read are
-/// kept for [Rejoin]. A revision that is too wide for a page is read in parts and goes through
-/// [WideDelivery].
+/// kept for [CacheCatchUp]. A revision that is too wide for a page is read in parts and goes
+/// through [OversizedDelivery].
 final class CatchUp {
 
   /// The least behind are looked for among this many watchers that were queued last.
   private static final int MAX_COMPARED = 4 * Watchers.MAX_PER_PAGE;
 
   private final Watchers watchers;
-  private final WideDelivery wideDelivery;
+  private final OversizedDelivery oversizedDelivery;
   private final WatchSource source;
   private final EventQuery.Bounds bounds;
   private final Executor readers;
@@ -54,14 +54,14 @@ final class CatchUp {
 
   CatchUp(
       Watchers watchers,
-      WideDelivery wideDelivery,
+      OversizedDelivery oversizedDelivery,
       WatchSource source,
       EventQuery.Bounds bounds,
       Executor readers,
       Executor hub,
       Consumer<Throwable> onFailure) {
     this.watchers = watchers;
-    this.wideDelivery = wideDelivery;
+    this.oversizedDelivery = oversizedDelivery;
     this.source = source;
     this.bounds = bounds;
     this.readers = readers;
@@ -127,10 +127,10 @@ final class CatchUp {
   /// Reads the next part of a wide revision, for watchers at the same position in it.
   private boolean maybeReadWide(WatchGroup group, WatcherList wide) {
     var chosen = new ArrayList<Watcher>();
-    WideRevision place = null;
+    OversizedRevision place = null;
     boolean previousWanted = false;
     for (Watcher watcher : wide) {
-      WideRevision at = watcher.wide();
+      OversizedRevision at = watcher.wide();
       if (at == null) {
         throw Invariant.unreachable("a wide watcher is at a wide revision");
       }
@@ -191,7 +191,7 @@ final class CatchUp {
         for (Watcher watcher : page.watchers()) {
           if (watcher.place() == Place.READING) {
             if (watcher.next() <= tooWide) {
-              watcher.setWide(new WideRevision(tooWide, watcher.stream().reservation()));
+              watcher.setWide(new OversizedRevision(tooWide, watcher.stream().reservation()));
             }
             watchers.queueRead(watcher);
           }
@@ -218,11 +218,11 @@ final class CatchUp {
         continue;
       }
       List<SharedEvent> share = shares.getOrDefault(watcher, List.of());
-      WideRevision at = watcher.wide();
+      OversizedRevision at = watcher.wide();
       if (at == null) {
         watchers.sendShare(watcher, share, events.nextRevision());
       } else {
-        wideDelivery.takePart(watcher, at, share, events);
+        oversizedDelivery.takePart(watcher, at, share, events);
       }
     }
   }

@@ -24,7 +24,7 @@ final class Delivery {
   /// All streams of the group share it, so it is more than one connection sends in its turn.
   private static final long TURN_BYTES = 512 << 10;
 
-  private final EventExecutor home;
+  private final EventExecutor eventLoop;
 
   private final Consumer<WatchStream> ready;
 
@@ -38,14 +38,14 @@ final class Delivery {
   private final ArrayDeque<ArrayDeque<Batch>> history = new ArrayDeque<>();
 
   /// @param ready called when a stream with stalled watchers has room again
-  Delivery(EventExecutor home, Consumer<WatchStream> ready) {
+  Delivery(EventExecutor eventLoop, Consumer<WatchStream> ready) {
 
-    this.home = home;
+    this.eventLoop = eventLoop;
     this.ready = ready;
   }
 
   void send(List<Batch> batches) {
-    home.execute(() -> {
+    eventLoop.execute(() -> {
       boolean idle = waiting.isEmpty();
       batches.forEach(this::add);
       if (idle) {
@@ -69,8 +69,8 @@ final class Delivery {
   /// Queues the turn in [LoopRounds]. `TURN_BYTES` bounds only one turn, and batches that arrive
   /// one by one get a turn each.
   private void askForTurn() {
-    if (home instanceof EventLoop) {
-      LoopRounds.ofResponses(home).take(Share.of(this), this::takeTurn);
+    if (eventLoop instanceof EventLoop) {
+      LoopRounds.ofResponses(eventLoop).take(Share.of(this), this::takeTurn);
     } else {
       takeTurn();
     }
@@ -109,11 +109,11 @@ final class Delivery {
   }
 
   private void goOnLater() {
-    if (home instanceof EventLoop loop) {
+    if (eventLoop instanceof EventLoop loop) {
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
       Timers.forClient(loop, 0, TimeUnit.MILLISECONDS, this::askForTurn);
     } else {
-      home.execute(this::takeTurn);
+      eventLoop.execute(this::takeTurn);
     }
   }
 }

@@ -8,7 +8,7 @@ import java.util.Map;
 /// the event loops. It is guarded by the hub's lock.
 final class WatchGroup {
   /// The live responses that a user's watchers get in one run of the hub: about a millisecond's
-  /// work. The other watchers get their events from [Rejoin], in turns.
+  /// work. The other watchers get their events from [CacheCatchUp], in turns.
   static final int MAX_LIVE_RESPONSES = 2_048;
 
   /// This many events cost as much as a response.

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// - [WatchRequests] creates and cancels watchers. [CancelReason] lists why a watch may end.
 /// - [LiveEvents] sends each batch to the synced watchers.
-/// - [Rejoin] sends recent events to the watchers that are a little behind.
+/// - [CacheCatchUp] sends recent events to the watchers that are a little behind.
 /// - [CatchUp] reads history for the watchers that are further behind.
-/// - [WideDelivery] handles revisions that are too large for one page.
+/// - [OversizedDelivery] handles revisions that are too large for one page.
 /// - [ProgressNotifier] sends progress notifications.
 ///
 /// They share [Watchers], which tracks each watcher's place, and [WatchResponses].
@@ -55,9 +55,9 @@ public final class WatchHub implements StateObserver {
   private final Watchers watchers;
   private final WatchRequests requests;
   private final LiveEvents live;
-  private final Rejoin rejoin;
+  private final CacheCatchUp cacheCatchUp;
   private final CatchUp catchUp;
-  private final WideDelivery wideDelivery;
+  private final OversizedDelivery oversizedDelivery;
   private final ProgressNotifier progress;
   private final Mailbox<Runnable> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final AtomicLong queuedBytes = new AtomicLong();
@@ -96,11 +96,11 @@ public final class WatchHub implements StateObserver {
 
     responses = new WatchResponses(source, counters, settings, this::ready);
     watchers = new Watchers(source, responses, counters, settings.watcherBytes());
-    wideDelivery = new WideDelivery(watchers, responses);
-    rejoin = new Rejoin(watchers, source);
+    oversizedDelivery = new OversizedDelivery(watchers, responses);
+    cacheCatchUp = new CacheCatchUp(watchers, source);
     // A watcher gets a page at once. Its connection would be closed for one that does not fit.
     var page = EventQuery.Bounds.DEFAULT.within(settings.memory().capacity() / 3);
-    catchUp = new CatchUp(watchers, wideDelivery, source, page, readers, this::postPage, onFailure);
+    catchUp = new CatchUp(watchers, oversizedDelivery, source, page, readers, this::postPage, onFailure);
     progress = new ProgressNotifier(watchers, responses, source, settings.progressNanos());
     live = new LiveEvents(watchers, responses, progress);
     requests = new WatchRequests(watchers, responses, source, progress, settings.watcherBytes());
@@ -137,7 +137,7 @@ public final class WatchHub implements StateObserver {
     }
     try {
       boolean any = mailbox.drain(Runnable::run) > 0;
-      boolean rejoined = rejoin.maybeSendPage();
+      boolean rejoined = cacheCatchUp.maybeSendPage();
       catchUp.maybeRead();
       boolean resumed = watchers.maybeResumeMore();
       finishWork();
@@ -246,10 +246,10 @@ public final class WatchHub implements StateObserver {
       long startRevision) {}
 
   /// Opens a stream on the connection of the current call.
-  WatchStream open(EventExecutor home, WatchStream.Client client) {
+  WatchStream open(EventExecutor eventLoop, WatchStream.Client client) {
     Share share = settings.memory().currentShare();
     WatchGroup group = groups.computeIfAbsent(share.group(), _ -> new WatchGroup(share.isProven()));
-    var stream = new WatchStream(home, client, settings.memory().current(), share, group);
+    var stream = new WatchStream(eventLoop, client, settings.memory().current(), share, group);
     counters.watchStreams.increment();
     post(() -> watchers.streams.add(stream));
     return stream;

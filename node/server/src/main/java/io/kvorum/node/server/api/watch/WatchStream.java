@@ -26,7 +26,7 @@ final class WatchStream {
   /// The memory of a response beyond its events.
   private static final long RESPONSE_BYTES = 128;
 
-  private final EventExecutor home;
+  private final EventExecutor eventLoop;
   private final Client client;
   private final ConnectionMemory connection;
   private final Share share;
@@ -98,7 +98,7 @@ final class WatchStream {
   }
 
   WatchStream(
-      EventExecutor home,
+      EventExecutor eventLoop,
       Client client,
       ConnectionMemory connection,
       Share share,
@@ -107,7 +107,7 @@ final class WatchStream {
     this.group = group;
     this.connection = connection;
     this.memory = reservation();
-    this.home = home;
+    this.eventLoop = eventLoop;
     this.client = client;
   }
 
@@ -115,8 +115,8 @@ final class WatchStream {
     return connection.reservation(share);
   }
 
-  EventExecutor home() {
-    return home;
+  EventExecutor eventLoop() {
+    return eventLoop;
   }
 
   Collection<Watcher> watchers() {
@@ -165,7 +165,7 @@ final class WatchStream {
   }
 
   void end(CancelReason reason) {
-    home.execute(() -> client.end(Status.UNAVAILABLE.withDescription(reason.text().value)));
+    eventLoop.execute(() -> client.end(Status.UNAVAILABLE.withDescription(reason.text().value)));
   }
 
   long watcherBytes() {

@@ -34,7 +34,7 @@ final class Watcher {
   private long resumesAt;
   private Place place = Place.READING;
   private long lastSentNanos;
-  private @Nullable WideRevision wide;
+  private @Nullable OversizedRevision wide;
 
   /// Its neighbours in a [WatcherList].
   Watcher before = this;
@@ -151,11 +151,11 @@ final class Watcher {
   }
 
   /// Its progress through a wide revision, or null if it is not in one.
-  @Nullable WideRevision wide() {
+  @Nullable OversizedRevision wide() {
     return wide;
   }
 
-  void setWide(@Nullable WideRevision revision) {
+  void setWide(@Nullable OversizedRevision revision) {
     wide = revision;
   }
 

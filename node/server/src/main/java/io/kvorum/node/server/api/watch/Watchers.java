@@ -44,7 +44,7 @@ final class Watchers {
   private final AtomicLong bytes = new AtomicLong();
   private int count;
 
-  final PreviousWanted previousWanted = new PreviousWanted();
+  final PrevKvRanges previousWanted = new PrevKvRanges();
 
   /// Whether there are watchers. It is set before the first watcher reads the current revision, and
   /// read after a view is published. So either the hub gets a batch or the watcher starts after it.
@@ -301,7 +301,7 @@ final class Watchers {
   }
 
   void leaveWide(Watcher watcher) {
-    WideRevision at = watcher.wide();
+    OversizedRevision at = watcher.wide();
     if (at != null) {
       at.memory.close();
       watcher.setWide(null);

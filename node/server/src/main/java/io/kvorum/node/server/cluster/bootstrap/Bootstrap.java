@@ -13,7 +13,7 @@ import io.kvorum.node.server.cluster.discovery.TokenDiscovery;
 import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
 import io.kvorum.node.server.cluster.peer.DescribedCluster;
 import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.node.transport.logging.RateLimitedLog;
 import java.net.URI;
@@ -95,7 +95,7 @@ public final class Bootstrap {
   }
 
   /// The member's identity, and how it starts.
-  public record Decision(MemberConfig.Identity identity, Founding founding) {}
+  public record Decision(MemberConfig.Identity identity, BootstrapMode bootstrapMode) {}
 
   /// Decides, and records the identity before anything else is written.
   public Decision decide() {
@@ -124,7 +124,7 @@ public final class Bootstrap {
     return switch (stored.stage()) {
       case FORMED -> {
         requirePresent();
-        yield new Decision(identity, new Founding.Resume(config.cluster().alone()));
+        yield new Decision(identity, new BootstrapMode.Resume(config.cluster().alone()));
       }
       case OPENED -> {
         requirePresent();
@@ -177,14 +177,14 @@ public final class Bootstrap {
   private Decision reopen(MemberConfig.Identity identity) {
     InitialCluster cluster = initialCluster();
     if (!config.cluster().joining()) {
-      return new Decision(identity, new Founding.Found(cluster.founders()));
+      return new Decision(identity, new BootstrapMode.NewCluster(cluster.initialMembers()));
     }
     for (Answer.Known known : ask(cluster, new ClusterInquiry.Purpose.Find()).known()) {
       if (known.view().clusterId() == identity.clusterId()) {
-        return new Decision(identity, new Founding.Join(known.view().members()));
+        return new Decision(identity, new BootstrapMode.Join(known.view().members()));
       }
     }
-    return new Decision(identity, new Founding.Resume(false));
+    return new Decision(identity, new BootstrapMode.Resume(false));
   }
 
   private Decision start() {
@@ -226,21 +226,21 @@ public final class Bootstrap {
     long clusterId = cluster.clusterId();
     long memberId = cluster.memberId(config.name());
     peers.announceBootstrap(clusterId);
-    awaitFounders(cluster, clusterId, memberId);
+    awaitInitialMembers(cluster, clusterId, memberId);
     return new Decision(
         new MemberConfig.Identity(clusterId, memberId, config.name()),
-        new Founding.Found(cluster.founders()));
+        new BootstrapMode.NewCluster(cluster.initialMembers()));
   }
 
   /// Waits while peers of another cluster answer and no majority is ready for this one. Their
   /// machines may be rebuilt next. Nothing is recorded meanwhile, so wrong flags can be corrected.
-  private void awaitFounders(InitialCluster cluster, long clusterId, long memberId) {
+  private void awaitInitialMembers(InitialCluster cluster, long clusterId, long memberId) {
     var warnings = new RateLimitedLog(LoggerFactory.getLogger(Bootstrap.class));
     while (true) {
-      ClusterInquiry.Findings found = ask(cluster, new ClusterInquiry.Purpose.Found(clusterId));
+      ClusterInquiry.Findings found = ask(cluster, new ClusterInquiry.Purpose.NewCluster(clusterId));
       found.known().forEach(known -> requireUnstarted(known.view(), clusterId, memberId));
       if (found.known().isEmpty()
-          || found.majorityFounds()
+          || found.majorityBootstraps()
           || found.known().stream().anyMatch(known -> known.view().clusterId() == clusterId)) {
         return;
       }
@@ -329,7 +329,7 @@ public final class Bootstrap {
     }
     return new Decision(
         new MemberConfig.Identity(view.clusterId(), self.memberId(), config.name()),
-        new Founding.Join(view.members()));
+        new BootstrapMode.Join(view.members()));
   }
 
   /// Fails if a started member has one of this member's URLs: this member has lost its data. This

@@ -60,7 +60,7 @@ final class ClusterInquiry {
   /// What the answers are for.
   sealed interface Purpose {
     /// To bootstrap this cluster, unless it exists.
-    record Found(long clusterId) implements Purpose {}
+    record NewCluster(long clusterId) implements Purpose {}
 
     /// To find an existing cluster, for a member that can start without an answer.
     record Find() implements Purpose {}
@@ -75,8 +75,9 @@ final class ClusterInquiry {
   /// The answers of the other members.
   ///
   /// @param attempts the failed attempts
-  /// @param majorityFounds whether a majority, with this member, is about to bootstrap the cluster
-  record Findings(List<Answer.Known> known, List<String> attempts, boolean majorityFounds) {}
+  /// @param majorityBootstraps whether a majority, with this member, is about to bootstrap the
+  ///   cluster
+  record Findings(List<Answer.Known> known, List<String> attempts, boolean majorityBootstraps) {}
 
   ClusterInquiry(Bootstrap.Peers peers, InitialCluster cluster, String self, Purpose purpose) {
     this.peers = peers;
@@ -143,14 +144,14 @@ final class ClusterInquiry {
 
   /// Whether all answers are final, so that asking again is useless.
   private boolean allAnswersAreFinal() {
-    boolean founds = purpose instanceof Purpose.Found;
+    boolean bootstraps = purpose instanceof Purpose.NewCluster;
     return latest.size() == others.size()
-        && (founds || others.isEmpty() || isKnown())
+        && (bootstraps || others.isEmpty() || isKnown())
         && latest.values().stream()
             .allMatch(answer ->
                 switch (answer) {
                   case Answer.Known _ -> true;
-                  case Answer.Founding _ -> founds;
+                  case Answer.Bootstrapping _ -> bootstraps;
                   case Answer.Silent(_, boolean nobodyListens, _) -> nobodyListens;
                 });
   }
@@ -160,12 +161,12 @@ final class ClusterInquiry {
   }
 
   private boolean doOthersAgree() {
-    return isKnown() || majorityFounds();
+    return isKnown() || majorityBootstraps();
   }
 
-  private boolean majorityFounds() {
-    return purpose instanceof Purpose.Found(long clusterId)
-        && 1 + latest.values().stream().filter(new Answer.Founding(clusterId)::equals).count()
+  private boolean majorityBootstraps() {
+    return purpose instanceof Purpose.NewCluster(long clusterId)
+        && 1 + latest.values().stream().filter(new Answer.Bootstrapping(clusterId)::equals).count()
             > (others.size() + 1) / 2;
   }
 
@@ -175,10 +176,10 @@ final class ClusterInquiry {
     latest.forEach((name, answer) -> {
       switch (answer) {
         case Answer.Known found -> known.add(found);
-        case Answer.Founding _ -> attempts.add(name + " is still bootstrapping a cluster");
+        case Answer.Bootstrapping _ -> attempts.add(name + " is still bootstrapping a cluster");
         case Answer.Silent(List<String> tried, _, _) -> attempts.addAll(tried);
       }
     });
-    return new Findings(known, attempts, majorityFounds());
+    return new Findings(known, attempts, majorityBootstraps());
   }
 }

@@ -83,7 +83,7 @@ record InitialCluster(Map<String, List<Url>> members, String token) {
   }
 
   /// The founding members in the order of their ids.
-  List<NamedMember> founders() {
+  List<NamedMember> initialMembers() {
     return members.entrySet().stream()
         .map(member -> named(member.getKey(), member.getValue()))
         .sorted(Comparator.comparing(NamedMember::memberId, Long::compareUnsigned))

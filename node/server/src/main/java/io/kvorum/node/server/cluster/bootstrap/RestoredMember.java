@@ -9,7 +9,7 @@ import java.util.List;
 
 /// The identity of a member restored from a backup. It is an initial member of a new cluster, and
 /// its ids derive from the usual flags.
-public record RestoredMember(DataDirectory.Identity identity, List<NamedMember> founders) {
+public record RestoredMember(DataDirectory.Identity identity, List<NamedMember> initialMembers) {
 
   /// The member of that name in the initial cluster.
   ///
@@ -23,6 +23,6 @@ public record RestoredMember(DataDirectory.Identity identity, List<NamedMember> 
     cluster.requireAdvertised(name, advertised, comparison);
     return new RestoredMember(
         new DataDirectory.Identity(cluster.clusterId(), cluster.memberId(name)),
-        cluster.founders());
+        cluster.initialMembers());
   }
 }

@@ -43,7 +43,7 @@ public final class StateComparison {
 
   private static final Logger LOG = LoggerFactory.getLogger(StateComparison.class);
 
-  private static final long LOOK_MILLIS = 1_000;
+  private static final long POLL_MILLIS = 1_000;
 
   /// Another member gets this long for its hash, and the time to read the state at this rate.
   private static final Duration HASH_TIMEOUT = Duration.ofMinutes(30);
@@ -91,7 +91,7 @@ public final class StateComparison {
   }
 
   public void start() {
-    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, this::look);
+    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::look);
   }
 
   /// Whether this member must compare before it serves clients.
@@ -116,7 +116,7 @@ public final class StateComparison {
     if (verdict instanceof HashVerdict.Agreed || !hasCorruptAlarm(views.alarms())) {
       serve.run();
     } else {
-      Timers.after(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, () -> beforeServing(serve));
+      Timers.after(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, () -> beforeServing(serve));
     }
   }
 
@@ -143,7 +143,7 @@ public final class StateComparison {
     }
     long now = System.nanoTime();
     long compacted = compactRevision();
-    if (schedule.isDue(now, accused, compacted, views.figures().bytesInUse())) {
+    if (schedule.isDue(now, accused, compacted, views.stats().bytesInUse())) {
       BackgroundFailures.watch(compare());
     } else {
       schedule
@@ -229,7 +229,7 @@ public final class StateComparison {
     Cluster cluster = raft.cluster();
     long written = writtenBytes();
     Duration timeout =
-        HASH_TIMEOUT.plusSeconds(views.figures().bytesInUse() / MIN_HASHED_BYTES_PER_SECOND);
+        HASH_TIMEOUT.plusSeconds(views.stats().bytesInUse() / MIN_HASHED_BYTES_PER_SECOND);
     return hashes
         .begin(0, scope, self)
         .thenCompose(own -> {

@@ -5,15 +5,15 @@ public final class FullClusterException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  private final String founders;
+  private final String initialMembers;
 
-  FullClusterException(String message, String founders) {
+  FullClusterException(String message, String initialMembers) {
     super(message);
-    this.founders = founders;
+    this.initialMembers = initialMembers;
   }
 
   /// The cluster's members, in the format of `--initial-cluster`.
-  public String founders() {
-    return founders;
+  public String initialMembers() {
+    return initialMembers;
   }
 }

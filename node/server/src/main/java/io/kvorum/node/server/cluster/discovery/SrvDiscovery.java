@@ -76,7 +76,7 @@ public final class SrvDiscovery {
   public String find(DiscoveryConfig.Dns place, DiscoveredMember self) {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
-      switch (look(place, self)) {
+      switch (lookUp(place, self)) {
         case Outcome.Members(String cluster) -> {
           return cluster;
         }
@@ -91,7 +91,7 @@ public final class SrvDiscovery {
     }
   }
 
-  private Outcome look(DiscoveryConfig.Dns place, DiscoveredMember self) {
+  private Outcome lookUp(DiscoveryConfig.Dns place, DiscoveredMember self) {
     String suffix = place.suffix().isEmpty() ? "" : "-" + place.suffix();
     var urls = new LinkedHashSet<Url>();
     var failures = new ArrayList<String>();

@@ -65,10 +65,10 @@ public final class TokenDiscovery implements AutoCloseable {
       requireNotFull(registered.size(), size, registered);
       withRetries("registering", () -> keys.register(self.id(), self.value()));
     }
-    return founders(self.id(), self.value(), size);
+    return initialMembers(self.id(), self.value(), size);
   }
 
-  private String founders(String memberId, String self, int size) {
+  private String initialMembers(String memberId, String self, int size) {
     int seen = -1;
     while (true) {
       DiscoveryBackend.Listing listing = withRetries("listing the members", keys::list);
@@ -131,11 +131,11 @@ public final class TokenDiscovery implements AutoCloseable {
     }
   }
 
-  private static String joined(List<DiscoveryBackend.Registered> founders) {
+  private static String joined(List<DiscoveryBackend.Registered> initialMembers) {
     var names = new ArrayList<String>();
     var members = new ArrayList<String>();
-    for (DiscoveryBackend.Registered founder : founders) {
-      String name = founder.value().replaceAll("=.*", "");
+    for (DiscoveryBackend.Registered initialMember : initialMembers) {
+      String name = initialMember.value().replaceAll("=.*", "");
       if (names.contains(name)) {
         throw configuration(
             "discovery: found duplicate name: two members are named \""
@@ -143,7 +143,7 @@ public final class TokenDiscovery implements AutoCloseable {
                 + "\": give each its own --name, and use a new token");
       }
       names.add(name);
-      members.add(founder.value());
+      members.add(initialMember.value());
     }
     return String.join(",", members);
   }

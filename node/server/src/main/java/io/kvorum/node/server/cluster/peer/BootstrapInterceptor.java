@@ -24,7 +24,7 @@ final class BootstrapInterceptor implements ServerInterceptor {
     } else {
       call.close(
           Status.UNAVAILABLE.withDescription("this member is still bootstrapping its cluster"),
-          PeerHeaders.founding(clusterId));
+          PeerHeaders.bootstrapping(clusterId));
     }
     return new ServerCall.Listener<>() {};
   }

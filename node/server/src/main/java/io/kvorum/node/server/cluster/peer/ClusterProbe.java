@@ -17,7 +17,7 @@ public interface ClusterProbe {
     record Known(URI from, DescribedCluster view) implements Answer {}
 
     /// The member has no data and is about to bootstrap this cluster.
-    record Founding(long clusterId) implements Answer {}
+    record Bootstrapping(long clusterId) implements Answer {}
 
     /// No member answered. That proves nothing unless the connections were refused.
     ///

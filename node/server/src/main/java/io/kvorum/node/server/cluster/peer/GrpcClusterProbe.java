@@ -72,9 +72,9 @@ public final class GrpcClusterProbe implements ClusterProbe {
               .describe(DescribeRequest.getDefaultInstance());
       return new Attempt.Answered(new Answer.Known(url, ClusterDescriptionCodec.view(description)));
     } catch (StatusRuntimeException failed) {
-      OptionalLong founding = PeerHeaders.readFounding(failed.getTrailers());
-      if (founding.isPresent()) {
-        return new Attempt.Answered(new Answer.Founding(founding.getAsLong()));
+      OptionalLong bootstrapping = PeerHeaders.readBootstrapping(failed.getTrailers());
+      if (bootstrapping.isPresent()) {
+        return new Attempt.Answered(new Answer.Bootstrapping(bootstrapping.getAsLong()));
       }
       return new Attempt.Failed(failed.getStatus(), refused(failed));
     } finally {

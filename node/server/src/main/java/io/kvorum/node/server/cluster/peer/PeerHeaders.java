@@ -17,7 +17,7 @@ final class PeerHeaders {
   private static final Metadata.Key<String> TO = key("kvorum-to");
   private static final Metadata.Key<String> URLS = key("kvorum-urls");
   private static final Metadata.Key<String> REFUSAL = key("kvorum-rejection");
-  private static final Metadata.Key<String> FOUNDING = key("kvorum-bootstrapping");
+  private static final Metadata.Key<String> BOOTSTRAPPING = key("kvorum-bootstrapping");
 
   private PeerHeaders() {}
 
@@ -82,15 +82,15 @@ final class PeerHeaders {
     return trailers;
   }
 
-  static Metadata founding(long clusterId) {
+  static Metadata bootstrapping(long clusterId) {
     var trailers = new Metadata();
-    trailers.put(FOUNDING, Long.toHexString(clusterId));
+    trailers.put(BOOTSTRAPPING, Long.toHexString(clusterId));
     return trailers;
   }
 
   /// Returns the id of the cluster that the peer is bootstrapping, if the trailers have one.
-  static OptionalLong readFounding(@Nullable Metadata trailers) {
-    String text = trailers == null ? null : trailers.get(FOUNDING);
+  static OptionalLong readBootstrapping(@Nullable Metadata trailers) {
+    String text = trailers == null ? null : trailers.get(BOOTSTRAPPING);
     try {
       return text == null
           ? OptionalLong.empty()

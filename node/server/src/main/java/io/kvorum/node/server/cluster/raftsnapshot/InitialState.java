@@ -14,19 +14,19 @@ import java.util.List;
 /// holds the member list, and their logs start after it.
 public final class InitialState {
 
-  public static final LogPosition FOUNDED = new LogPosition(1, 1);
+  public static final LogPosition BOOTSTRAPPED = new LogPosition(1, 1);
 
   private InitialState() {}
 
   /// Applies the initial entry to an empty state, and flushes it.
   public static void found(KvStateMachine kv, RocksStore store, List<NamedMember> members) {
-    Cluster cluster = Cluster.of(members.stream().map(InitialState::founder).toList());
-    var founding = new Committed.RecordsEntry(FOUNDED.index(), FOUNDED.term(), cluster.records());
-    kv.apply(List.of(founding)).view().close();
+    Cluster cluster = Cluster.of(members.stream().map(InitialState::initialMember).toList());
+    var bootstrapMode = new Committed.RecordsEntry(BOOTSTRAPPED.index(), BOOTSTRAPPED.term(), cluster.records());
+    kv.apply(List.of(bootstrapMode)).view().close();
     store.flush();
   }
 
-  private static MemberRecord founder(NamedMember member) {
+  private static MemberRecord initialMember(NamedMember member) {
     return new MemberRecord(
         new MemberId(member.memberId()),
         member.peerUrls(),

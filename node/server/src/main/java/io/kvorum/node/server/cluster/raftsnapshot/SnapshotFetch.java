@@ -56,7 +56,7 @@ public final class SnapshotFetch {
 
   private static final long OPEN_SECONDS = 60;
 
-  private final StateHolder home;
+  private final StateHolder holder;
   private final Path folder;
   private final DiskReserve reserve;
   private final PeerNetwork network;
@@ -72,14 +72,14 @@ public final class SnapshotFetch {
   private volatile boolean closing;
 
   public SnapshotFetch(
-      StateHolder home,
+      StateHolder holder,
       Path folder,
       DiskReserve reserve,
       PeerNetwork network,
       RaftStage raftStage,
       MemberCounters counters,
       Consumer<Throwable> onFailure) {
-    this.home = home;
+    this.holder = holder;
     this.folder = folder;
     this.reserve = reserve;
     this.network = network;
@@ -246,7 +246,7 @@ public final class SnapshotFetch {
   }
 
   private Snapshot checked(SnapshotOffer offer, Path target) throws IOException {
-    StateHolder.Content content = home.inspect(target);
+    StateHolder.Content content = holder.inspect(target);
     long wanted = offer.snapshot().position().index();
     if (content.appliedIndex() < wanted) {
       throw new IOException(

@@ -15,7 +15,7 @@ import io.kvorum.node.proto.peer.SnapshotFile;
 import io.kvorum.node.proto.peer.SnapshotManifest;
 import io.kvorum.node.server.cluster.peer.SnapshotCalls;
 import io.kvorum.node.server.pipeline.RaftStage;
-import io.kvorum.node.server.pipeline.TransferPace;
+import io.kvorum.node.server.pipeline.TransferThrottle;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import java.io.IOException;
@@ -59,10 +59,10 @@ public final class SnapshotSender implements SnapshotCalls {
   /// A peer that reads nothing for this long is considered gone.
   private static final long STALL_MILLIS = 30_000;
 
-  private final StateHolder home;
+  private final StateHolder holder;
   private final Path folder;
   private final RaftStage raftStage;
-  private final TransferPace pace;
+  private final TransferThrottle pace;
   private final MemberCounters counters;
   private final Map<Long, Session> sessions = new ConcurrentHashMap<>();
 
@@ -100,14 +100,14 @@ public final class SnapshotSender implements SnapshotCalls {
 
   /// @param folder a folder on the state's file system, for checkpoints
   public SnapshotSender(
-      StateHolder home,
+      StateHolder holder,
       Path folder,
       RaftStage raftStage,
-      TransferPace pace,
+      TransferThrottle pace,
       MemberCounters counters) {
     this.raftStage = raftStage;
     this.pace = pace;
-    this.home = home;
+    this.holder = holder;
     this.folder = folder;
     this.counters = counters;
     try (Stream<Path> leftovers = Files.list(folder)) {
@@ -150,7 +150,7 @@ public final class SnapshotSender implements SnapshotCalls {
           .withDescription("%d members are already fetching snapshots".formatted(MAX_SESSIONS))
           .asRuntimeException();
     }
-    StateHolder.Opened state = home.current();
+    StateHolder.Opened state = holder.current();
     if (state.kv().appliedIndex() < atLeast) {
       throw Status.UNAVAILABLE
           .withDescription("this member has not applied entry " + atLeast)
@@ -199,7 +199,7 @@ public final class SnapshotSender implements SnapshotCalls {
           send(file, request.getOffset(), session, call, ready);
           // Now the file is cached. An earlier check would read it from the disk in one burst.
           if (RocksStore.isTable(file) && !call.isCancelled()) {
-            home.current().store().check(file);
+            holder.current().store().check(file);
           }
         });
   }

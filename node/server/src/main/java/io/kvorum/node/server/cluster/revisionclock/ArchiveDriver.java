@@ -28,16 +28,16 @@ public final class ArchiveDriver {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveDriver.class);
 
   /// While there is a hold, each look may take a sample.
-  private static final long LOOK_MILLIS = 1_000;
+  private static final long POLL_MILLIS = 1_000;
 
-  private static final int LOOKS_PER_SAMPLE_WITHOUT_HOLD = 10;
+  private static final int POLLS_PER_SAMPLE_WITHOUT_HOLD = 10;
 
   private final RaftStatus raft;
   private final LatestView views;
   private final Proposer proposer;
   private final PeerClocks clocks;
   private final SteadyClock ownClock = new SteadyClock(System::currentTimeMillis, System::nanoTime);
-  private int looksUntilSample;
+  private int pollsUntilSample;
   private boolean underWay;
 
   public ArchiveDriver(RaftStatus raft, LatestView views, Proposer proposer, PeerClocks clocks) {
@@ -48,7 +48,7 @@ public final class ArchiveDriver {
   }
 
   public void start(EventLoop loop) {
-    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, this::look);
+    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::poll);
   }
 
   /// Logs and counts a hold that this member's compaction has given up. Any thread may call it.
@@ -62,8 +62,8 @@ public final class ArchiveDriver {
         hold.maxBytes());
   }
 
-  private void look() {
-    looksUntilSample = Math.max(0, looksUntilSample - 1);
+  private void poll() {
+    pollsUntilSample = Math.max(0, pollsUntilSample - 1);
     if (underWay || !raft.isLeader()) {
       return;
     }
@@ -76,7 +76,7 @@ public final class ArchiveDriver {
       if (broken.isPresent()) {
         propose(
             new ArchiveCommand.ReleaseHold(broken.get().archive(), broken.get().firstRevision()));
-      } else if (view.revision() > sampled && (looksUntilSample == 0 || !intact.isEmpty())) {
+      } else if (view.revision() > sampled && (pollsUntilSample == 0 || !intact.isEmpty())) {
         sample(view.revision());
       }
     }
@@ -85,7 +85,7 @@ public final class ArchiveDriver {
   /// The revision is fixed before any clock is read, so the sample is true however late it commits.
   private void sample(long revision) {
     underWay = true;
-    looksUntilSample = LOOKS_PER_SAMPLE_WITHOUT_HOLD;
+    pollsUntilSample = POLLS_PER_SAMPLE_WITHOUT_HOLD;
     Membership membership = raft.cluster().membership();
     var poll = new ClockPoll(membership);
     for (MemberId voter : membership.voters()) {

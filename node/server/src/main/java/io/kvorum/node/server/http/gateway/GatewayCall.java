@@ -25,7 +25,7 @@ import io.kvorum.node.transport.limits.Reservation;
 import io.kvorum.node.transport.limits.Upload;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
 import io.kvorum.node.transport.rpc.ApiError;
-import io.kvorum.node.transport.rpc.ResponsePieces;
+import io.kvorum.node.transport.rpc.ResponseChunks;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -123,8 +123,8 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
             .filterContext(Context.ROOT)
             .withValue(ConnectionMemory.OF_CALL, reply.memory())
             .withValue(
-                ResponsePieces.OF_CALL,
-                prototype instanceof RangeRequest ? new RangePieces() : null)
+                ResponseChunks.OF_CALL,
+                prototype instanceof RangeRequest ? new RangeChunks() : null)
             .withCancellation();
 
     this.deadline = deadline(request.timeout());
@@ -396,7 +396,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   }
 
   /// The pieces of a range consist of whole fields, so each can be converted alone.
-  private final class RangePieces implements ResponsePieces {
+  private final class RangeChunks implements ResponseChunks {
     private final MessageWriter writer = new MessageWriter(reply.memory().allocator());
     private int remainingBytes;
 

@@ -7,7 +7,7 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.kvorum.node.transport.internals.RawMetadata;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -50,13 +50,13 @@ public final class JsonGateway {
   }
 
   /// Returns the handler for a request, or null if no method matches. [#refusal] gives the error.
-  public HttpPages.@Nullable HandlerFactory handlerFactory(HttpCall call) {
+  public HttpHandler.@Nullable HandlerFactory handlerFactory(HttpCall call) {
     String name = Routes.method(call.path());
     ServerMethodDefinition<?, ?> method = name == null ? null : methods.get(name);
     return method == null || !call.method().equals("POST") ? null : handlerFactory(method, call);
   }
 
-  private <Q, S> HttpPages.HandlerFactory handlerFactory(
+  private <Q, S> HttpHandler.HandlerFactory handlerFactory(
       ServerMethodDefinition<Q, S> method, HttpCall call) {
     GrpcTimeout timeout = GrpcTimeout.of(call.header("grpc-timeout"));
     return reply -> {

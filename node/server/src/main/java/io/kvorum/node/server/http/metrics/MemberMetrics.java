@@ -11,7 +11,7 @@ import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.limits.ClientMemory;
 import io.kvorum.node.transport.metrics.GrpcMetrics;
-import io.kvorum.node.transport.metrics.MetricsPage;
+import io.kvorum.node.transport.metrics.MetricsEndpoint;
 import io.kvorum.node.transport.metrics.MetricsText;
 import io.kvorum.node.transport.metrics.ProcessMetrics;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
@@ -46,7 +46,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   private static final int DISK_BUCKETS = 14;
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
-  private final MetricsPage page = new MetricsPage(registry);
+  private final MetricsEndpoint page = new MetricsEndpoint(registry);
   private final GrpcMetrics grpc;
   private final AtomicReference<Source> source = new AtomicReference<>(new Source.None());
   private final DistributionDataPoint logSync;

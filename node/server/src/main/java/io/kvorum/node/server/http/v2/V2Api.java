@@ -12,7 +12,7 @@ import io.kvorum.node.server.pipeline.StateObserver;
 import io.kvorum.node.server.status.RaftStatus;
 import io.kvorum.node.transport.http.HttpAnswer;
 import io.kvorum.node.transport.http.HttpCall;
-import io.kvorum.node.transport.http.HttpPages;
+import io.kvorum.node.transport.http.HttpHandler;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Collection;
 import java.util.List;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// While auth is enabled, keys, members and machines are unavailable, because the v2 API has no v3
 /// users.
-public final class V2Api implements HttpPages {
+public final class V2Api implements HttpHandler {
 
   private static final String KEYS = "/v2/keys";
   private static final String MEMBERS = "/v2/members";
@@ -39,7 +39,7 @@ public final class V2Api implements HttpPages {
   private static final int FORM_FACTOR = 3;
 
   /// How often the statistics sample the leader.
-  private static final long LOOK_MILLIS = 500;
+  private static final long POLL_MILLIS = 500;
 
   private static final int FORM_OVERHEAD = 64 * 1024;
 
@@ -92,7 +92,7 @@ public final class V2Api implements HttpPages {
   /// leader must expire the keys that other members wrote.
   public void start(EventExecutor loop, Proposer proposer) {
     new V2Expiry(raft, views, proposer, keys.nanosNow()).start(loop);
-    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, stats::look);
+    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, stats::poll);
   }
 
   /// Whether a path belongs to the v2 API.

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 /// On the leader, proposes the deletion of expired nodes. Runs on the Raft loop.
 final class V2Expiry {
 
-  private static final long LOOK_MILLIS = 500;
+  private static final long POLL_MILLIS = 500;
 
   private final RaftStatus raft;
   private final LatestView views;
@@ -33,7 +33,7 @@ final class V2Expiry {
   }
 
   void start(EventExecutor loop) {
-    Timers.every(loop, LOOK_MILLIS, TimeUnit.MILLISECONDS, this::look);
+    Timers.every(loop, POLL_MILLIS, TimeUnit.MILLISECONDS, this::look);
   }
 
   private void look() {

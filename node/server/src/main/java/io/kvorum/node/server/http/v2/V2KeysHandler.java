@@ -127,7 +127,7 @@ final class V2KeysHandler extends BufferedBody {
       case KeysRequest.Get get -> get(get);
       case KeysRequest.Watch wanted -> {
         watch = wanted;
-        look(wanted.from());
+        poll(wanted.from());
       }
     }
   }
@@ -159,7 +159,7 @@ final class V2KeysHandler extends BufferedBody {
 
     @Override
     public void fail(ApiError error) {
-      home().execute(() -> internal(error));
+      eventLoop().execute(() -> internal(error));
     }
   }
 
@@ -181,7 +181,7 @@ final class V2KeysHandler extends BufferedBody {
             brief ? V2EventJson.action(event) : V2EventJson.event(event),
             done.index());
       }
-      case Answer.Applied(Outcome.V2AnswerLeftOut _) -> internal(ApiError.ANSWER_LEFT_OUT);
+      case Answer.Applied(Outcome.V2AnswerOmitted _) -> internal(ApiError.ANSWER_LEFT_OUT);
       case Answer.Applied(Outcome.V2Refused refused) -> refuse(V2Error.of(refused));
       case Answer.Applied(Outcome.Failure failure) -> internal(ApiErrors.of(failure));
       case Answer.Refused refused -> internal(ApiErrors.of(refused));
@@ -268,7 +268,7 @@ final class V2KeysHandler extends BufferedBody {
   // ---- Watches
 
   /// Starts watching at an index. A streaming watch calls it again after each historical event.
-  private void look(long from) {
+  private void poll(long from) {
     if (closed) {
       return;
     }
@@ -293,9 +293,9 @@ final class V2KeysHandler extends BufferedBody {
           long next = event.index() + 1;
           beginReply(index);
           ending = !watch.stream();
-          write(text, ending ? this::writeNext : () -> inTurn(() -> look(next)));
+          write(text, ending ? this::writeNext : () -> inTurn(() -> poll(next)));
         } else {
-          memory.await(text.length(), () -> look(from), null);
+          memory.await(text.length(), () -> poll(from), null);
         }
       }
     }

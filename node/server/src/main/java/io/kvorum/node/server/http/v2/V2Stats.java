@@ -37,7 +37,7 @@ final class V2Stats {
   }
 
   /// Records the current leader, and when this member first saw it.
-  synchronized void look() {
+  synchronized void poll() {
     long now = raft.leaderId();
     if (now != leader) {
       leader = now;
@@ -46,7 +46,7 @@ final class V2Stats {
   }
 
   synchronized String self() {
-    look();
+    poll();
     boolean leads = leader == raft.memberId();
     return "{\"name\":%s,\"id\":\"%s\",\"state\":\"%s\",\"startTime\":\"%s\",\"leaderInfo\":{\"leader\":\"%s\",\"uptime\":\"%s\",\"startTime\":\"%s\"}}"
         .formatted(

@@ -122,7 +122,7 @@ final class V2Watches implements StateObserver {
           notify(done);
         }
         case Outcome.V2Expired(_, List<Outcome.V2Done> ended) -> expired(ended);
-        case Outcome.V2AnswerLeftOut _ -> onEventsSkipped();
+        case Outcome.V2AnswerOmitted _ -> onEventsSkipped();
         case Outcome.V2Refused refused -> counts.refused(refused.action());
         default -> {}
       }

@@ -44,7 +44,7 @@ public final class WriteScheduler<T> {
   private static final int MIN_COPIES = 4;
 
   /// A flow that has less waiting is never rejected.
-  private static final long MODEST_BYTES = 64 << 10;
+  private static final long LIGHT_CLIENT_BYTES = 64 << 10;
 
   private final long loneWindowBytes;
   private final long maxWaitingBytes;
@@ -216,11 +216,11 @@ public final class WriteScheduler<T> {
   /// The longer a flow's queue is, the sooner it ends. So a flood leaves room for the others.
   private boolean isFullFor(Flow<T> flow, Ticket<T> ticket) {
     // The additions of all owners are one flow.
-    boolean isModest =
-        flow.waitingBytes < MODEST_BYTES
+    boolean isLightClient =
+        flow.waitingBytes < LIGHT_CLIENT_BYTES
             || (ticket.cost.kind() == WriteCost.Kind.ACCOUNTS
                 && flow.turns.sizeOfOwner(ticket.share) < MAX_ADDITIONS);
-    return !isModest && waitingBytes - maxWaitingBytes >= (maxWaitingBytes - flow.waitingBytes) / 8;
+    return !isLightClient && waitingBytes - maxWaitingBytes >= (maxWaitingBytes - flow.waitingBytes) / 8;
   }
 
   private void enqueue(Flow<T> flow, Ticket<T> ticket) {

@@ -44,7 +44,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
   private static final long INSTALLATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /// An idle member measures only once in this many ticks.
-  private static final int TICKS_PER_IDLE_LOOK = 20;
+  private static final int TICKS_PER_IDLE_POLL = 20;
 
   private final RaftStatus raft;
   private final Proposer proposer;
@@ -64,7 +64,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   private long lastAppliedIndex;
   private long idleTicks;
-  private long lastLookNanos = System.nanoTime();
+  private long lastPollNanos = System.nanoTime();
   private long lastFetchNanos = System.nanoTime() - INSTALLATION_NANOS;
 
   /// The parts that the guard works with.
@@ -102,10 +102,10 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   /// Starts measuring, and tells the admission each time what may be stored.
   public void start(WriteAdmission writes) {
-    Runnable look = () -> reportingFailure(() -> tick(writes));
+    Runnable poll = () -> reportingFailure(() -> tick(writes));
     Timers.after(timer, 0, TimeUnit.MILLISECONDS, () -> reportingFailure(this::recallHistory));
-    Timers.after(timer, 0, TimeUnit.MILLISECONDS, look);
-    Timers.every(timer, WriteScheduler.TICK_MILLIS, TimeUnit.MILLISECONDS, look);
+    Timers.after(timer, 0, TimeUnit.MILLISECONDS, poll);
+    Timers.every(timer, WriteScheduler.TICK_MILLIS, TimeUnit.MILLISECONDS, poll);
   }
 
   @Override
@@ -120,12 +120,12 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   @Override
   public @Nullable ApiError refusal(long cost) {
-    ReadView figures = parts.views().figures();
-    if (cost > 0 && isAlarmed(figures)) {
+    ReadView stats = parts.views().stats();
+    if (cost > 0 && isAlarmed(stats)) {
       // The state machine would refuse it too, but only after it has taken space in the log.
       return ApiError.NO_SPACE;
     }
-    if (cost > 0 && usedBytes(figures) > quotaBytes - cost) {
+    if (cost > 0 && usedBytes(stats) > quotaBytes - cost) {
       alarm.refused(cost, System.nanoTime());
       changeAlarm(Alarm.Action.ACTIVATE, "the store has reached its quota");
       return ApiError.NO_SPACE;
@@ -196,7 +196,7 @@ public final class SpaceGuard implements WriteAdmission.Space {
 
   /// The scheduler counts time in ticks, so none is skipped before it has forgotten all writers.
   private void tick(WriteAdmission writes) {
-    long appliedIndex = parts.views().figures().appliedIndex();
+    long appliedIndex = parts.views().stats().appliedIndex();
     DiskSpace disk = parts.disk().latest();
     boolean isIdle =
         appliedIndex == lastAppliedIndex
@@ -205,14 +205,14 @@ public final class SpaceGuard implements WriteAdmission.Space {
             && disk.spareBytes() > disk.marginBytes();
     lastAppliedIndex = appliedIndex;
     idleTicks = isIdle ? idleTicks + 1 : 0;
-    if (idleTicks <= WriteScheduler.SHARED_TICKS || idleTicks % TICKS_PER_IDLE_LOOK == 0) {
-      look(writes);
+    if (idleTicks <= WriteScheduler.SHARED_TICKS || idleTicks % TICKS_PER_IDLE_POLL == 0) {
+      poll(writes);
     } else {
-      lastLookNanos = System.nanoTime();
+      lastPollNanos = System.nanoTime();
     }
   }
 
-  private void look(WriteAdmission writes) {
+  private void poll(WriteAdmission writes) {
     try (ReadView view = parts.views().retain()) {
       long nowNanos = System.nanoTime();
       MemberDisk.Measurement disk = parts.disk().measure(view.liveBytes());
@@ -306,8 +306,8 @@ public final class SpaceGuard implements WriteAdmission.Space {
     long written = view.liveBytes() + view.obsoleteBytes();
     long sinceLast = lastWrittenBytes == 0 ? 0 : written - lastWrittenBytes;
     lastWrittenBytes = written;
-    double seconds = (nowNanos - lastLookNanos) / 1e9;
-    lastLookNanos = nowNanos;
+    double seconds = (nowNanos - lastPollNanos) / 1e9;
+    lastPollNanos = nowNanos;
     int members = Math.max(1, raft.cluster().membership().voters().size());
     var allowance =
         new Allowance(

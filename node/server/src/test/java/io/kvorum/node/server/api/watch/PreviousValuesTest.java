@@ -13,8 +13,8 @@ final class PreviousValuesTest {
   private static final Bytes KEY = Bytes.utf8("k");
   private static final Bytes LARGE = Bytes.wrap(new byte[100_000]);
 
-  private final HandDrivenHub hub = new HandDrivenHub();
-  private final HandDrivenHub.Client client = hub.new Client();
+  private final WatchHubFixture hub = new WatchHubFixture();
+  private final WatchHubFixture.Client client = hub.new Client();
 
   @Test
   void liveWatcher_getsItWithoutARead_andOthersDoNotAskForIt() {

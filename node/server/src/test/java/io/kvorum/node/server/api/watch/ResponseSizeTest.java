@@ -28,7 +28,7 @@ final class ResponseSizeTest {
 
   private static void run(RandomGenerator random) {
     int eventBytes = random.nextBoolean() ? 32 << 20 : 1 << 20;
-    var hand = new HandDrivenHub(new ApplyBounds(16 << 20, eventBytes, 1 << 20), 512 << 20);
+    var hand = new WatchHubFixture(new ApplyBounds(16 << 20, eventBytes, 1 << 20), 512 << 20);
     var client = hand.new Client();
     int events = 0;
     for (int id = 0; id < WATCHERS; id++) {
@@ -67,7 +67,7 @@ final class ResponseSizeTest {
   }
 
   /// Applies a batch of large puts, one large revision or a wide one. Returns the number of events.
-  private static int write(HandDrivenHub hand, RandomGenerator random) {
+  private static int write(WatchHubFixture hand, RandomGenerator random) {
     boolean wide = random.nextInt(4) == 0;
     List<Command.Put> puts =
         IntStream.range(0, wide ? 4_100 : random.nextInt(1, 12))
@@ -84,7 +84,7 @@ final class ResponseSizeTest {
     return puts.size();
   }
 
-  private static List<Long> checkedRevisions(HandDrivenHub.Client client, int id) {
+  private static List<Long> checkedRevisions(WatchHubFixture.Client client, int id) {
     var all = new ArrayList<Long>();
     long complete = 0;
     for (WatchResponse response : client.responses) {

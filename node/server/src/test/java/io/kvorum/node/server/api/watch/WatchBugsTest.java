@@ -22,7 +22,7 @@ final class WatchBugsTest {
 
   private static final int SEEDS = 100;
 
-  private final HandDrivenHub hub = new HandDrivenHub();
+  private final WatchHubFixture hub = new WatchHubFixture();
 
   private static List<Long> revisions(long from, long to) {
     return LongStream.rangeClosed(from, to).boxed().toList();
@@ -32,19 +32,19 @@ final class WatchBugsTest {
   /// promises what it says, whatever falls behind meanwhile.
   @Test
   void issue15220_progressNeverOvertakesEvents() {
-    Seeds.forEach(SEEDS, random -> progressIsTrue(new HandDrivenHub(), random));
+    Seeds.forEach(SEEDS, random -> progressIsTrue(new WatchHubFixture(), random));
   }
 
   /// Without watchers a member does not follow the state, so it would owe the answers for ever.
   @Test
   void progressThatConcernsNoWatcher_isNotOwed() {
-    var hub = new HandDrivenHub();
-    HandDrivenHub.Client idle = hub.new Client();
+    var hub = new WatchHubFixture();
+    WatchHubFixture.Client idle = hub.new Client();
     hub.put("k");
     idle.askForProgress();
     hub.settle();
     assertThat(hub.hub.pendingProgressRequests()).isZero();
-    HandDrivenHub.Client leaving = hub.new Client();
+    WatchHubFixture.Client leaving = hub.new Client();
     leaving.watch("k", "l", 0);
     hub.put("k");
     leaving.askForProgress();
@@ -62,7 +62,7 @@ final class WatchBugsTest {
     StandbyRows.write(batch, new Standby(0, Standby.Mode.CLOSED, Bytes.EMPTY));
     store.write(batch);
     hub.restore(store);
-    HandDrivenHub.Client client = hub.new Client();
+    WatchHubFixture.Client client = hub.new Client();
     client.watch("k", "l", 0);
     client.watch("k", "l", 50);
     hub.settle();
@@ -77,15 +77,15 @@ final class WatchBugsTest {
     assertThat(client.responses).filteredOn(each -> each.getCompactRevision() == 100).hasSize(3);
   }
 
-  private static void progressIsTrue(HandDrivenHub hub, RandomGenerator random) {
-    var clients = new ArrayList<HandDrivenHub.Client>();
+  private static void progressIsTrue(WatchHubFixture hub, RandomGenerator random) {
+    var clients = new ArrayList<WatchHubFixture.Client>();
     for (int i = 0; i < 3; i++) {
-      HandDrivenHub.Client client = hub.new Client();
+      WatchHubFixture.Client client = hub.new Client();
       client.watch("k", "l", random.nextInt(3));
       clients.add(client);
     }
     for (int step = 0; step < 200; step++) {
-      HandDrivenHub.Client client = clients.get(random.nextInt(clients.size()));
+      WatchHubFixture.Client client = clients.get(random.nextInt(clients.size()));
       switch (random.nextInt(5)) {
         case 0 -> client.askForProgress();
         case 1 -> client.reads(random.nextBoolean());
@@ -96,7 +96,7 @@ final class WatchBugsTest {
     }
     clients.forEach(client -> client.reads(true));
     hub.settle();
-    for (HandDrivenHub.Client client : clients) {
+    for (WatchHubFixture.Client client : clients) {
       long seen = 1;
       boolean created = false;
       for (WatchResponse response : client.responses) {
@@ -118,7 +118,7 @@ final class WatchBugsTest {
   /// Watchers without an event of theirs did not count as up to date, and were told nothing.
   @Test
   void issue17507_watcherWithoutEvents_isToldTheRevision() {
-    HandDrivenHub.Client client = hub.new Client();
+    WatchHubFixture.Client client = hub.new Client();
     client.watch("never", "", 0);
     hub.put("elsewhere");
     client.askForProgress();
@@ -135,8 +135,8 @@ final class WatchBugsTest {
 
   @Test
   void beforeStreamsEnd_onlyWatchersThatCouldNotResumeAreToldTheRevision() {
-    HandDrivenHub.Client idle = hub.new Client();
-    HandDrivenHub.Client busy = hub.new Client();
+    WatchHubFixture.Client idle = hub.new Client();
+    WatchHubFixture.Client busy = hub.new Client();
     busy.watch("k", "", 0);
     for (int i = 0; i < 3; i++) {
       hub.settle();
@@ -159,8 +159,8 @@ final class WatchBugsTest {
   }
 
   private static void resumptionIsSafe(RandomGenerator random) {
-    var hub = new HandDrivenHub();
-    HandDrivenHub.Client client = hub.new Client();
+    var hub = new WatchHubFixture();
+    WatchHubFixture.Client client = hub.new Client();
     client.watch("k", "", 1);
     hub.settle();
     var missing = new ArrayList<Long>();
@@ -189,9 +189,9 @@ final class WatchBugsTest {
   /// Behind a snapshot from the leader, watchers saw old revisions again.
   @Test
   void issue15271_snapshot_bringsNothingTwiceAndLosesNothing() {
-    HandDrivenHub.Client synced = hub.new Client();
+    WatchHubFixture.Client synced = hub.new Client();
     synced.watch("k", "l", 0);
-    HandDrivenHub.Client stalled = hub.new Client();
+    WatchHubFixture.Client stalled = hub.new Client();
     stalled.watch("k", "l", 0);
     hub.settle();
     stalled.reads(false);
@@ -199,7 +199,7 @@ final class WatchBugsTest {
     hub.put("k");
     hub.settle();
     MemoryStore leaders = hub.checkpoint();
-    var leader = new HandDrivenHub();
+    var leader = new WatchHubFixture();
     leader.restore(leaders);
     for (int i = 0; i < 10; i++) {
       leader.put("k");
@@ -216,12 +216,12 @@ final class WatchBugsTest {
   /// A watch from a revision to come was given what came before it, when a snapshot skipped ahead.
   @Test
   void futureRevision_hearsNothingEarlier_alsoBehindASnapshot() {
-    HandDrivenHub.Client client = hub.new Client();
+    WatchHubFixture.Client client = hub.new Client();
     client.watch("k", "l", 10);
     hub.settle();
     hub.put("k");
     hub.settle();
-    var leader = new HandDrivenHub();
+    var leader = new WatchHubFixture();
     leader.restore(hub.checkpoint());
     for (int i = 0; i < 5; i++) {
       leader.put("k");
@@ -239,7 +239,7 @@ final class WatchBugsTest {
   /// A client resumes after a notification's revision, and would get events a second time.
   @Test
   void watcherAheadOfItsMember_isToldNoEarlierRevision() {
-    HandDrivenHub.Client client = hub.new Client();
+    WatchHubFixture.Client client = hub.new Client();
     client.watch("k", "l", 4);
     for (int i = 0; i < 2; i++) {
       hub.put("other");
@@ -256,12 +256,12 @@ final class WatchBugsTest {
   @Test
   void issue17529_starvedWatcher_getsAllEventsOrIsToldOfTheCompaction() {
     for (long compacted = 2; compacted <= 10; compacted++) {
-      starve(new HandDrivenHub(), compacted);
+      starve(new WatchHubFixture(), compacted);
     }
   }
 
-  private static void starve(HandDrivenHub hub, long compacted) {
-    HandDrivenHub.Client client = hub.new Client();
+  private static void starve(WatchHubFixture hub, long compacted) {
+    WatchHubFixture.Client client = hub.new Client();
     client.watch("k", "l", 0);
     hub.settle();
     hub.put("k");
@@ -288,9 +288,9 @@ final class WatchBugsTest {
   /// Events of a transaction came twice.
   @Test
   void issue17247_eventsOfATransaction_comeOnce() {
-    HandDrivenHub.Client client = hub.new Client();
+    WatchHubFixture.Client client = hub.new Client();
     client.watch("k", "l", 0);
-    HandDrivenHub.Client late = hub.new Client();
+    WatchHubFixture.Client late = hub.new Client();
     hub.settle();
     hub.apply(
         new Command.Txn(
@@ -309,7 +309,7 @@ final class WatchBugsTest {
   /// etcd keeps all that a slow client has not read. Here it keeps nothing for one client.
   @Test
   void unreadStream_isHandedNothing_andReadsOnLater() {
-    HandDrivenHub.Client slow = hub.new Client();
+    WatchHubFixture.Client slow = hub.new Client();
     slow.watch("k", "l", 0);
     hub.settle();
     slow.reads(false);
@@ -329,7 +329,7 @@ final class WatchBugsTest {
   /// events count what they take.
   @Test
   void laggingHub_dropsWhatItCanReadAgain() {
-    HandDrivenHub.Client client = hub.new Client();
+    WatchHubFixture.Client client = hub.new Client();
     client.watch("k", "l", 0);
     hub.settle();
     Bytes value = Bytes.wrap(new byte[1 << 20]);
@@ -345,13 +345,13 @@ final class WatchBugsTest {
   /// What is held all the time outlives young collections, and dies where garbage is expensive.
   @Test
   void eventsAreHeld_onlyWhileAWatcherMayNeedThem() {
-    HandDrivenHub.Client synced = hub.new Client();
+    WatchHubFixture.Client synced = hub.new Client();
     synced.watch("k", "l", 0);
     hub.settle();
     hub.put("k");
     hub.settle();
     assertThat(hub.hub.eventsHeld()).isZero();
-    HandDrivenHub.Client late = hub.new Client();
+    WatchHubFixture.Client late = hub.new Client();
     late.watch("k", "l", 2);
     hub.hub.run();
     hub.read();
@@ -364,7 +364,7 @@ final class WatchBugsTest {
 
   @Test
   void watchersWithoutEnd_leaveMemoryForOtherStreams_andGiveItBack() {
-    var full = new HandDrivenHub();
+    var full = new WatchHubFixture();
     String key = "k".repeat(1 << 20);
     for (int round = 0; round < 3; round++) {
       var greedy = full.new Client();

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 
 /// A quiet tenant's watch beside thousands of a loud one.
 final class WatchGroupTest {
-  private final HandDrivenHub hand =
-      new HandDrivenHub(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), 8 << 20);
+  private final WatchHubFixture hand =
+      new WatchHubFixture(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), 8 << 20);
 
-  private HandDrivenHub.Client watching(String user, int watchers, long from) throws Exception {
+  private WatchHubFixture.Client watching(String user, int watchers, long from) throws Exception {
     var client =
         Context.current()
             .withValue(Share.OF_CALL, Share.ofUser(user, "", new Object()))

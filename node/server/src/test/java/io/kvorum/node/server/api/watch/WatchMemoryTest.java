@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /// What waits for the hub or for an event loop is bounded, however slow these are.
 final class WatchMemoryTest {
-  private final HandDrivenHub hand = new HandDrivenHub();
+  private final WatchHubFixture hand = new WatchHubFixture();
 
   @Test
   void queuedCreates_countAsWatchers_untilTheHubHasSeenThem() {
@@ -38,7 +38,7 @@ final class WatchMemoryTest {
   @Test
   void history_comesInPortionsThatFitASmallAccount() {
     int capacity = 2 << 20;
-    var small = new HandDrivenHub(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), capacity);
+    var small = new WatchHubFixture(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), capacity);
     for (int i = 0; i < 40; i++) {
       small.put("k", Bytes.wrap(new byte[100_000]));
     }
@@ -103,7 +103,7 @@ final class WatchMemoryTest {
   }
 
   private static void servesAll(int count, long memoryBytes) {
-    var sized = new HandDrivenHub(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), memoryBytes);
+    var sized = new WatchHubFixture(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), memoryBytes);
     var client = sized.new Client();
     sized.put("k");
     for (int i = 0; i < count; i++) {

@@ -18,13 +18,13 @@ import org.junit.jupiter.api.Test;
 
 /// Watchers share the work for an event, and none of them waits for another's history.
 final class WatchSharingTest {
-  private final HandDrivenHub hand = new HandDrivenHub();
+  private final WatchHubFixture hand = new WatchHubFixture();
 
   private static List<Long> revisions(long from, long to) {
     return LongStream.rangeClosed(from, to).boxed().toList();
   }
 
-  private HandDrivenHub.Client watching(String key, String end, long startRevision) {
+  private WatchHubFixture.Client watching(String key, String end, long startRevision) {
     var client = hand.new Client();
     client.watch(key, end, startRevision);
     return client;
@@ -45,7 +45,7 @@ final class WatchSharingTest {
     hand.settle();
 
     EncodedEvent first = clients.getFirst().messages.getLast().events().getFirst();
-    for (HandDrivenHub.Client client : clients) {
+    for (WatchHubFixture.Client client : clients) {
       assertThat(client.messages.getLast().events()).singleElement().isSameAs(first);
     }
   }
@@ -145,7 +145,7 @@ final class WatchSharingTest {
     assertThat(afterOneTurn.getNow()).containsExactly(1, 0, 1);
   }
 
-  private static WatchStream.Batch batch(HandDrivenHub.Client to, long bytes, boolean history) {
+  private static WatchStream.Batch batch(WatchHubFixture.Client to, long bytes, boolean history) {
     var message = new WatchMessage(WatchResponse.getDefaultInstance(), List.of());
     return new WatchStream.Batch(to.stream, List.of(message), bytes, List.of(), history, null);
   }
@@ -187,8 +187,8 @@ final class WatchSharingTest {
   }
 
   private static void comesOnce(RandomGenerator random) {
-    var hub = new HandDrivenHub();
-    var clients = new ArrayList<HandDrivenHub.Client>();
+    var hub = new WatchHubFixture();
+    var clients = new ArrayList<WatchHubFixture.Client>();
     var starts = new ArrayList<Long>();
     var puts = new ArrayList<Long>();
     for (int step = 0; step < 300; step++) {

@@ -5,7 +5,7 @@ import io.kvorum.node.config.NodeConfigReader;
 import io.kvorum.node.config.StartFailure;
 import io.kvorum.node.server.cluster.peer.ClusterProbe.Answer;
 import io.kvorum.node.server.cluster.peer.DescribedCluster;
-import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.BootstrapMode;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.testkit.Golden;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// - `start <flags>` decides, and prints identity and founding, or the exit code and its line.
 /// - `peers silent` and `peers known <cluster>` (with `member <id> <urls> [name] [learner]` and
 ///   `removed <id>` as input) are what running members answer from now on.
-/// - `also` takes the same, or `founding <cluster>`, for the peer at port 22380 alone.
+/// - `also` takes the same, or `bootstrapMode <cluster>`, for the peer at port 22380 alone.
 /// - `slow <millis>` makes calls with a shorter deadline time out.
 /// - `log`, `state` write a file there, as a member does; `opened`, `formed` and `removed` are what
 ///   the process records; `write <file> <text>` and `delete <file>` are accidents; `wipe` loses
@@ -156,10 +156,10 @@ final class BootstrapGoldenTest {
                   MemberIds.text(identity.memberId()),
                   identity.name());
       return who
-          + switch (decision.founding()) {
-            case Founding.Found(List<NamedMember> members) -> "found\n" + describe(members);
-            case Founding.Join(List<NamedMember> members) -> "join\n" + describe(members);
-            case Founding.Resume(boolean alone) -> alone ? "resume alone\n" : "resume\n";
+          + switch (decision.bootstrapMode()) {
+            case BootstrapMode.NewCluster(List<NamedMember> members) -> "found\n" + describe(members);
+            case BootstrapMode.Join(List<NamedMember> members) -> "join\n" + describe(members);
+            case BootstrapMode.Resume(boolean alone) -> alone ? "resume alone\n" : "resume\n";
           };
     }
 
@@ -182,7 +182,7 @@ final class BootstrapGoldenTest {
         return new Answer.Silent(List.of("http://127.0.0.1:1 connection refused"), true, false);
       }
       if (args.getFirst().equals("founding")) {
-        return new Answer.Founding(Long.parseUnsignedLong(args.getLast(), 16));
+        return new Answer.Bootstrapping(Long.parseUnsignedLong(args.getLast(), 16));
       }
       var members = new ArrayList<NamedMember>();
       var removed = new ArrayList<Long>();

@@ -39,7 +39,7 @@ final class ClusterInquiryTest {
   private static final int PORT = 2380;
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Timeouts ENDLESS = new Timeouts(Duration.ofDays(1), Duration.ofMillis(100));
-  private static final Purpose FOUND = new Purpose.Found(7);
+  private static final Purpose NEW_CLUSTER = new Purpose.NewCluster(7);
   private static final Answer KNOWN =
       new Answer.Known(
           URI.create("http://b:2380"),
@@ -107,7 +107,7 @@ final class ClusterInquiryTest {
     for (Answer failure : List.of(SILENT, new Answer.Silent(List.of("no host"), false, false))) {
       var deadlines = new CopyOnWriteArrayList<Long>();
       inquire(
-          FOUND,
+          NEW_CLUSTER,
           ENDLESS,
           (host, millis) -> {
             if (host.equals("b")) {
@@ -124,8 +124,8 @@ final class ClusterInquiryTest {
   void silentMember_isNotWaitedFor_onceOthersAgree() {
     assertThat(inquire(new Purpose.Join(), Map.of("b", KNOWN)).known())
         .containsExactly((Answer.Known) KNOWN);
-    assertThat(inquire(FOUND, Map.of("b", KNOWN)).known()).containsExactly((Answer.Known) KNOWN);
-    assertThat(inquire(FOUND, Map.of("b", new Answer.Founding(7))).known()).isEmpty();
+    assertThat(inquire(NEW_CLUSTER, Map.of("b", KNOWN)).known()).containsExactly((Answer.Known) KNOWN);
+    assertThat(inquire(NEW_CLUSTER, Map.of("b", new Answer.Bootstrapping(7))).known()).isEmpty();
   }
 
   /// It lost its data together with another one, and a third knows them both.
@@ -141,7 +141,7 @@ final class ClusterInquiryTest {
           public Answer ask(List<URI> urls, long deadlineMillis) {
             if (urls.getFirst().getHost().equals("b")) {
               othersHaveSpoken.countDown();
-              return new Answer.Founding(7);
+              return new Answer.Bootstrapping(7);
             }
             try {
               othersHaveSpoken.await();
@@ -154,14 +154,14 @@ final class ClusterInquiryTest {
     var slow = new Timeouts(Duration.ofDays(1), BOUND);
     assertThat(
             new ClusterInquiry(
-                    peers, cluster("http://a:2380", "http://b:2380", "http://c:2380"), "a", FOUND)
+                    peers, cluster("http://a:2380", "http://b:2380", "http://c:2380"), "a", NEW_CLUSTER)
                 .make(slow)
                 .known())
         .containsExactly((Answer.Known) KNOWN);
   }
 
   /// A member with nothing but its port.
-  private static final class Founder implements Bootstrap.Peers, AutoCloseable {
+  private static final class InitialMember implements Bootstrap.Peers, AutoCloseable {
     final InetSocketAddress address =
         new InetSocketAddress(InetAddress.ofLiteral(Loopback.next(PORT)), PORT);
     private final PeerPort port =
@@ -178,7 +178,7 @@ final class ClusterInquiryTest {
       return CompletableFuture.supplyAsync(
           () -> {
             announceBootstrap(7);
-            return new ClusterInquiry(this, cluster, name, FOUND).make(ENDLESS);
+            return new ClusterInquiry(this, cluster, name, NEW_CLUSTER).make(ENDLESS);
           },
           Thread.ofVirtual()::start);
     }
@@ -202,9 +202,9 @@ final class ClusterInquiryTest {
   /// As in a mesh: something accepts connections for members that are still to start.
   @Test
   void foundersBehindSidecars_needNoPatience() throws Exception {
-    try (var a = new Founder();
-        var b = new Founder();
-        var c = new Founder();
+    try (var a = new InitialMember();
+        var b = new InitialMember();
+        var c = new InitialMember();
         var beforeA = new Sidecar(a.address);
         var beforeB = new Sidecar(b.address);
         var beforeC = new Sidecar(c.address)) {
@@ -214,8 +214,8 @@ final class ClusterInquiryTest {
       assertThat(first).isNotDone();
       CompletableFuture<Findings> second = b.start(cluster, "b");
       CompletableFuture<Findings> third = c.start(cluster, "c");
-      for (CompletableFuture<Findings> founder : List.of(first, second, third)) {
-        assertThat(founder.get(BOUND.toSeconds(), TimeUnit.SECONDS).known()).isEmpty();
+      for (CompletableFuture<Findings> initialMember : List.of(first, second, third)) {
+        assertThat(initialMember.get(BOUND.toSeconds(), TimeUnit.SECONDS).known()).isEmpty();
       }
     }
   }
@@ -223,8 +223,8 @@ final class ClusterInquiryTest {
   /// A machine that is off, or behind a firewall.
   @Test
   void foundersBesideAHostThatDropsPackets_needNoPatience() throws Exception {
-    try (var a = new Founder();
-        var b = new Founder();
+    try (var a = new InitialMember();
+        var b = new InitialMember();
         var hole = new BlackHole()) {
       InitialCluster cluster = cluster(a.url(), b.url(), hole.url());
       CompletableFuture<Findings> first = a.start(cluster, "a");

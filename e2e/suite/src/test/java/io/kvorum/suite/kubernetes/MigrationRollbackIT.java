@@ -1,0 +1,133 @@
+package io.kvorum.suite.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.suite.charts.KubernetesTools;
+import io.kvorum.suite.members.EtcdRollback;
+import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Program;
+import io.kvorum.testkit.ProjectRoot;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Cuts over from etcd with TLS and a password, and follows "Going back" in docs/run/migration.md.
+@Disruptive
+@Tag("kubernetes")
+@Tag("nightly")
+final class MigrationRollbackIT {
+  private final LocalKubernetes kubernetes;
+  private final BackupFixture trial;
+  @TempDir private Path folder;
+
+  MigrationRollbackIT(LocalKubernetes kubernetes) {
+    this.kubernetes = kubernetes;
+    this.trial = new BackupFixture(kubernetes);
+  }
+
+  @AfterEach
+  void deleteEverything() {
+    kubernetes.kubectl("delete", "pods", "-l=kvorum.io/rollback");
+    kubernetes.kubectl("delete", "statefulset,kvo", "--all");
+    trial.deleteEverything();
+  }
+
+  @Test
+  void goClient_keepsItsWritesItsWatchAndItsLock() throws Exception {
+    kubernetes.needsUpstreamEtcd();
+    String host = startEtcd();
+    try (Program client = client(host, "goclient steady --user=root:first --ttl=300").start()) {
+      EtcdRollback.awaitCluster(client, 1);
+      cutOver();
+      EtcdRollback.awaitCluster(client, 2);
+
+      String commands =
+          EtcdRollback.commands("Going back on Kubernetes").replace("default", kubernetes.namespace());
+      Program.Result mistaken = run(commands.replace("/data/etcd", "/data"));
+      assertThat(mistaken.errors()).contains("correct DATA_DIR");
+      Kubernetes.mustSucceed(client(host, "etcdctl --user=root:first put still open"));
+
+      Program.Result result = run(commands);
+      assertThat(result.exitCode()).as("%s%s", result.output(), result.errors()).isZero();
+      EtcdRollback.awaitCluster(client, 3);
+      EtcdRollback.assertNothingLost(client);
+      assertThat(kubernetes.dataDirectory("data-etcd-0").resolveSibling("etcd/member/snap/db"))
+          .exists();
+      assertThat(kubernetes.dataDirectory("store-1")).isNotEmptyDirectory();
+      assertThat(run(commands).output()).contains("etcd is back").doesNotContain("Fencing");
+    }
+  }
+
+  /// Returns the address of its Service. Both stores share one certificate.
+  private String startEtcd() throws Exception {
+    String namespace = kubernetes.namespace();
+    kubernetes.apply(
+        Files.readString(Path.of("src/test/resources/source-etcd.yaml"))
+            .replace("NAMESPACE", namespace));
+    String host = kubernetes.kubectl("get", "service/etcd", "-o=jsonpath={.spec.clusterIP}");
+    var certificates = new Certificates(folder);
+    certificates.issue(
+        "tls",
+        "IP:%s,DNS:*.etcd-headless.%s.svc,DNS:*.store-peer.%2$s.svc,DNS:etcd,DNS:etcd.%2$s,DNS:etcd.%2$s.svc,DNS:etcd.%2$s.svc.cluster.local"
+            .formatted(host, namespace));
+    Kubernetes.mustSucceed(
+        kubernetes
+            .launch("create", "secret", "generic", "etcd-tls", "--from-file=ca.crt,tls.crt,tls.key")
+            .in(folder));
+    Kubernetes.await(
+        "etcd serves",
+        EtcdRollback.BOUND,
+        () -> client(host, "etcdctl get any").run(EtcdRollback.BOUND).exitCode() == 0);
+    for (String line : List.of("user add root:first", "user grant-role root root", "auth enable")) {
+      Kubernetes.mustSucceed(client(host, "etcdctl " + line));
+    }
+    return host;
+  }
+
+  private void cutOver() {
+    assertThat(Kubernetes.mustSucceed(kubernetes.plugin("convert", "etcd")))
+        .contains("maxRequestBytes: 2000000", "ETCD_ROOT_TOKEN")
+        .doesNotContain("hunter2");
+    trial.applyCluster(
+        "store",
+        "config: {maxRequestBytes: 2000000}",
+        "tls: {client: {source: Secret, secretRef: {name: etcd-tls}, clientAuth: None}}",
+        """
+        bootstrap: {importFrom: {endpoints: ['https://etcd-0.etcd-headless.%s.svc:2379'], \
+        passwordSecretRef: {name: etcd, key: PASSWORD}, caSecretRef: {name: etcd-tls, key: ca.crt}}}\
+        """
+            .formatted(kubernetes.namespace()));
+    kubernetes.awaitCondition("store", "Ready", "");
+    assertThat(
+            trial.operate(
+                "cut-over",
+                "clusterRef: {name: store}, type: CutOver, cutOver: {fence: Alarm, maxPause: 1m, accept: [SingleNode], serviceRef: {name: etcd}, statefulSetRef: {name: etcd}}"))
+        .startsWith("Succeeded");
+    kubernetes.kubectl(
+        "wait", "statefulset/etcd", "--for=jsonpath={.status.replicas}=0", "--timeout=2m");
+    trial.await(
+        "storeclusters/store",
+        "it is no standby",
+        cluster -> !cluster.path("status").has("standby"));
+  }
+
+  private Program.Launch client(String host, String command) {
+    return Program.command(command.split(" ", -1))
+        .with("--endpoints=https://" + host + ":2379", "--cacert=ca.crt")
+        .patient()
+        .in(folder);
+  }
+
+  private Program.Result run(String commands) {
+    return Program.command("bash", "-ec", commands)
+        .environment("PATH", KubernetesTools.folder() + ":" + Program.path())
+        .environment("KUBECONFIG", kubernetes.kubeconfig().toString())
+        .environment("KUBECACHEDIR", folder.resolve("cache").toString())
+        .in(ProjectRoot.find())
+        .run(EtcdRollback.BOUND);
+  }
+}

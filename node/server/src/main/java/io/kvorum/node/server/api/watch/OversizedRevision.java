@@ -1,0 +1,72 @@
+package io.kvorum.node.server.api.watch;
+
+import io.kvorum.node.transport.limits.Reservation;
+import java.util.ArrayList;
+import java.util.List;
+
+/// One watcher's progress through a revision that is read in parts, see [OversizedDelivery].
+final class OversizedRevision {
+  /// The memory of a collected event beyond its bytes. It also covers their longer form as JSON.
+  private static final int EVENT_BYTES = 160;
+
+  private final long revision;
+
+  /// The memory of the collected events.
+  Reservation memory;
+
+  private int nextSub;
+  private List<EncodedEvent> collected = new ArrayList<>();
+
+  /// The client has some fragments and waits for the last.
+  private boolean sentFragments;
+
+  OversizedRevision(long revision, Reservation memory) {
+    this.revision = revision;
+    this.memory = memory;
+  }
+
+  long revision() {
+    return revision;
+  }
+
+  /// The sub-revision at which the next part starts.
+  int nextSub() {
+    return nextSub;
+  }
+
+  void advanceTo(int sub) {
+    nextSub = sub;
+  }
+
+  boolean hasMemory() {
+    return memory.needed() > 0 || memory.isUnused();
+  }
+
+  boolean hasSentFragments() {
+    return sentFragments;
+  }
+
+  void setSentFragments() {
+    sentFragments = true;
+  }
+
+  /// Returns false if the memory does not suffice.
+  boolean maybeCollect(List<SharedEvent> part, boolean previousWanted) {
+    for (SharedEvent shared : part) {
+      EncodedEvent event = shared.encoded(previousWanted);
+      if (!memory.maybeTake(EVENT_BYTES + event.size())) {
+        return false;
+      }
+      collected.add(event);
+    }
+    return true;
+  }
+
+  /// Returns what was collected, and starts over.
+  List<EncodedEvent> takeCollected() {
+    List<EncodedEvent> all = collected;
+    collected = new ArrayList<>();
+    nextSub = 0;
+    return all;
+  }
+}

@@ -1,0 +1,59 @@
+package io.kvorum.node.server.listener;
+
+import io.kvorum.node.core.json.JsonText;
+import io.kvorum.node.server.http.metrics.HealthCounts;
+import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.server.status.LocalStatus.Probe;
+import io.kvorum.node.transport.http.HttpAnswer;
+import io.kvorum.node.transport.http.HttpCall;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// `/health`: checks for alarms, then for a leader, then reads as a client would.
+final class HealthEndpoint {
+
+  private final LocalStatus status;
+  private final HealthCounts counts;
+
+  HealthEndpoint(LocalStatus status, HealthCounts counts) {
+    this.status = status;
+    this.counts = counts;
+  }
+
+  CompletableFuture<HttpAnswer> answer(HttpCall call) {
+    List<String> excluded = call.parameters("exclude");
+    boolean serializable = call.parameter("serializable").equals("true");
+    LocalStatus.Summary summary = status.currentStatus();
+    for (LocalStatus.AlarmRaised alarm : summary.alarms()) {
+      if (!alarm.isItsOwn() && !excluded.contains(alarm.kind().name())) {
+        return MemberHttpHandler.done(unhealthy("ALARM " + alarm.kind().name()));
+      }
+    }
+    if (!serializable && summary.leaderId() == 0) {
+      return MemberHttpHandler.done(unhealthy("RAFT NO LEADER"));
+    }
+    if (!serializable && summary.learner()) {
+      return MemberHttpHandler.done(unhealthy("RANGE ERROR:etcdserver: rpc not supported for learner"));
+    }
+    return status
+        .probe(!serializable)
+        .handle((probe, failure) ->
+            failure != null
+                ? unhealthy("RANGE ERROR:" + failure.getMessage())
+                : switch (probe) {
+                  case Probe.Healthy() -> healthy();
+                  case Probe.Unhealthy(String reason) -> unhealthy("RANGE ERROR:" + reason);
+                });
+  }
+
+  private HttpAnswer healthy() {
+    counts.health(true);
+    return HttpAnswer.ok(HttpAnswer.TEXT, "{\"health\":\"true\",\"reason\":\"\"}");
+  }
+
+  private HttpAnswer unhealthy(String reason) {
+    counts.health(false);
+    return HttpAnswer.of(
+        503, HttpAnswer.TEXT, "{\"health\":\"false\",\"reason\":" + JsonText.quote(reason) + "}");
+  }
+}

@@ -1,0 +1,38 @@
+package io.kvorum.node.transport.rpc;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.kvorum.node.core.invariant.Invariant;
+import io.netty.buffer.ByteBuf;
+import java.util.function.BiFunction;
+
+/// Takes the one response of a call in pieces, in place of a message. The handler then ends the
+/// call as usual. One thread at a time may use it.
+public interface ResponseChunks {
+  /// That of the current call, if its method and its protocol have one.
+  Context.Key<ResponseChunks> OF_CALL = Context.key("pieces");
+
+  /// Makes one for the call that a connection is just starting.
+  Attributes.Key<BiFunction<ServerCall<?, ?>, Metadata, ResponseChunks>> OF_TRANSPORT =
+      Attributes.Key.create("pieces");
+
+  /// With this header a proxy asks for a large response as many short messages, so that it need not
+  /// hold it whole. A response that comes so has the header too, with the length of them all.
+  Metadata.Key<String> SPLIT = Metadata.Key.of("kvorum-split", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// Announces the length of all pieces together.
+  void begin(int bytes);
+
+  /// Takes over a piece in protobuf's wire format.
+  ///
+  /// @param sent runs on the event loop when the piece has left; it may not run if the call ends
+  void write(ByteBuf piece, Runnable sent);
+
+  /// Breaks off a call that has had no effect, so that the client sees `Unavailable` or asks again.
+  /// A status in the middle of a message would reach it as `Internal`.
+  default void refuse() {
+    throw Invariant.unreachable("only a call on HTTP/2 is refused");
+  }
+}

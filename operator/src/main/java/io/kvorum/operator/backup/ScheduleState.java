@@ -1,0 +1,71 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.crds.BackupType;
+import io.kvorum.crds.Finding;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreState;
+import io.kvorum.operator.kubernetes.StoreStates;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// What a schedule must remember. It is saved in a StoreState before a run is created, so a
+/// restarted operator repeats no run. All times are by the operator's clock.
+///
+/// @param generation the spec that the retries count for
+/// @param fullDueSince since when a full backup is needed, whatever the schedule says
+/// @param current the run that has not been counted yet
+/// @param witnesses the last that were seen; `Witnesses` reads them
+public record ScheduleState(
+    long generation,
+    ArchiveCoverage coverage,
+    Map<BackupType, LastRun> lastRuns,
+    @Nullable Instant fullDueSince,
+    @Nullable Current current,
+    @Nullable List<String> witnesses) {
+
+  /// The history of one type of run.
+  ///
+  /// @param servedAt the start of the last run that did this type's work
+  public record LastRun(Instant servedAt, @Nullable Failure failure) {}
+
+  /// The last of `count` failures in a row.
+  public record Failure(int count, Instant at, Finding finding) {}
+
+  /// A run, and the cluster and location that it was started for.
+  public record Current(
+      String name, BackupType type, Instant startedAt, String clusterId, String location) {}
+
+  /// Reads a StoreState. Unreadable state counts as absent: the schedule then starts anew.
+  static Optional<ScheduleState> of(@Nullable StoreState state, StoreBackupSchedule schedule) {
+    return StoreStates.read(state, schedule.getMetadata().getUid(), ScheduleState.class);
+  }
+
+  /// The name of a schedule's StoreState. No cluster has a dot in its name.
+  static String stateName(StoreBackupSchedule schedule) {
+    return schedule.getMetadata().getName() + ".schedule";
+  }
+
+  public ScheduleState {
+    Objects.requireNonNull(coverage);
+    lastRuns = Collections.unmodifiableMap(new EnumMap<>(lastRuns));
+  }
+
+  ScheduleState seenBy(@Nullable List<String> present) {
+    return new ScheduleState(generation, coverage, lastRuns, fullDueSince, current, present);
+  }
+
+  LastRun lastRun(BackupType type) {
+    return Objects.requireNonNull(lastRuns.get(type));
+  }
+
+  /// When the last run that succeeded began; empty if the destination has no backup.
+  public Optional<Instant> savedAt() {
+    return Optional.of(lastRun(BackupType.DELTA).servedAt()).filter(_ -> coverage.newest() != null);
+  }
+}

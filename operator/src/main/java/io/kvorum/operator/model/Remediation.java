@@ -1,0 +1,150 @@
+package io.kvorum.operator.model;
+
+import io.kvorum.crds.Reason;
+import io.kvorum.operator.model.MemberDiagnosis.Remedy;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/// What becomes of a member that cannot do its work. The planner acts by it and the status tells
+/// it, so the two cannot differ.
+public record Remediation(Situation s, ObservedMember member, MemberDiagnosis diagnosis) {
+  /// The time from which the operator replaces the member; empty if it does not plan to.
+  ///
+  /// `minTimeBetweenReplacements` applies because the load of one replacement can make other
+  /// members look dead, but not a member that was down before it began.
+  public Optional<Instant> replacementTime() {
+    StoreMemberRecord.Outage outage = member.record().outage();
+    if (!diagnosis.remedy().replaces() || !mayBeReplaced()) {
+      return Optional.empty();
+    }
+    if (diagnosis.dataIsLost()) {
+      return Optional.of(outage == null ? now() : Collections.min(List.of(outage.since(), now())));
+    }
+    if (outage == null) {
+      return Optional.empty();
+    }
+    DesiredState.FailurePolicy policy = s.desired().failurePolicy();
+    Instant due =
+        outage
+            .since()
+            .plus(
+                outage.drained() || diagnosis.remedy() == Remedy.REPLACE_AFTER_DRAIN
+                    ? policy.replaceAfterDrain()
+                    : diagnosis.remedy() == Remedy.REPLACE_DAMAGED
+                        ? Duration.ZERO
+                        : policy.replaceAfter());
+    // A member that still votes is replaced by a move, which is never urgent.
+    boolean moves = member.isSick() && member.seesLeader();
+    if (moves) {
+      due = Collections.max(List.of(due, Move.nextAttempt(s).orElse(due)));
+    }
+    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    return Optional.of(
+        latest == null
+                || latest.member().equals(member.name())
+                || (!moves && outage.since().isBefore(latest.at()))
+            ? due
+            : Collections.max(List.of(due, latest.at().plus(policy.minTimeBetweenReplacements()))));
+  }
+
+  public boolean isDue() {
+    return replacementTime().filter(time -> !now().isBefore(time)).isPresent();
+  }
+
+  public boolean mayBeReplaced() {
+    return s.desired().failurePolicy().replaceAutomatically()
+        && !s.desired().paused()
+        && !s.hibernates()
+        && member.record().phase().votes()
+        && s.hasQuorum();
+  }
+
+  /// Whether a voter without a leader keeps its Pod until it is replaced. With new settings it
+  /// could not catch up either, and they would get the blame. Its own are not the cause if others
+  /// work with them.
+  public boolean keepsPod() {
+    return member.answers()
+        && !member.seesLeader()
+        && mayBeReplaced()
+        && s.ownVoters().stream().anyMatch(this::worksWithSamePod);
+  }
+
+  private boolean worksWithSamePod(ListedMember other) {
+    return other.healthy()
+        && other.member() != null
+        && other.member().pod() instanceof PodState.Present theirs
+        && member.pod() instanceof PodState.Present own
+        && theirs.template().equals(own.template())
+        && s.schemeOf(other.member()) == s.schemeOf(member);
+  }
+
+  /// Whether only the failure policy keeps the operator from replacing the member.
+  public boolean isLeftToOwner() {
+    return !s.desired().failurePolicy().replaceAutomatically()
+        && member.record().phase().votes()
+        && diagnosis.remedy().replaces();
+  }
+
+  /// Whether nothing gets better until a person acts. A drain ends without one.
+  public boolean needsOwner() {
+    boolean cannotStart =
+        diagnosis.reason() == Reason.UNSCHEDULABLE || diagnosis.reason() == Reason.CANNOT_START;
+    return diagnosis.remedy() == Remedy.OWNER
+        || (isLeftToOwner() && diagnosis.remedy() != Remedy.REPLACE_AFTER_DRAIN)
+        || (cannotStart && diagnosis.remedy().replaces() && !isHelpedByOperator());
+  }
+
+  /// Whether the operator has a way out if the member's Pod never starts: it replaces a voter, and
+  /// gives up a move that it has begun by itself, or a member that it no longer needs.
+  public boolean isHelpedByOperator() {
+    return member.record().phase().votes()
+        ? mayBeReplaced() && s.hasProvenSettings(member)
+        : s.move().filter(Move::optional).isPresent()
+            || (s.listKnown() && s.ownVoters().size() >= s.wanted() && !s.isCanary(member));
+  }
+
+  /// What would help, and what the operator will do.
+  public String next() {
+    String advice = diagnosis.advice();
+    if (isLeftToOwner()) {
+      return advice
+          + "; it is not replaced because spec.failurePolicy.mode is Manual"
+          + (s.hasQuorum()
+              ? "; to replace it, run " + s.naming().kubectl("kvorum replace", member.name())
+              : "");
+    }
+    if (isDue()) {
+      return "the operator is replacing it";
+    }
+    return advice
+        + replacementTime()
+            .map(time ->
+                "; unless it returns, the operator replaces it at "
+                    + time.truncatedTo(ChronoUnit.SECONDS))
+            .orElse(
+                diagnosis.remedy() == Remedy.WAIT && mayBeReplaced() && s.hasProvenSettings(member)
+                    ? whenItCountsAsFailed()
+                    : "");
+  }
+
+  private String whenItCountsAsFailed() {
+    return switch (diagnosis.reason()) {
+      case RESTARTING ->
+          s.isCrashLooping(member)
+              ? "; it is replaced unless it now runs for 10 minutes"
+              : "; it counts as failed after %d restarts"
+                  .formatted(s.desired().failurePolicy().crashLoopRestarts());
+      case NO_LEADER, NOT_RESPONDING -> "; it counts as failed after 10 minutes";
+      case STARTING, TERMINATING -> member.answers() ? "" : "; it counts as failed after 5 minutes";
+      default -> "";
+    };
+  }
+
+  private Instant now() {
+    return s.observed().now();
+  }
+}
